@@ -8,9 +8,9 @@ internal static class ExitCode
     internal const int Success = 0;
 
     /// <summary>A file does not have the expected revision, or a condition is false. A script may reread and retry.</summary>
-    internal const int RevisionMismatch = CommandException.RevisionMismatchExitCode;
+    internal const int RevisionMismatch = 1;
 
-    internal const int Failure = CommandException.FailureExitCode;
+    internal const int Failure = 2;
 
     /// <summary>The file does not exist (<c>get</c> and others).</summary>
     internal const int NoFile = 3;
@@ -29,4 +29,15 @@ internal static class ExitCode
 
     /// <summary>The child command cannot be executed. Shells use the same code.</summary>
     internal const int CannotRun = 126;
+
+    /// <summary>Determines whether a failure has an exit code that a child command could have too.</summary>
+    internal static bool IsOrdinary(Exception exception) =>
+        exception is (CommandException or Orleans.Doozer.DoozerException) and not ExitException { ExitCode: >= LockLost };
+
+    internal static int Of(CommandException exception) => exception switch
+    {
+        ExitException exit => exit.ExitCode,
+        ServerErrorException { Code: ServerError.RevisionMismatch } => RevisionMismatch,
+        _ => Failure,
+    };
 }

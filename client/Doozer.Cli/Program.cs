@@ -29,12 +29,12 @@ internal static class Program
         catch (UsageException exception)
         {
             console.WriteError($"Error: {exception.Message}; {exception.Hint}");
-            return exception.ExitCode;
+            return ExitCode.Of(exception);
         }
         catch (CommandException exception)
         {
             console.WriteError($"Error: {exception.Message}");
-            return exception.ExitCode;
+            return ExitCode.Of(exception);
         }
         catch (DoozerException exception)
         {

@@ -57,12 +57,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         Grains = grains;
     }
 
-    /// <param name="open">Creates the transport, which is used once <paramref name="connection"/> is open.</param>
-    /// <param name="options">The options, or null for the defaults.</param>
-    /// <param name="connection">The transport's connection state.</param>
-    /// <param name="time">The clock, or null for the system clock.</param>
-    /// <param name="ownedResource">A resource that is disposed with this client.</param>
-    /// <param name="loggers">Receives warnings about locks. Null discards them.</param>
+    /// <summary>Creates a client on any transport. It disposes <paramref name="ownedResource"/> with itself.</summary>
     internal DoozerClient(
         Func<DoozerClientOptions, IStoreTransport> open, DoozerClientOptions? options, ClusterConnection connection,
         TimeProvider? time, IAsyncDisposable? ownedResource, ILoggerFactory? loggers)
@@ -75,13 +70,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         _time = time ?? TimeProvider.System;
         _storeState = new KnownStore(_time);
         connection.GetLatestRevision = () => _storeState.Revision;
-        connection.CheckQuorum = CheckQuorumAsync;
         var retryPolicy = new RetryPolicy(_options, connection, _time);
         _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
-        _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy))
-        {
-            UsesStream = !connection.IsOnDemand,
-        };
+        _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy));
         _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout = new(_time));
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
         _locks = new LockQueue(this, _lease, _options.Owner, _time)
@@ -113,13 +104,23 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     public static DoozerClient Connect(
         string uri, DoozerClientOptions? options = null, ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
-        options = Validate(options);
-        loggers ??= ErrorStreamLoggers.Instance;
+        ArgumentNullException.ThrowIfNull(uri);
+        try
+        {
+            return Open(uri, Validate(options), loggers ?? ErrorStreamLoggers.Instance, time ?? TimeProvider.System);
+        }
+        catch (FormatException exception)
+        {
+            throw new ArgumentException(exception.Message, exception);
+        }
+    }
 
+    private static DoozerClient Open(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider time)
+    {
         // The first condition is a constant under NativeAOT, which lets the compiler trim Orleans.
         if (!RuntimeFeature.IsDynamicCodeSupported || options.SinglePort || options.Identity.IsToken)
         {
-            var transport = new TcpTransport(uri, options, loggers, time);
+            var transport = TcpTransport.Open(uri, options, loggers.CreateLogger<DoozerClient>(), time);
             return new DoozerClient(_ => transport, options, transport.Connection, time, transport, loggers);
         }
 
@@ -388,12 +389,11 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     ReleaseTimeout ILockStore.ReleaseTimeout => _releaseTimeout;
 
     /// <summary>Gets whether locks wait out an outage. A cluster that was never reached may have a wrong address.</summary>
-    /// <remarks>A command must not hang in a script, so it waits out an outage only after it was granted a lease.</remarks>
     bool ILockStore.WaitsThroughOutages =>
-        _connection.IsOnDemand ? RenewedAt is not null : _connection.Opened.IsCompletedSuccessfully;
+        _options.WaitsOnlyWithLease ? RenewedAt is not null : _connection.Opened.IsCompletedSuccessfully;
 
-    /// <summary>Gets the timeout for learning whether a lock is free. An on-demand client is connected already.</summary>
-    TimeSpan ILockStore.LockResponseTimeout => TimeSpan.FromSeconds(_connection.IsOnDemand ? 1 : 3);
+    /// <inheritdoc/>
+    TimeSpan ILockStore.LockResponseTimeout => _options.LockResponseTimeout;
 
     /// <inheritdoc/>
     DoozerUnavailableException ILockStore.CreateNoResponseException(LockTarget target) =>
@@ -499,24 +499,6 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             .ConfigureAwait(false);
         Volatile.Write(ref _renewedAt, sent);
         return lease;
-    }
-
-    private async Task<bool> CheckQuorumAsync()
-    {
-        try
-        {
-            await ReadStatusAsync(DoozerRead.Linearizable, _connection.Opened, CancellationToken.None).ConfigureAwait(false);
-            return true;
-        }
-        catch (DoozerException exception)
-        {
-            // An error response also shows that the cluster is reachable.
-            return exception is not DoozerUnavailableException;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false;
-        }
     }
 
     private Task<ReadStatus> ReadStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) =>

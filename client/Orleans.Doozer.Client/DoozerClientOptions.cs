@@ -71,6 +71,15 @@ public sealed class DoozerClientOptions
     /// </summary>
     public IdentitySettings Identity { get; set; } = IdentitySettings.FromEnvironment();
 
+    /// <summary>Gets or sets whether watches share a stream. Old nodes, which the CLI supports, have only long polls.</summary>
+    internal bool UsesWatchStream { get; set; } = true;
+
+    /// <summary>Gets or sets whether locks wait out an outage only once there is a lease, so that a script cannot hang.</summary>
+    internal bool WaitsOnlyWithLease { get; set; }
+
+    /// <summary>Gets or sets the timeout for learning whether a lock is free.</summary>
+    internal TimeSpan LockResponseTimeout { get; set; } = TimeSpan.FromSeconds(3);
+
     internal string? Describe() => this switch
     {
         _ when string.IsNullOrEmpty(Store) || Store.AsSpan().ContainsAny('#', '/') =>

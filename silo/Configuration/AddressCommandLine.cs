@@ -160,7 +160,7 @@ internal static class AddressCommandLine
                 ? uri
                 : throw new SettingsException("-b: the URI has no address; write doozer:?ca=host:port");
         }
-        catch (UsageException exception)
+        catch (FormatException exception)
         {
             throw new SettingsException($"-b: {exception.Message}");
         }

@@ -7,7 +7,7 @@ public sealed class ClientSimulationTests
     private const string FaultScenarios = "PartitionedHolder LostProbe LostQuorum JobStaleClock JobFailover JobDaylightSaving";
 
     [Fact]
-    public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed {FaultScenarios} --seeds 2");
+    public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection {FaultScenarios} --seeds 2");
 
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]
@@ -24,6 +24,10 @@ public sealed class ClientSimulationTests
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public Task FaultScenarios_WithMoreSeeds_Pass() => SweepAsync($"--scenario {FaultScenarios} --from 3 --seeds 18");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public Task ConnectionScenario_WithMoreSeeds_Passes() => SweepAsync("--scenario Connection --from 3 --seeds 198");
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

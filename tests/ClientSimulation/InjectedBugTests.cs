@@ -26,6 +26,10 @@ public sealed class InjectedBugTests
         [InjectedBug.MissedDueTimesDropped] = (nameof(JobCheck), "a run starts with the due time"),
         [InjectedBug.StoreTimeOverestimated] = (nameof(JobCheck), "s early"),
         [InjectedBug.ClaimNotRenewed] = (nameof(ClaimCheck), "which is healthy"),
+        [InjectedBug.DeadlineNeverExpires] = (nameof(ConnectionCheck), "has not ended"),
+        [InjectedBug.ClosedConnectionNotReported] = (nameof(ConnectionCheck), "did not reach a healthy node"),
+        [InjectedBug.SentWriteReportedAsUnsent] = (nameof(ConnectionCheck), "was applied, although"),
+        [InjectedBug.ClusterIdIgnored] = (nameof(ConnectionCheck), "mixes the clusters"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

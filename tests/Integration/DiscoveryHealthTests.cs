@@ -57,7 +57,8 @@ public sealed class DiscoveryHealthTests
         var error = await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(new Uri("http://shop/price")));
 
         Assert.Equal(HttpRequestError.NameResolutionError, error.HttpRequestError);
-        Assert.StartsWith("No instance of a service 'shop' is announced in the cluster.", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("No instance of a service 'shop' is announced in the cluster.",
+            error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>YARP resolves its destinations before the host starts the silo through which the client calls.</summary>
@@ -67,7 +68,8 @@ public sealed class DiscoveryHealthTests
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.UseOrleans(silo => silo.UseLocalhostClustering(TestPorts.Take(), gatewayPort: 0).AddDoozer(store => store.InMemory = true));
+        builder.UseOrleans(silo =>
+            silo.UseLocalhostClustering(TestPorts.Take(), gatewayPort: 0).AddDoozer(store => store.InMemory = true));
         builder.Services.AddDoozerClient().AddServiceDiscovery().AddDoozerEndpoints();
         var destinations = new Dictionary<string, DestinationConfig> { ["all"] = new() { Address = "http://shop" } };
         builder.Services.AddReverseProxy()

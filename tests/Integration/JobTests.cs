@@ -219,9 +219,9 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         await StartAsync((_, _) => Task.CompletedTask, application: "Billing");
 
         await _log.UntilAsync(
-            line => line.StartsWith($"The applications Billing (Production) and Shop (Production) both have a job '{_name}'", StringComparison.Ordinal));
+            line => line.Contains($"Billing (Production) and Shop (Production) both have a job '{_name}'", StringComparison.Ordinal));
         await _log.UntilAsync(
-            line => line.StartsWith($"The applications Shop (Production) and Billing (Production) both have a job '{_name}'", StringComparison.Ordinal));
+            line => line.Contains($"Shop (Production) and Billing (Production) both have a job '{_name}'", StringComparison.Ordinal));
     }
 
     private static async Task WaitForCancellationAsync(bool wrapsCancellation, CancellationToken stopping)

@@ -77,10 +77,12 @@ public sealed class TokenQuotaTests
         Shop.SubmitAsync(new(store.NewRequestId(), new([], writes, []), null, null) { Author = Author }, store);
 
     /// <summary>Creates files at every node, until the quota has rejected a write of each writer.</summary>
-    private static Task FloodAsync(DoozerTestCluster cluster, string directory, int valueBytes, int filesPerWrite, int writersPerNode)
+    private static Task FloodAsync(
+        DoozerTestCluster cluster, string directory, int valueBytes, int filesPerWrite, int writersPerNode)
     {
         var files = 0;
-        return Task.WhenAll(cluster.Nodes.SelectMany(node => Enumerable.Range(0, writersPerNode).Select(_ => FillAsync(node.Store))));
+        return Task.WhenAll(
+            cluster.Nodes.SelectMany(node => Enumerable.Range(0, writersPerNode).Select(_ => FillAsync(node.Store))));
 
         async Task FillAsync(IStoreNode store)
         {

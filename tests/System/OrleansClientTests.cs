@@ -106,7 +106,10 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
         var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync().WaitAsync(TimeSpan.FromSeconds(30)));
 
-        Assert.Equal($"The cluster at {cluster.Nodes[0].Address} is called 'local', not 'other'. Correct the cluster name or the address.", error.Message);
+        Assert.Equal(
+            $"Cannot use the cluster: the cluster at {cluster.Nodes[0].Address} is called 'local', not 'other'; correct the "
+                + "cluster name or the address",
+            error.Message);
 
         // The stream retries while the cluster is unreachable, so it could wait for this cluster forever.
         var following = own.FollowAsync("/**").GetAsyncEnumerator();

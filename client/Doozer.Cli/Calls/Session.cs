@@ -18,7 +18,6 @@ internal sealed class Session : IDisposable
 
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
-    private readonly OutageNotice notice;
     private readonly RawCaller caller;
 
     /// <summary>Creates a session. It connects with its first request.</summary>
@@ -27,21 +26,14 @@ internal sealed class Session : IDisposable
     /// <param name="timeout">The command's timeout. If it exceeds 30 s, the session waits that long during an outage.</param>
     internal Session(DoozerUri uri, CliConsole console, TimeSpan timeout = default)
     {
-        (this.console, notice) = (console, new(console));
+        this.console = console;
         OutageTimeout = new(Math.Clamp(timeout.Ticks, DefaultOutageTimeout.Ticks, CallDeadline.MaxTimeout.Ticks));
         UsesToken = uri.Identity is { IsToken: true };
-
-        // Every attempt opens a connection, so the pauses are longer than those of an application.
-        var retry = new RetrySchedule(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2))
-        {
-            Random = console.Random,
-            DelayAsync = notice.PauseAsync,
-        };
-        Transport = new TcpTransport(uri, retry, console.Time) { Answered = notice.Reset };
-        caller = new RawCaller(Transport, OutageTimeout, console.Time);
+        Connection = new(uri, console);
+        caller = new RawCaller(Connection, OutageTimeout, console.Time);
     }
 
-    internal TcpTransport Transport { get; }
+    internal CommandConnection Connection { get; }
 
     /// <summary>Gets how long a request waits while no node answers.</summary>
     internal TimeSpan OutageTimeout { get; }
@@ -50,12 +42,12 @@ internal sealed class Session : IDisposable
     internal bool UsesToken { get; }
 
     /// <summary>Prints a line on standard error for each outage that lasts.</summary>
-    internal void ReportOutages() =>
-        notice.Print = () => console.WriteError($"doozer: lost the connection to {Transport.LastAddress}, reconnecting ...");
+    internal void ReportOutages() => Connection.Notice.Print = () =>
+        console.WriteError($"doozer: lost the connection to {Connection.LastAddress}, reconnecting ...");
 
     /// <summary>Connects now, so that an unreachable cluster is not reported as the timeout of a later wait.</summary>
     internal Task ConnectAsync(CancellationToken cancellationToken) =>
-        Task.WhenAny(Transport.Accepted, Transport.ConnectAsync([])).Unwrap().WaitAsync(cancellationToken);
+        Task.WhenAny(Connection.Accepted, Connection.ConnectAsync([])).Unwrap().WaitAsync(cancellationToken);
 
     /// <summary>Connects, and fails if the node is too old for a feature that needs transactions.</summary>
     internal async Task RequireTransactionsAsync(string feature, CancellationToken cancellationToken) =>
@@ -68,7 +60,7 @@ internal sealed class Session : IDisposable
     internal Task LeavePartitionedNodeAsync(CancellationToken cancellationToken)
     {
         var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
-        return Transport.CanFailOver ? SendAsync(read, cancellationToken) : Task.CompletedTask;
+        return Connection.CanFailOver ? SendAsync(read, cancellationToken) : Task.CompletedTask;
     }
 
     /// <summary>Sends a read-only request, and retries it unchanged on other nodes until one responds.</summary>
@@ -178,18 +170,24 @@ internal sealed class Session : IDisposable
     internal async Task<StatusReport?> TryGetReportAsync(CancellationToken cancellationToken)
     {
         Response status = await caller.GetStatusAsync(cancellationToken);
-        return !status.HasErrCode ? StatusReport.Parser.ParseFrom(status.Value)
-            : status.ErrCode == ServerError.UnknownVerb ? null
-            : throw ServerError.From(new Request { Verb = DoozerVerb.Status }, status);
+        return status switch
+        {
+            { HasErrCode: false } => StatusReport.Parser.ParseFrom(status.Value),
+            { ErrCode: ServerError.UnknownVerb } => null,
+            _ => throw ServerError.From(new Request { Verb = DoozerVerb.Status }, status),
+        };
     }
 
     /// <summary>Returns the connected node's notices for the operator.</summary>
-    internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken) =>
-        (await GetStatusAsync(cancellationToken)).Notice;
+    internal async Task<IReadOnlyList<string>> GetNoticesAsync(CancellationToken cancellationToken)
+    {
+        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb);
+        return StatusReport.Parser.ParseFrom(response.Value).Notice;
+    }
 
     /// <summary>Returns the size limit in bytes for one value, which also applies to the total of a transaction.</summary>
     internal async Task<int> GetBytesMaxAsync(CancellationToken cancellationToken) =>
-        BytesMaxOf(await GetStatusAsync(cancellationToken));
+        BytesMaxOf(await TryGetReportAsync(cancellationToken) ?? new());
 
     /// <summary>Formats the error message for values that exceed the size limit.</summary>
     internal static string DescribeLimit(long bytes, int bytesMax) => string.Create(
@@ -213,7 +211,7 @@ internal sealed class Session : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        Transport.Dispose();
+        Connection.Dispose();
         caller.Dispose();
     }
 
@@ -222,11 +220,4 @@ internal sealed class Session : IDisposable
         new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
 
     private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
-
-    /// <summary>Returns the node's status report, which is empty if the node is too old to send one.</summary>
-    private async Task<StatusReport> GetStatusAsync(CancellationToken cancellationToken)
-    {
-        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Status }, cancellationToken, ServerError.UnknownVerb);
-        return StatusReport.Parser.ParseFrom(response.Value);
-    }
 }

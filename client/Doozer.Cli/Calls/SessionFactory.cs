@@ -12,7 +12,7 @@ internal sealed class SessionFactory(CliConsole console)
     /// <summary>Returns the URI with the addresses to use. It has at least one.</summary>
     internal async Task<DoozerUri> FindAsync(string uriText, string? bootUriText, CancellationToken cancellationToken)
     {
-        DoozerUri uri = DoozerUri.Parse(uriText) with { Identity = ReadIdentity() };
+        DoozerUri uri = ParseUri(uriText) with { Identity = ReadIdentity() };
         if (uri.ClusterName is not null && !string.IsNullOrEmpty(bootUriText))
         {
             return uri with { Addresses = await LookUpAsync(bootUriText, uri.ClusterName, cancellationToken) };
@@ -30,6 +30,18 @@ internal sealed class SessionFactory(CliConsole console)
         if (SystemLibraries.FindOpenSslProblem() is { } problem)
         {
             throw new CommandException(problem);
+        }
+    }
+
+    private static DoozerUri ParseUri(string text)
+    {
+        try
+        {
+            return DoozerUri.Parse(text);
+        }
+        catch (FormatException exception)
+        {
+            throw new UsageException(exception.Message);
         }
     }
 
@@ -54,7 +66,7 @@ internal sealed class SessionFactory(CliConsole console)
     private async Task<IReadOnlyList<ServerAddress>> LookUpAsync(
         string bootUriText, string name, CancellationToken cancellationToken)
     {
-        DoozerUri boot = DoozerUri.Parse(bootUriText) with { Identity = ReadIdentity() };
+        DoozerUri boot = ParseUri(bootUriText) with { Identity = ReadIdentity() };
         if (boot.Addresses.Count == 0)
         {
             throw new UsageException("bad boot URI: it has no address (ca=)");

@@ -119,14 +119,15 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         {
             throw probes.Values.Select(probe => probe.Rejection).OfType<NotAdmittedException>().FirstOrDefault() as CommandException
                 ?? new CannotConnectException(
-                    [.. probes.Values.Select(probe => new ConnectFailure(probe.Address, probe.Reason))]);
+                    [.. probes.Values.Select(probe => new ConnectFailure($"{probe.Address}", probe.Reason))]);
         }
 
         List<NodeProbe> members = [.. answered.Where(probe => probe.Report!.ClusterId.Length > 0)];
         clusterId = members.Count > 0 ? members[0].Report!.ClusterId : "";
         if (members.Find(probe => probe.Report!.ClusterId != clusterId) is { } foreign)
         {
-            throw new OtherStoreException(members[0].Address, clusterId, foreign.Address, foreign.Report!.ClusterId);
+            throw new CommandException(ServerError.Printable($"{members[0].Address} belongs to cluster {clusterId} and "
+                + $"{foreign.Address} to cluster {foreign.Report!.ClusterId}; list addresses of only one cluster"));
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class MemberWriter(Session session)
         }
     }
 
-    private static CommandException ConcurrentChange() => new(
+    private static ExitException ConcurrentChange() => new(
         "the voters were changed concurrently; check 'doozer members' and try again", ExitCode.RevisionMismatch);
 
     private async Task<long> WriteAsync(Request request, CancellationToken cancellationToken)

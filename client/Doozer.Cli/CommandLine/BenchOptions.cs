@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Bench;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 

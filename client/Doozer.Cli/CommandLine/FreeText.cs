@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Doozer.Cli.Verbs;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 

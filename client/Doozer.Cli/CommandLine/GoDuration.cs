@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 

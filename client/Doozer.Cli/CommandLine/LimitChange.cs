@@ -1,6 +1,5 @@
 using System.Globalization;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
 

@@ -1,5 +1,4 @@
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.CommandLine;

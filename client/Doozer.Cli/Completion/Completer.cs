@@ -63,11 +63,11 @@ internal static class Completer
             if (verb is not null)
             {
                 position++;
+                continue;
             }
-            else if ((verb = Verb.All.FirstOrDefault(verb => verb.Name == word)) is not null)
-            {
-                known.AddRange(verb.OptionsOf(options));
-            }
+
+            verb = Verb.All.FirstOrDefault(verb => verb.Name == word);
+            known.AddRange(verb?.OptionsOf(options) ?? []);
         }
 
         if (pending is null && current.StartsWith('-'))

@@ -45,7 +45,7 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             {
                 if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
                 {
-                    throw new CommandException(
+                    throw new ExitException(
                         "one of the files was created or modified concurrently; run the command again, "
                         + "which skips files that already have their value",
                         ExitCode.RevisionMismatch);
@@ -55,8 +55,8 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException(
-                    $"{exception.Message}; {written} of {files.Count} files were already written", exception.ExitCode);
+                throw new ExitException(
+                    $"{exception.Message}; {written} of {files.Count} files were already written", ExitCode.Of(exception));
             }
         }
     }

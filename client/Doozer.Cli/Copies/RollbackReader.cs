@@ -43,7 +43,7 @@ internal sealed class RollbackReader(Session session, string path)
         List<RollbackFile> earlier = await ReadAsync(patterns, to, cancellationToken);
         if (current.Count + earlier.Count == 0)
         {
-            throw denial ?? new CommandException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
+            throw denial ?? new ExitException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
         }
 
         return (RollbackPlan.Create(current, earlier), now, to);

@@ -51,8 +51,8 @@ internal static class TreeText
             string? problem = path[0] != '/' ? "expected a path at the start of the line"
                 : ControlPaths.Contains(path) ? "files below /ctl are reserved for the cluster"
                 : path.Any(char.IsWhiteSpace) ? "the path and the value must be separated by one space"
-                : !paths.Add(path) ? $"{path} appears twice"
                 : null;
+            problem ??= paths.Add(path) ? null : $"{path} appears twice";
             ByteString value = ByteString.Empty;
             problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
             problem ??= end < 0 && number > 1

@@ -157,10 +157,10 @@ internal sealed class ImportPlan
             string? problem = path is null ? "has an empty name in it (as in 'a//b' or 'a/'); rename it"
                 : DoozerPath.Describe(path) is { } invalid ? $"is not a valid path: {invalid}"
                 : TreeFile.IsControl(path) ? "would be written to /ctl, which is reserved for the cluster; use --prefix"
-                : !targets.TryAdd(path, entry) ? $"is the same key as {Name(targets[path])}; remove one"
-                : entry.Value.Length > valueBytesMax
-                    ? $"has a value of {entry.Value.Length} bytes; the cluster's limit is {valueBytesMax}"
                 : null;
+            problem ??= targets.TryAdd(path!, entry) ? null : $"is the same key as {Name(targets[path!])}; remove one";
+            int size = entry.Value.Length;
+            problem ??= size > valueBytesMax ? $"has a value of {size} bytes; the cluster's limit is {valueBytesMax}" : null;
             if (problem is not null)
             {
                 Reject(entry, problem);

@@ -1,7 +1,6 @@
 using Doozer.Cli.Locks;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Jobs;
 
@@ -30,7 +29,7 @@ internal sealed class JobStore(IDoozer doozer)
             JobEntry job = await ReadAsync(name, cancellationToken);
             if (job.State is not { } state)
             {
-                throw new CommandException(
+                throw new ExitException(
                     $"there is no job {Uri.UnescapeDataString(name)}; 'doozer jobs' lists them", ExitCode.NoFile);
             }
 

@@ -13,9 +13,9 @@ internal sealed class LockClient : IAsyncDisposable
     private readonly CancellationTokenSource refused = new();
     private string? denial;
 
-    private LockClient(TcpTransport transport, CliConsole console, DoozerClientOptions options)
+    private LockClient(CommandConnection transport, CliConsole console, DoozerClientOptions options)
     {
-        (connection, this.console, leaseTime) = (transport.Connection, console, options.LeaseTime);
+        (connection, this.console, leaseTime) = (transport.State, console, options.LeaseTime);
         Client = transport.CreateClient(options);
         transport.Denied = reason =>
         {
@@ -51,9 +51,10 @@ internal sealed class LockClient : IAsyncDisposable
         // to another node. The connection already detects a paused node, so silence needs no shorter timeout.
         options.AttemptTimeout = TimeSpan.FromTicks(Math.Min(options.AttemptTimeout.Ticks, options.LeaseTime.Ticks / 5));
         options.SilenceTimeout = options.AttemptTimeout;
-        options.FrontDoors = 1;
+        (options.FrontDoors, options.UsesWatchStream) = (1, false);
+        (options.WaitsOnlyWithLease, options.LockResponseTimeout) = (true, TimeSpan.FromSeconds(1));
         options.Author = AuthorName.SanitizeClaimed(StampText.CurrentAuthor);
-        return new LockClient(session.Transport, console, options);
+        return new LockClient(session.Connection, console, options);
     }
 
     /// <summary>Revokes the lease, which releases the locks.</summary>

@@ -69,7 +69,8 @@ internal sealed class AccessCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string action = context.Arguments.ElementAtOrDefault(0) ?? "";
-        if ((action, context.Arguments.Count) is not (("", 0) or ("usage", 1) or ("add" or "change" or "limit" or "renew" or "remove", 2)))
+        if ((action, context.Arguments.Count)
+            is not (("", 0) or ("usage", 1) or ("add" or "change" or "limit" or "renew" or "remove", 2)))
         {
             throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
         }
@@ -166,7 +167,7 @@ internal sealed class AccessCommand : Verb
         TransactionWrite[] limitWrites = limits is null ? [] : [AccessLimits.WriteOf(name, limits.Values)];
         if (!await TryCommitAsync(session, [creation], [.. KnownKeyWrites(token), .. limitWrites], cancellationToken))
         {
-            throw new CommandException(
+            throw new ExitException(
                 "an access token with this name already exists; use another name, 'change', 'renew' or 'remove'",
                 ExitCode.RevisionMismatch);
         }
@@ -312,7 +313,7 @@ internal sealed class AccessCommand : Verb
         $"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; "
         + "remove the token and add it again");
 
-    private static CommandException ConcurrentChange() =>
+    private static ExitException ConcurrentChange() =>
         new("the token was changed concurrently; check 'doozer access' and try again", ExitCode.RevisionMismatch);
 
     /// <summary>A conditional write of an entry at its expected revision. A null entry deletes the file.</summary>

@@ -46,7 +46,8 @@ internal static class AccessLimits
     /// <summary>Returns the table of the tokens' usage and limits.</summary>
     internal static async Task<string> ListUsageAsync(Session session, CancellationToken cancellationToken)
     {
-        Response response = await session.ReadAsync(new Request { Verb = DoozerVerb.Usage }, cancellationToken, ServerError.UnknownVerb);
+        var usage = new Request { Verb = DoozerVerb.Usage };
+        Response response = await session.ReadAsync(usage, cancellationToken, ServerError.UnknownVerb);
         if (response.HasErrCode)
         {
             throw Session.TooOld("the usage of access tokens");

@@ -1,5 +1,4 @@
 using Doozer.Cli.Completion;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 

@@ -77,8 +77,8 @@ internal sealed class DelAllCommand : Verb
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException(
-                    $"{exception.Message}; {deleted} of {files.Count} files were already deleted", exception.ExitCode);
+                throw new ExitException(
+                    $"{exception.Message}; {deleted} of {files.Count} files were already deleted", ExitCode.Of(exception));
             }
         }
 
@@ -155,7 +155,7 @@ internal sealed class DelAllCommand : Verb
                     .Where(pair => pair.Now.Rev != pair.File.Revision)
                     .Select(pair => pair.File.Path)
                     .FirstOrDefault(files[0].Path);
-                throw new CommandException(
+                throw new ExitException(
                     $"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
             }
 

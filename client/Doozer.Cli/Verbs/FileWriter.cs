@@ -72,10 +72,10 @@ internal sealed class FileWriter(Session session)
         return found switch
         {
             DoozerRevision.Directory => ServerError.From(request, new Response { ErrCode = ServerError.IsDirectory }),
-            DoozerRevision.Missing => new CommandException($"{write.Path} does not exist{remedy}", ExitCode.RevisionMismatch),
+            DoozerRevision.Missing => new ExitException($"{write.Path} does not exist{remedy}", ExitCode.RevisionMismatch),
             _ when expected == DoozerRevision.Missing =>
-                new CommandException($"{write.Path} already exists, at revision {found}", ExitCode.RevisionMismatch),
-            _ => new CommandException($"{write.Path} is at revision {found}, not {expected}", ExitCode.RevisionMismatch),
+                new ExitException($"{write.Path} already exists, at revision {found}", ExitCode.RevisionMismatch),
+            _ => new ExitException($"{write.Path} is at revision {found}, not {expected}", ExitCode.RevisionMismatch),
         };
     }
 }

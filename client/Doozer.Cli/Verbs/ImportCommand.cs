@@ -180,7 +180,7 @@ internal sealed class ImportCommand : Verb
         if (!context.Options.DryRun && FindConflicts(context.Options, plan) is [var first, ..] all)
         {
             string more = all.Count > 1 ? $" (and {all.Count - 1} more)" : "";
-            throw new CommandException(
+            throw new ExitException(
                 $"{first} exists with a different value{more}; nothing was written; "
                 + "--dry-run shows the differences, and --overwrite applies them",
                 ExitCode.RevisionMismatch);

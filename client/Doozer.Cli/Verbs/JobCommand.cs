@@ -4,7 +4,6 @@ using Doozer.Cli.CommandLine;
 using Doozer.Cli.Jobs;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -109,9 +108,9 @@ internal sealed class JobCommand : Verb
             // No command was running, and an interrupt is the normal way to stop a job runner.
             return ExitCode.Success;
         }
-        catch (Exception exception) when (exception is CommandException { ExitCode: < ExitCode.LockLost } or DoozerException)
+        catch (Exception exception) when (ExitCode.IsOrdinary(exception))
         {
-            throw new CommandException(exception.Message, ExitCode.LockFailure);
+            throw new ExitException(exception.Message, ExitCode.LockFailure);
         }
     }
 }

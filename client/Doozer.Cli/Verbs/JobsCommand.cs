@@ -113,7 +113,7 @@ internal sealed class JobsCommand : Verb
         }
     }
 
-    private static CommandException Busy(string name, JobEntry job) => new(
+    private static ExitException Busy(string name, JobEntry job) => new(
         job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending run",
         ExitCode.RevisionMismatch);
 

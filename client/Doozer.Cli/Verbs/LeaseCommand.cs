@@ -4,7 +4,6 @@ using Doozer.Cli.Cluster;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -82,7 +81,7 @@ internal sealed class LeaseCommand : Verb
         };
         if (await session.TryCommitAsync(call, path, cancellationToken) is not { Succeeded: true })
         {
-            throw new CommandException($"there is no lease {id}; 'doozer lease' lists them", ExitCode.RevisionMismatch);
+            throw new ExitException($"there is no lease {id}; 'doozer lease' lists them", ExitCode.RevisionMismatch);
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed class LoadCommand : Verb
             }
         }
 
-        return others.Count == 0 || overwrite ? missing : throw new CommandException(
+        return others.Count == 0 || overwrite ? missing : throw new ExitException(
             $"{others.Count} of {files.Count} files exist with a different value, the first is {others[0]}; "
             + "nothing was written; --overwrite replaces them",
             ExitCode.RevisionMismatch);

@@ -3,7 +3,6 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -67,13 +66,13 @@ internal abstract class LockingVerb : Verb
         {
             return await RunAsync(context, leaseTime, cancellationToken);
         }
-        catch (Exception exception) when (exception is CommandException { ExitCode: < ExitCode.LockLost } or DoozerException)
+        catch (Exception exception) when (ExitCode.IsOrdinary(exception))
         {
-            throw new CommandException(exception.Message, ExitCode.LockFailure);
+            throw new ExitException(exception.Message, ExitCode.LockFailure);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            throw new CommandException(
+            throw new ExitException(
                 $"interrupted while waiting for {DescribeTarget(context.Arguments[0])}", ExitCode.LockFailure);
         }
     }
@@ -101,7 +100,7 @@ internal abstract class LockingVerb : Verb
         IDoozerLock held;
         try
         {
-            held = await AcquireAsync(context, client.Client, started, cancellationToken) ?? throw new CommandException(
+            held = await AcquireAsync(context, client.Client, started, cancellationToken) ?? throw new ExitException(
                 $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(name)}", ExitCode.LockTimeout);
         }
         catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
@@ -114,13 +113,13 @@ internal abstract class LockingVerb : Verb
         string file = DoozerWrite.AppendedPath(LockFile.PathOf(held.Name), held.Token);
         if (session.UsesToken)
         {
-            session.Transport.Reconnected = () => _ = ConfirmAsync(held, file);
+            session.Connection.Reconnected = () => _ = ConfirmAsync(held, file);
         }
 
         using var lost = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, client.Refused);
         int? status = await LockedCommand.RunAsync(context, signals, held.Token, file, [], Grace, lost.Token, cancellationToken);
         string reason = client.RejectionReason is { } refusal ? $": {refusal}" : "";
-        return status ?? throw new CommandException(
+        return status ?? throw new ExitException(
             $"{DescribeTarget(name)} was lost, so the command was terminated{reason}", ExitCode.LockLost);
 
         TimeSpan Grace() => (client.HasTimeLeft && leaseTime > DefaultLease ? DefaultLease : leaseTime) / 10;
@@ -153,7 +152,7 @@ internal abstract class LockingVerb : Verb
     private static TimeSpan Clamp(TimeSpan timeout, TimeSpan min) =>
         new(Math.Clamp(timeout.Ticks, min.Ticks, CallDeadline.MaxTimeout.Ticks));
 
-    private static CommandException NotAcquired(TimeSpan leaseTime, string reason) => new(
+    private static ExitException NotAcquired(TimeSpan leaseTime, string reason) => new(
         $"{reason}; the lock was not acquired, and any queue entry expires with its lease within {leaseTime.TotalSeconds:0.#} s",
         ExitCode.LockFailure);
 

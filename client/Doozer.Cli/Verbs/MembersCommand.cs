@@ -2,7 +2,6 @@ using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 

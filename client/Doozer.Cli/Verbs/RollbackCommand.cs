@@ -109,10 +109,10 @@ internal sealed class RollbackCommand : Verb
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
-                throw new CommandException(
+                throw new ExitException(
                     $"{exception.Message}; {done} of {plan.Changes.Count} files were rolled back; "
                     + $"to continue, check 'doozer log' and run the command again with --to {to}",
-                    exception.ExitCode);
+                    ExitCode.Of(exception));
             }
 
             Print(context.Output, plan.Changes.Skip(done).Take(transaction.Then.Length));
@@ -128,12 +128,12 @@ internal sealed class RollbackCommand : Verb
         {
             if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
             {
-                throw new CommandException("a file was modified concurrently", ExitCode.RevisionMismatch);
+                throw new ExitException("a file was modified concurrently", ExitCode.RevisionMismatch);
             }
         }
         catch (ServerErrorException exception) when (RollbackPlan.IsConflict((DoozerErrorCode)exception.Reason))
         {
-            throw new CommandException("a file or directory is in the place of a file to restore", ExitCode.RevisionMismatch);
+            throw new ExitException("a file or directory is in the place of a file to restore", ExitCode.RevisionMismatch);
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Google.Protobuf;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 

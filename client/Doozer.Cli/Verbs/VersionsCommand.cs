@@ -113,7 +113,7 @@ internal sealed class VersionsCommand : Verb
     private VersionList Remove(VerbContext context, VersionList list, string path)
     {
         VersionedDirectory old = list.Directories.FirstOrDefault(directory => directory.Path == path)
-            ?? throw new CommandException($"{path} is not in the list that 'doozer versions' prints", ExitCode.NoFile);
+            ?? throw new ExitException($"{path} is not in the list that 'doozer versions' prints", ExitCode.NoFile);
         RequireForce(context, "remove");
         return list with { Directories = list.Directories.Remove(old) };
     }
@@ -123,7 +123,7 @@ internal sealed class VersionsCommand : Verb
         (VersionList list, _) = await ReadAsync(session, cancellationToken);
         if (list.Find(path) is null && !list.Directories.Any(directory => DoozerPath.IsAtOrBelow(directory.Path, path)))
         {
-            throw new CommandException(
+            throw new ExitException(
                 $"{path} has no versions; 'doozer versions' lists the versioned directories", ExitCode.NoFile);
         }
 
@@ -153,7 +153,7 @@ internal sealed class VersionsCommand : Verb
 
         if (!(await session.CommitAsync(call, path, cancellationToken)).Succeeded)
         {
-            throw new CommandException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
+            throw new ExitException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
         }
     }
 

@@ -99,7 +99,7 @@ internal sealed partial class EndpointAnnouncer(
             if (failure is null)
             {
                 reported = null;
-                failure = await AnnounceUntilFailureAsync(health, addresses, stop).ConfigureAwait(false);
+                failure = await ServeWhileHealthyAsync(health, addresses, stop).ConfigureAwait(false);
             }
 
             if (failure != reported)
@@ -112,7 +112,7 @@ internal sealed partial class EndpointAnnouncer(
         }
     }
 
-    private async Task<string> AnnounceUntilFailureAsync(InstanceHealth health, IReadOnlyList<Uri> addresses, CancellationToken stop)
+    private async Task<string> ServeWhileHealthyAsync(InstanceHealth health, IReadOnlyList<Uri> addresses, CancellationToken stop)
     {
         using var withdrawal = new CancellationTokenSource();
         var keeping = _registration.KeepAsync(addresses, withdrawal.Token);

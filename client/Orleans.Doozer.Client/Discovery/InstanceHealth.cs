@@ -10,9 +10,9 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<string> _ignored = [.. services.GetServices<ClusterHealthCheck>().Select(check => check.Name)];
-    private readonly HealthCheckService _checks = services.GetService<HealthCheckService>() ?? throw new InvalidOperationException(
-        $"{nameof(AnnouncementOptions.WithdrawWhenUnhealthy)} needs health checks, and this application has none. "
-        + "Add services.AddHealthChecks(), with the checks that an instance must pass to receive calls.");
+    private readonly HealthCheckService _checks = services.GetService<HealthCheckService>()
+        ?? throw new InvalidOperationException("WithdrawWhenUnhealthy needs health checks, and this application has none. "
+            + "Add services.AddHealthChecks(), with the checks that an instance must pass to receive calls.");
 
     /// <summary>Runs the checks, and returns which of them failed, or null if none did.</summary>
     public async Task<string?> FindFailureAsync(CancellationToken cancellationToken)
@@ -38,9 +38,9 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
     }
 
     /// <summary>Waits for the next run of the checks.</summary>
-    public Task PauseAsync(CancellationToken cancellationToken) => Task.Delay(options.HealthCheckInterval, time, cancellationToken);
+    public Task PauseAsync(CancellationToken stop) => Task.Delay(options.HealthCheckInterval, time, stop);
 
-    private static bool IsUnhealthy(KeyValuePair<string, HealthReportEntry> entry) => entry.Value.Status == HealthStatus.Unhealthy;
+    private static bool IsUnhealthy(KeyValuePair<string, HealthReportEntry> run) => run.Value.Status == HealthStatus.Unhealthy;
 
     private bool Counts(HealthCheckRegistration check) =>
         !_ignored.Contains(check.Name) && options.HealthCheckPredicate?.Invoke(check) != false;

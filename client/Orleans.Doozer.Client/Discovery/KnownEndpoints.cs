@@ -162,7 +162,7 @@ internal sealed partial class KnownEndpoints(
         .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.FindProblem(address) is null)
         .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);
 
-    [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all have stopped, or withdrawn as unhealthy.")]
+    [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all are stopped or unhealthy.")]
     public partial void LogNoInstance(string service);
 
     [LoggerMessage(2, LogLevel.Warning,

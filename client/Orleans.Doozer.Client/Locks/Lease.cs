@@ -15,7 +15,7 @@ internal sealed class Lease : IDoozerLease
     private readonly TimeProvider _time;
     private readonly TimeSpan _ttl;
     private readonly Revision _granted;
-    private readonly bool _expiresLocally;
+    private readonly bool _expires;
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task<bool> _renewing;
@@ -28,7 +28,7 @@ internal sealed class Lease : IDoozerLease
     public Lease(
         IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time, bool expiresLocally = true)
     {
-        (_doozer, Id, _granted, _ttl, _time, _expiresLocally) = (doozer, id, granted, ttl, time, expiresLocally);
+        (_doozer, Id, _granted, _ttl, _time, _expires) = (doozer, id, granted, ttl, time, expiresLocally);
         _lost = new(Timeout.InfiniteTimeSpan, time);
         Lost = _lost.Token;
         ScheduleExpiry(sent);
@@ -94,7 +94,8 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, bool expiresLocally)
+    private static async Task<Lease> GrantAsync(IDoozer doozer, TimeSpan ttl, string owner,
+        TimeProvider time, bool expiresLocally)
     {
         while (true)
         {
@@ -111,7 +112,7 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    private void ScheduleExpiry(long sent) => _lost.CancelAfter(_expiresLocally ? RemainingSince(sent) : Timeout.InfiniteTimeSpan);
+    private void ScheduleExpiry(long sent) => _lost.CancelAfter(_expires ? RemainingSince(sent) : Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// Deletes the lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and

@@ -23,19 +23,9 @@ internal static class ClusterAddress
 
     /// <summary>Parses a URI for either transport, with the same rules as the <c>doozer</c> CLI.</summary>
     /// <exception cref="FormatException">The URI is invalid.</exception>
-    public static DoozerUri Parse(string uri)
-    {
-        try
-        {
-            return DoozerUri.Parse(uri) is { Addresses.Count: > 0 } parsed
-                ? parsed
-                : throw new FormatException("bad URI: it names a cluster and none of its nodes; add ca=host:port");
-        }
-        catch (UsageException exception)
-        {
-            throw new FormatException(exception.Message, exception);
-        }
-    }
+    public static DoozerUri Parse(string uri) => DoozerUri.Parse(uri) is { Addresses.Count: > 0 } parsed
+        ? parsed
+        : throw new FormatException("bad URI: it names a cluster and none of its nodes; add ca=host:port");
 
     /// <summary>Returns the addresses of the nodes' membership registers, which list the Orleans gateways.</summary>
     /// <exception cref="FormatException">A register's port would be out of range.</exception>

@@ -35,20 +35,8 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Gets or sets the function that returns the latest revision that the client has seen.</summary>
     public Func<Revision> GetLatestRevision { get; set; } = () => default;
 
-    /// <summary>Gets or sets the function that checks whether the cluster answers a request that needs a majority.</summary>
-    public Func<Task<bool>> CheckQuorum { get; set; } = () => Task.FromResult(true);
-
     /// <summary>Gets the pauses between the attempts of a call.</summary>
     public RetrySchedule Retry { get; init; } = RetrySchedule.Default;
-
-    /// <summary>Gets the function that connects before a retry, or null if the transport reconnects in the background.</summary>
-    public Func<Task>? Reconnect { get; init; }
-
-    /// <summary>Gets whether the transport keeps one connection, which it opens when a call needs it.</summary>
-    public bool IsOnDemand => Reconnect is not null;
-
-    /// <summary>Gets the callback for an attempt that timed out.</summary>
-    public Action TimedOut { get; init; } = static () => { };
 
     /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
     public Func<string?> GetShutdownReason { get; init; } = () => null;

@@ -23,6 +23,14 @@ internal interface IStoreTransport
     /// delay.
     /// </summary>
     bool HasLargeTransfer(int index);
+
+    /// <summary>Connects before a retry, if the transport does not reconnect in the background.</summary>
+    Task ReconnectAsync() => Task.CompletedTask;
+
+    /// <summary>Reports that an attempt timed out.</summary>
+    void OnSilent()
+    {
+    }
 }
 
 /// <summary>

@@ -12,9 +12,6 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
 {
     private WatchMultiplexer? _stream;
 
-    /// <summary>Gets whether watches share a stream. Otherwise, each uses long polls, which older nodes serve too.</summary>
-    public bool UsesStream { get; init; } = true;
-
     /// <summary>Streams a cluster's changes from a revision until it is canceled.</summary>
     public async IAsyncEnumerable<DoozerEvent> ReadAsync(
         Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -24,7 +21,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         while (true)
         {
             var (stream, isCompacted) = (StreamOf(cluster), false);
-            if (UsesStream && stream.TryAttach(glob, next) is { } subscription)
+            if (options.UsesWatchStream && stream.TryAttach(glob, next) is { } subscription)
             {
                 try
                 {
@@ -86,7 +83,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var wait = refused.Count > 0 || !UsesStream ? options.WatchWait : TimeSpan.Zero;
+        var wait = refused.Count > 0 || !options.UsesWatchStream ? options.WatchWait : TimeSpan.Zero;
         var request = new WatchRequest(glob.Pattern, from, wait, options.PageSize);
         WatchNode? node = null;
         string? failed = null;

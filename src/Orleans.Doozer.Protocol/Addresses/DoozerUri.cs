@@ -22,7 +22,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     {
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
         {
-            throw new UsageException($"bad URI \"{text}\": it must start with {Prefix}, for example {Default}");
+            throw new FormatException($"bad URI \"{text}\": it must start with {Prefix}, for example {Default}");
         }
 
         var addresses = new List<ServerAddress>();
@@ -48,7 +48,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
 
         return addresses.Count > 0 || !string.IsNullOrEmpty(clusterName)
             ? new DoozerUri(addresses, string.IsNullOrEmpty(clusterName) ? null : clusterName, secretKey)
-            : throw new UsageException("bad URI: it has no address (ca=) and no cluster name (cn=)");
+            : throw new FormatException("bad URI: it has no address (ca=) and no cluster name (cn=)");
     }
 
     /// <summary>Lists the <c>ca</c> values without validating them. The list is empty if the text is not a Doozer URI.</summary>
@@ -65,10 +65,10 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
         .Select(parts => (parts[0], parts.ElementAtOrDefault(1)));
 
     private static ServerAddress ParseAddress(string value) => value.AsSpan().ContainsAny(',', ';')
-        ? throw new UsageException($"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {SplitList(value)}")
+        ? throw new FormatException($"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {SplitList(value)}")
         : ServerAddress.TryParse(value, out ServerAddress address)
             ? address
-            : throw new UsageException($"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
+            : throw new FormatException($"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
 
     // The message omits the text because it may contain part of the secret key.
     private static string Decode(string text)
@@ -77,7 +77,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
         {
             if (index + 2 >= text.Length || !char.IsAsciiHexDigit(text[index + 1]) || !char.IsAsciiHexDigit(text[index + 2]))
             {
-                throw new UsageException("bad URI: a '%' must be followed by two hexadecimal digits");
+                throw new FormatException("bad URI: a '%' must be followed by two hexadecimal digits");
             }
         }
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>The reason why connecting to one address failed.</summary>
-internal sealed record ConnectFailure(ServerAddress Address, string Reason)
+internal sealed record ConnectFailure(string Address, string Reason)
 {
     /// <summary>The timeout for connecting to a node, including the handshake.</summary>
     internal static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);

@@ -1,8 +1,7 @@
 namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>The server answered with an error code.</summary>
-internal sealed class ServerErrorException(int code, string message)
-    : CommandException(message, code == ServerError.RevisionMismatch ? RevisionMismatchExitCode : FailureExitCode)
+internal sealed class ServerErrorException(int code, string message) : CommandException(message)
 {
     internal int Code { get; } = code;
 

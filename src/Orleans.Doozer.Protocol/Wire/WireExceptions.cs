@@ -68,11 +68,3 @@ internal sealed class NotAdmittedException : CommandException
         return "it closed the connection without responding: " + cause;
     }
 }
-
-/// <summary>The addresses in a URI lead to two clusters.</summary>
-internal sealed class OtherStoreException : CommandException
-{
-    internal OtherStoreException(ServerAddress one, string cluster, ServerAddress other, string otherCluster)
-        : base($"{one} belongs to cluster {ServerError.Printable(cluster)} and {other} to cluster "
-            + $"{ServerError.Printable(otherCluster)}; list addresses of only one cluster") => IsFinal = true;
-}

@@ -104,7 +104,8 @@ internal sealed class QuotaRun(string uri, DoozerClient administrator, ClusterId
         var token = AccessToken.Create(name, identity);
         await administrator.CreateAsync(AccessEntry.PathOf(name), new AccessEntry(token.Key, [], [writable], false).ToString());
         DoozerClient[] clients =
-            [.. Enumerable.Range(0, count).Select(_ => DoozerClient.Connect(uri, new() { Identity = new() { Token = $"{token}" } }))];
+            [.. Enumerable.Range(0, count).Select(_ => DoozerClient.Connect(uri,
+                new() { Identity = new() { Token = $"{token}" } }))];
         _clients.AddRange(clients);
         await Task.WhenAll(clients.Select(client => client.RevisionAsync()));
         return clients;

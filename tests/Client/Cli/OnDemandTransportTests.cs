@@ -1,6 +1,6 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Tests.Support;
 using Google.Protobuf;
-using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
@@ -15,14 +15,14 @@ public sealed class OnDemandTransportTests
     {
         await using var proxy = new ScriptedPeer(Close);
         var identity = new IdentitySettings { Secret = (await CommandRun.OfAsync("secret")).Output.Trim() }.Open();
-        using TcpTransport transport = Create(DoozerUri.Parse(proxy.Uri) with { Identity = identity });
+        using CommandConnection transport = Create(DoozerUri.Parse(proxy.Uri) with { Identity = identity });
 
         for (int attempt = 0; attempt <= NotAdmittedException.MaxDisconnects; attempt++)
         {
             await Assert.ThrowsAsync<CannotConnectException>(() => transport.ConnectAsync([]));
         }
 
-        Assert.False(transport.Connection.Refused.IsCompleted);
+        Assert.False(transport.State.Refused.IsCompleted);
     }
 
     [Fact]
@@ -30,11 +30,11 @@ public sealed class OnDemandTransportTests
     {
         await using var own = new ScriptedPeer(Serve("own", 50), Close, Serve("own", 50)) { IsOld = false };
         await using var foreign = new ScriptedPeer(Serve("other", 7)) { IsOld = false };
-        using TcpTransport transport = await ConnectAndDisconnectAsync(own, foreign);
+        using CommandConnection transport = await ConnectAndDisconnectAsync(own, foreign);
 
         await Assert.ThrowsAsync<CannotConnectException>(() => transport.ConnectAsync([]));
 
-        Assert.False(transport.Connection.Refused.IsCompleted);
+        Assert.False(transport.State.Refused.IsCompleted);
         Assert.Equal("own", (await transport.ConnectAsync([])).Report.ClusterId);
     }
 
@@ -43,12 +43,12 @@ public sealed class OnDemandTransportTests
     {
         await using var replaced = new ScriptedPeer(Serve("own", 50), Serve("other", 7)) { IsOld = false };
         await using var foreign = new ScriptedPeer(Serve("other", 7)) { IsOld = false };
-        using TcpTransport transport = await ConnectAndDisconnectAsync(replaced, foreign);
+        using CommandConnection transport = await ConnectAndDisconnectAsync(replaced, foreign);
 
         var error = await Assert.ThrowsAsync<CommandException>(() => transport.ConnectAsync([]));
 
         Assert.True(error.IsFinal);
-        Assert.True(transport.Connection.Refused.IsCompleted);
+        Assert.True(transport.State.Refused.IsCompleted);
     }
 
     [Fact]
@@ -67,12 +67,13 @@ public sealed class OnDemandTransportTests
         Assert.Equal((0, "NODE", ""), (result.ExitCode, result.Output, result.Error));
     }
 
-    private static TcpTransport Create(DoozerUri uri) => new(uri, RetrySchedule.Default, new VirtualTime());
+    private static CommandConnection Create(DoozerUri uri) =>
+        new(uri, new(Stream.Null, Stream.Null, Stream.Null) { Time = new VirtualTime() });
 
-    private static async Task<TcpTransport> ConnectAndDisconnectAsync(ScriptedPeer first, ScriptedPeer second)
+    private static async Task<CommandConnection> ConnectAndDisconnectAsync(ScriptedPeer first, ScriptedPeer second)
     {
-        TcpTransport transport = Create(DoozerUri.Parse($"{first.Uri}&ca={second.Address}"));
-        (await transport.ConnectAsync([.. DoozerUri.Parse(second.Uri).Addresses])).Wire.Dispose();
+        CommandConnection transport = Create(DoozerUri.Parse($"{first.Uri}&ca={second.Address}"));
+        (await transport.ConnectAsync([second.Address])).Wire.Dispose();
         return transport;
     }
 

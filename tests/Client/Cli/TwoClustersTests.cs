@@ -24,9 +24,10 @@ public sealed class TwoClustersTests
 
         CommandResult result = await CommandRun.OfAsync(["-a", $"{one.Uri}&ca={two.Address}", .. line.Split(' ')]);
 
-        Assert.Equal(
-            (2, "", $"Error: {one.Address} belongs to cluster one and {two.Address} to cluster two; list addresses of only one cluster\n", 0),
-            (result.ExitCode, result.Output, result.Error, writes));
+        Assert.Equal((2, "", 0), (result.ExitCode, result.Output, writes));
+        Assert.EndsWith(
+            $"{one.Address} to one; {two.Address} to two; list the addresses of only one cluster\n",
+            result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

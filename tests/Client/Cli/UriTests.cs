@@ -51,12 +51,12 @@ public sealed class UriTests
     [InlineData("doozer:?ca=%zz")]
     [InlineData("doozer:?ca=a&sk=%4")]
     [InlineData("DOOZER:?ca=a")]
-    public void Parse_BadUri_IsRefused(string text) => Assert.Throws<UsageException>(() => DoozerUri.Parse(text));
+    public void Parse_BadUri_IsRefused(string text) => Assert.Throws<FormatException>(() => DoozerUri.Parse(text));
 
     [Fact]
     public void Parse_BadSecret_IsNotEchoedInTheMessage()
     {
-        var exception = Assert.Throws<UsageException>(() => DoozerUri.Parse("doozer:?ca=a&sk=hunter2%"));
+        var exception = Assert.Throws<FormatException>(() => DoozerUri.Parse("doozer:?ca=a&sk=hunter2%"));
 
         Assert.DoesNotContain("hunter2", exception.Message, StringComparison.Ordinal);
     }

@@ -2,30 +2,36 @@ namespace Orleans.Doozer.Client.Tests;
 
 public sealed class ClusterPinTests
 {
-    private readonly ClusterPin _pin = new();
+    private readonly ClusterPin _pin = new(requiredName: null);
 
     [Theory]
-    [InlineData("b", "one~5", nameof(ClusterRelation.Own))]
-    [InlineData("b", "one~9", nameof(ClusterRelation.Own))]
-    [InlineData("a", "one", nameof(ClusterRelation.Superseded))]
-    [InlineData("a", "two", nameof(ClusterRelation.Replacement))]
-    [InlineData("b", "two", nameof(ClusterRelation.Foreign))]
-    public void Relate_AfterTheFirstCluster_FollowsLineageAndAddress(string address, string cluster, string expected)
+    [InlineData("b", "one~5", true, false)]
+    [InlineData("b", "one~9", true, false)]
+    [InlineData("b", "", true, false)]
+    [InlineData("a", "one", false, false)]
+    [InlineData("a", "two", false, true)]
+    [InlineData("b", "two", false, false)]
+    public void Pin_AfterTheFirstCluster_FollowsLineageAndAddress(string address, string cluster, bool isOwn, bool mayReplace)
     {
-        Assert.Equal(ClusterRelation.Own, _pin.Classify(address, cluster));
+        var answer = Answer(address, cluster, revision: 1);
+        Assert.True(_pin.IsOwn(answer.Node));
 
         _pin.Accept("a", "one~5");
 
-        Assert.Equal(expected, _pin.Classify(address, cluster).ToString());
+        Assert.Equal((isOwn, mayReplace), (_pin.IsOwn(answer.Node), _pin.MayBeReplacement(answer)));
     }
 
     [Fact]
-    public void CheckReplacement_RevisionsWereBehindOnce_RejectsThatClusterPermanently()
+    public void TryReplace_RevisionsWereBehindOnce_RejectsThatClusterPermanently()
     {
         _pin.Accept("a", "one");
 
-        Assert.NotNull(_pin.CheckReplacement("a", "new", revision: new(9), seen: new(9)));
-        Assert.NotNull(_pin.CheckReplacement("a", "new", revision: new(10), seen: new(9)));
-        Assert.Null(_pin.CheckReplacement("a", "restored", revision: new(10), seen: new(9)));
+        Assert.False(_pin.TryReplace(Answer("a", "new", revision: 9), seen: new(9)));
+        Assert.False(_pin.MayBeReplacement(Answer("a", "new", revision: 10)));
+        Assert.True(_pin.TryReplace(Answer("a", "restored", revision: 10), seen: new(9)));
+        Assert.False(_pin.MayBeReplacement(Answer("a", "one", revision: 11)));
     }
+
+    private static NodeEndpoint Answer(string address, string cluster, long revision) =>
+        new(address, address) { Node = new(cluster, "local", "", new(revision), []) };
 }

@@ -21,7 +21,7 @@ public sealed class GatewayFinderTests : IDisposable
 
         var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => Finder("a", "b", "c").FindAsync(default));
 
-        Assert.Contains("a, c to 'local' (one); b to 'local' (two)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("a, c to one; b to two", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class GatewayFinderTests : IDisposable
         _answers["c"] = () => Task.FromException<ClusterTable>(new IOException("that node has not joined a cluster yet"));
 
         var found = Finder("a", "b", "c").FindAsync(default);
-        await _time.PassAsync(GatewayFinder.GracePeriod);
+        await _time.PassAsync(new ConnectionSettings(IsOnDemand: true).SurveyTime);
 
         Assert.Equal("one", (await found.WaitAsync(TestTimes.Hang)).ClusterId);
     }
@@ -53,27 +53,27 @@ public sealed class GatewayFinderTests : IDisposable
 
         _answers["a"] = Refuse;
         await Assert.ThrowsAsync<IOException>(() => finder.FindAsync(default));
-        Assert.Contains("b belongs to another cluster, 'local' (two)", Assert.Single(_log.Of("finder")), StringComparison.Ordinal);
+        Assert.Contains("b to two; a to one", Assert.Single(_log.Of("finder")), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task FindAgain_ClusterWasReplaced_UsesTheNewOneOnlyIfAllowed(bool goesOn)
+    public async Task FindAgain_ClusterWasReplaced_UsesTheNewOneOnlyIfAllowed(bool continues)
     {
         Answer("one", "a", "b");
-        var finder = Finder(goesOn, "a", "b");
+        var finder = Finder(continues, "a", "b");
         await finder.FindAsync(default);
 
         Answer("two", "a", "b");
 
-        if (goesOn)
+        if (continues)
         {
             Assert.Equal("two", (await finder.FindAsync(default)).ClusterId);
         }
         else
         {
-            await Assert.ThrowsAsync<IOException>(() => finder.FindAsync(default));
+            await Assert.ThrowsAsync<OrleansConfigurationException>(() => finder.FindAsync(default));
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class GatewayFinderTests : IDisposable
     {
         const string Recovered = "one~7";
         Answer("one", "a", "b");
-        var before = Finder(goesOn: true, "a", "b");
+        var before = Finder(continues: true, "a", "b");
         await before.FindAsync(default);
 
         Answer(Recovered, "b");
@@ -93,7 +93,7 @@ public sealed class GatewayFinderTests : IDisposable
 
         // A client that has seen the new cluster must not use old nodes that return while the new cluster is down.
         Answer("one", "a", "b");
-        await Assert.ThrowsAsync<IOException>(() => before.FindAsync(default));
+        await Assert.ThrowsAsync<NodeNotReadyException>(() => before.FindAsync(default));
         Assert.Empty(_log.Of("finder"));
     }
 
@@ -172,11 +172,11 @@ public sealed class GatewayFinderTests : IDisposable
         return _answers[node.Name]();
     }
 
-    private GatewayFinder Finder(params string[] nodes) => Finder(goesOn: true, nodes);
+    private GatewayFinder Finder(params string[] nodes) => Finder(continues: true, nodes);
 
-    private GatewayFinder Finder(bool goesOn, params string[] nodes) => new(
-        [.. nodes.Select(node => new NodeAddress(node, node))], ProbeNode, _log.CreateLogger("finder"), _time)
+    private GatewayFinder Finder(bool continues, params string[] nodes) => new(
+        [.. nodes.Select(node => new NodeAddress(node, node))], clusterName: null, ProbeNode, _log.CreateLogger("finder"), _time)
     {
-        ContinuesRevisions = (_, _) => Task.FromResult(goesOn),
+        GetRevisionAsync = (_, _) => Task.FromResult(new Revision(continues ? 1 : 0)),
     };
 }

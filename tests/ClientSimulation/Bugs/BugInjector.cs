@@ -18,6 +18,8 @@ internal sealed class BugInjector(InjectedBug bug)
         InjectedBug.WatchResumesOneRevisionLate or InjectedBug.ProbeTimeoutUncapped => ScenarioName.LostProbe,
         InjectedBug.MissedDueTimesDropped or InjectedBug.ClaimNotRenewed or InjectedBug.StoreTimeOverestimated =>
             ScenarioName.JobFailover,
+        InjectedBug.DeadlineNeverExpires or InjectedBug.ClosedConnectionNotReported or InjectedBug.SentWriteReportedAsUnsent
+            or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
         _ => ScenarioName.Mixed,
     };
 
@@ -46,6 +48,9 @@ internal sealed class BugInjector(InjectedBug bug)
 
     public TimeProvider ApplyToJobClock(TimeProvider clock) =>
         bug == InjectedBug.StoreTimeOverestimated ? new ScaledClock(clock, 1.01) : clock;
+
+    public TimeProvider ApplyToCallClock(TimeProvider clock) =>
+        bug == InjectedBug.DeadlineNeverExpires ? new ScaledClock(clock, 1e-9) : clock;
 
     public ScheduledJob Apply(ScheduledJob job) => bug switch
     {

@@ -37,4 +37,16 @@ internal enum InjectedBug
 
     /// <summary>The estimate of the store's time runs ahead, so runs start early.</summary>
     StoreTimeOverestimated,
+
+    /// <summary>A call's deadline does not advance.</summary>
+    DeadlineNeverExpires,
+
+    /// <summary>The policy does not learn that a connection has closed, so it does not reconnect.</summary>
+    ClosedConnectionNotReported,
+
+    /// <summary>A request whose connection closes counts as not sent.</summary>
+    SentWriteReportedAsUnsent,
+
+    /// <summary>The policy does not learn a node's cluster.</summary>
+    ClusterIdIgnored,
 }

@@ -48,7 +48,8 @@ internal sealed class LostQuorumScenario(World world) : Scenario
     private AppProcess Announce(Uri address)
     {
         var process = world.Launch(new());
-        var registration = new EndpointRegistration(Service, process.Client, process.Options, process.Machine, NullLogger.Instance);
+        var registration =
+            new EndpointRegistration(Service, process.Client, process.Options, process.Machine, NullLogger.Instance);
         process.Repeat(() => registration.KeepAsync([address], process.Stopping), isEndless: true);
         return process;
     }

@@ -6,6 +6,7 @@ internal enum ScenarioName
     PartitionedHolder,
     LostProbe,
     LostQuorum,
+    Connection,
     JobStaleClock,
     JobFailover,
     JobDaylightSaving,
@@ -18,6 +19,9 @@ internal abstract class Scenario
 {
     /// <summary>The wall clock time at which the run starts.</summary>
     public virtual DateTimeOffset Epoch => new(2026, 6, 1, 12, 0, 3, TimeSpan.Zero);
+
+    /// <summary>Whether the three real nodes run.</summary>
+    public virtual bool UsesNodes => true;
 
     /// <summary>The numbers of revisions that the nodes may keep. Each run picks one.</summary>
     public virtual int[] Histories => [8, 30, 1000];
@@ -37,6 +41,7 @@ internal abstract class Scenario
         ScenarioName.PartitionedHolder => new PartitionedHolderScenario(world),
         ScenarioName.LostProbe => new LostProbeScenario(world),
         ScenarioName.LostQuorum => new LostQuorumScenario(world),
+        ScenarioName.Connection => new ConnectionScenario(world),
         ScenarioName.JobStaleClock => new JobStaleClockScenario(world),
         ScenarioName.JobFailover => new JobFailoverScenario(world),
         ScenarioName.JobDaylightSaving => new JobDaylightSavingScenario(world),

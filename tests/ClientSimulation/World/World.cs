@@ -7,7 +7,6 @@ internal sealed class World
 {
     private static readonly TimeSpan AuditInterval = TimeSpan.FromMilliseconds(250);
     private readonly Scenario _scenario;
-    private readonly InjectedBug _bug;
     private readonly TextWriter? _trace;
     private readonly IDictionary<string, long> _totals;
     private DateTimeOffset _epoch;
@@ -16,7 +15,7 @@ internal sealed class World
 
     public World(int seed, ScenarioName scenario, InjectedBug bug, TextWriter? trace, IDictionary<string, long> totals)
     {
-        (Seed, Random, _bug, _trace, _totals) = (seed, new(seed), bug, trace, totals);
+        (Seed, Random, Bug, _trace, _totals) = (seed, new(seed), bug, trace, totals);
         _scenario = Scenario.Create(scenario, this);
         _epoch = _scenario.Epoch;
         History = Pick<int>(_scenario.Histories);
@@ -27,6 +26,8 @@ internal sealed class World
     }
 
     public int Seed { get; }
+
+    public InjectedBug Bug { get; }
 
     public Random Random { get; }
 
@@ -69,7 +70,7 @@ internal sealed class World
         Scheduler.After(TimeSpan.Zero, () =>
         {
             Scheduler.SeedSharedRandom(Random);
-            Array.ForEach(Nodes, node => node.Start());
+            Array.ForEach(_scenario.UsesNodes ? Nodes : [], node => node.Start());
             _scenario.Start();
             Audit();
         });
@@ -85,7 +86,7 @@ internal sealed class World
             WallClockOffset = TimeSpan.FromDays(hasClockSkew ? Random.Next(-1, 2) : 0),
             ClockRate = hasClockSkew ? 1 + ((Random.NextDouble() - 0.5) / 2000) : 1,
         };
-        Processes.Add(new(this, machine, options, new(_bug)));
+        Processes.Add(new(this, machine, options, new(Bug)));
         return Processes[^1];
     }
 

@@ -35,7 +35,8 @@ public sealed class TokenHealthTests(PrivateNode shared)
 
         var remedy = $"[^;]*quota of 0 bytes; nothing was changed; [^;]*'doozer access limit {_name} --quota SIZE'";
         await UntilReportedAsync(
-            host, HealthStatus.Degraded, $"a job cannot run{remedy}", $"cannot become the leader{remedy}", $"not announced{remedy}");
+            host, HealthStatus.Degraded, $"a job cannot run{remedy}", $"cannot become the leader{remedy}",
+            $"not announced{remedy}");
     }
 
     [Fact]
@@ -86,7 +87,7 @@ public sealed class TokenHealthTests(PrivateNode shared)
     }
 
     private static async Task<HealthReportEntry> CheckAsync(IHost host, string name) =>
-        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == name)).Entries[name];
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(each => each.Name == name)).Entries[name];
 
     private static async Task UntilReportedAsync(IHost host, HealthStatus status, params string[] patterns)
     {

@@ -233,7 +233,7 @@ internal sealed class JobScheduler(
                 : null;
         }
 
-        if (!job.IsPlanStored && application is not null && (job.State.Application != application || !HasOwnEnvironment(job.State)))
+        if (!job.IsPlanStored && application is not null && (IsOfAnother(job.State) || !HasOwnEnvironment(job.State)))
         {
             // This write is how an application that is already running learns that another one has the same job.
             return new(job.Name, job.Revision, Sign(job.State), null);

@@ -12,12 +12,11 @@ internal sealed class ConnectionRetry(
     : IClientConnectionRetryFilter
 {
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(10);
 
     // A shorter stall of this process cannot make a node appear unresponsive.
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(1);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-    private long? _loggedAt;
+    private readonly ConnectionReporter _reporter = new(connection, $"{gateways}", logger, time ?? TimeProvider.System);
 
     /// <inheritdoc/>
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
@@ -32,13 +31,7 @@ internal sealed class ConnectionRetry(
             ? $"{cause.Message}; this machine is overloaded, "
                 + $"and this program has waited {connection.StalledTime.TotalSeconds:0} s for CPU time"
             : cause.Message;
-        connection.Problem = $"there is no connection to the cluster at {gateways}: {reason}";
-        if (_loggedAt is not { } loggedAt || _time.GetElapsedTime(loggedAt) >= LogInterval)
-        {
-            _loggedAt = _time.GetTimestamp();
-            logger.Waiting(gateways, cause is NodeNotReadyException, reason);
-        }
-
+        _reporter.ReportFailure(reason, cause is NodeNotReadyException);
         await Task.Delay(RetryDelay, _time, cancellationToken).ConfigureAwait(false);
         return true;
     }

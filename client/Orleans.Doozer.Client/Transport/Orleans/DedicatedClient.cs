@@ -4,8 +4,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
-using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
@@ -26,54 +24,37 @@ internal sealed class DedicatedClient : IAsyncDisposable
 
     // Orleans waits this long (5 s by default) if the first gateway does not answer. The list may name a node that just failed.
     private static readonly TimeSpan InitialRefreshInterval = TimeSpan.FromMilliseconds(100);
-    private readonly IReadOnlyList<NodeAddress> _nodes;
-    private readonly DoozerClientOptions _options;
+    private readonly DoozerClientOptions _probing;
     private readonly ClusterIdentity? _identity;
     private readonly QuietLoggers _loggers;
-    private readonly ILogger _logger;
-    private readonly ILogger<ConnectionRetry> _retryLogger;
+    private readonly ConnectionReporter _reporter;
+    private readonly ConnectionRetry _retry;
     private readonly TimeProvider _time;
     private readonly GatewayFinder _finder;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _opening;
     private ServiceProvider? _services;
-    private bool _isConnected;
+    private volatile bool _hasGateway;
 
-    /// <exception cref="ArgumentException">The URI or the secret is invalid.</exception>
-    public DedicatedClient(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider? time)
+    /// <exception cref="FormatException">The URI or the secret is invalid.</exception>
+    public DedicatedClient(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(uri);
-        DoozerUri address;
-        try
-        {
-            address = ClusterAddress.Parse(uri);
-            _nodes = ClusterAddress.RegistersOf(address);
-            _identity = options.Identity.Open();
-        }
-        catch (FormatException exception)
-        {
-            throw new ArgumentException(exception.Message, exception);
-        }
-
-        (_options, _loggers) = (options, new(loggers));
-        (_logger, _time) = (loggers.CreateLogger<DoozerClient>(), time ?? TimeProvider.System);
-        Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {Nodes}" };
-        _retryLogger = loggers.CreateLogger<ConnectionRetry>();
-        _finder = new GatewayFinder(
-            _nodes, (node, onHello) => MembershipRegisterClient.QueryAsync(node, _identity, onHello), _logger)
-        {
-            ClusterName = address.ClusterName,
-            ContinuesRevisions = ContinuesRevisionsAsync,
-            Connected = OnConnected,
-        };
+        var address = ClusterAddress.Parse(uri);
+        (_identity, _loggers, _time) = (options.Identity.Open(), new(loggers), time);
+        _probing = new() { Store = options.Store, Identity = options.Identity, RequestTimeout = ProbeTimeout };
+        var logger = loggers.CreateLogger<DoozerClient>();
+        _finder = GatewayFinder.Create(ClusterAddress.RegistersOf(address), _identity, address.ClusterName, logger);
+        (_finder.GetRevisionAsync, _finder.Connector.Reported) = (GetRevisionAsync, OnReported);
+        Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_finder}" };
+        _reporter = new(Connection, $"{_finder}", logger, time);
+        _retry = new(Connection, _finder, loggers.CreateLogger<ConnectionRetry>(), time);
+        _finder.Connector.GetSeenRevision = () => Connection.GetLatestRevision();
         _ = Connection.MeasureStallsAsync();
         _opening = Task.Run(OpenAsync);
     }
 
     public ClusterConnection Connection { get; }
-
-    private string Nodes => string.Join(", ", _nodes.Select(node => node.Name));
 
     /// <summary>Gets the cluster's grain factory. It is available once the client is connected.</summary>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
@@ -108,14 +89,13 @@ internal sealed class DedicatedClient : IAsyncDisposable
 
     private async Task OpenAsync()
     {
-        var retry = new ConnectionRetry(Connection, _finder, _retryLogger, _time);
         while (true)
         {
             try
             {
                 var cluster = await _finder.FindAsync(_stop.Token).ConfigureAwait(false);
                 Advance(ConnectionStep.Found);
-                _services = CreateServices(cluster.ClusterName, retry);
+                _services = CreateServices(cluster.ClusterName);
                 var services = _services.GetServices<IHostedService>().ToList();
                 Advance(ConnectionStep.Prepared);
                 foreach (var service in services)
@@ -128,146 +108,81 @@ internal sealed class DedicatedClient : IAsyncDisposable
                     ConnectionOptions.DEFAULT_OPENCONNECTION_TIMEOUT;
                 _services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval =
                     new TypeManagementOptions().TypeMapRefreshInterval;
-                Connection.ClearRefusal();
-                Advance(ConnectionStep.Open);
+                _reporter.Report(new(IsConnected: true, []));
                 _opened.SetResult();
                 return;
             }
             catch (Exception exception) when (!_stop.IsCancellationRequested)
             {
                 await CloseAsync().ConfigureAwait(false);
-                if (!await retry.ShouldRetryConnectionAttempt(exception, _stop.Token).ConfigureAwait(false))
+                if (!await _retry.ShouldRetryConnectionAttempt(exception, _stop.Token).ConfigureAwait(false))
                 {
                     // The cluster is the wrong one or has another secret. An operator may fix that, so retries continue.
-                    Connection.Refuse(exception.Message);
-                    _logger.Refused(exception.Message);
+                    _reporter.Refuse(exception.Message);
                     await Task.Delay(WrongClusterDelay, _time, _stop.Token).ConfigureAwait(false);
                 }
-                else
-                {
-                    Connection.ClearRefusal();
-                }
             }
         }
     }
 
-    /// <summary>
-    /// Determines whether a replacement cluster's revisions continue above all that this client has seen, as they do after a
-    /// restore. Otherwise, acknowledged writes are missing there. The check runs before anything is written to that cluster.
-    /// </summary>
-    private async Task<bool> ContinuesRevisionsAsync(NodeAddress node, ClusterTable table)
+    /// <summary>Reads a replacement cluster's revision through a separate client, before anything is written there.</summary>
+    private async Task<Revision> GetRevisionAsync(string node, ClusterTable table)
     {
-        if (_finder.Pin.HasRejected(table.ClusterId)
-            || (Connection.OutageReason is null && _opened.Task.IsCompleted
-                && await IsPinnedClusterAliveAsync().ConfigureAwait(false)))
+        var ownName = _services?.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId ?? table.ClusterName;
+
+        // The pinned cluster may still serve through open gateway connections, although none of its registers answers.
+        var isOwnAlive = _hasGateway && await TryReadAsync(new(Grains, _probing)).ConfigureAwait(false) is not null;
+        if (isOwnAlive || table.ClusterName != ownName)
         {
-            return false;
+            throw new IOException($"{node} belongs to another cluster, '{table.ClusterName}' ({table.ClusterId})");
         }
 
-        var options = new DoozerClientOptions
-        {
-            Store = _options.Store,
-            Identity = _options.Identity,
-            RequestTimeout = ProbeTimeout,
-        };
-        var uri = $"doozer:?ca={Uri.EscapeDataString(node.Name)}";
-        var other = DoozerClient.Connect(uri, options, NullLoggerFactory.Instance, _time);
-        await using (other.ConfigureAwait(false))
-        {
-            try
-            {
-                var revision = await other.RevisionAsync(cancellationToken: _stop.Token).ConfigureAwait(false);
-                if (_finder.Pin.CheckReplacement(node.Name, table.ClusterId, revision, Connection.GetLatestRevision())
-                    is not { } problem)
-                {
-                    _logger.Replaced(Nodes, table.ClusterId);
-                    return true;
-                }
+        var other = DoozerClient.Connect($"doozer:?ca={Uri.EscapeDataString(node)}", _probing, NullLoggerFactory.Instance, _time);
+        return await TryReadAsync(other).ConfigureAwait(false) ?? throw new IOException($"the cluster at {node} does not answer");
 
-                Connection.Refuse(problem);
-                _logger.Refused(problem);
-                return false;
-            }
-            catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
-            {
-                throw new IOException(exception.Message, exception);
-            }
+        async Task<Revision?> TryReadAsync(DoozerClient client)
+        {
+            await using var closing = client.ConfigureAwait(false);
+            Task<Revision> reading = client.RevisionAsync(cancellationToken: _stop.Token);
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return reading.IsCompletedSuccessfully ? reading.Result : null;
         }
     }
 
-    /// <summary>
-    /// Checks whether the pinned cluster still answers. Orleans does not report a lost gateway if its node restarts quickly.
-    /// </summary>
-    private async Task<bool> IsPinnedClusterAliveAsync()
-    {
-        var answer = Connection.CheckQuorum();
-        var first = await Task.WhenAny(answer, Task.Delay(ProbeTimeout, _time, _stop.Token)).ConfigureAwait(false);
-        return first == answer && await answer.ConfigureAwait(false);
-    }
-
-    private ServiceProvider CreateServices(string clusterName, ConnectionRetry retry)
+    private ServiceProvider CreateServices(string clusterName)
     {
         var services = new ServiceCollection();
         services.AddSingleton<ILoggerFactory>(_loggers);
         services.AddOrleansClient(client => client.UseGateways(_ => _finder, clusterName, _identity));
         services.Configure<ConnectionOptions>(options => options.OpenConnectionTimeout = InitialConnectTimeout);
         services.Configure<TypeManagementOptions>(options => options.TypeMapRefreshInterval = InitialRefreshInterval);
-        services.AddSingleton<IClientConnectionRetryFilter>(retry);
-        services.AddSingleton<GatewayCountChangedHandler>((_, gateways) =>
-        {
-            Connection.OnGatewayCountChanged(gateways);
-            OnGatewayCountChanged(gateways);
-        });
+        services.AddSingleton<IClientConnectionRetryFilter>(_retry);
+        services.AddSingleton<GatewayCountChangedHandler>((_, gateways) => OnGatewayCountChanged(gateways));
         return services.BuildServiceProvider();
     }
 
     private void Advance(ConnectionStep step) => Connection.Advance(step, _time.GetTimestamp());
 
+    /// <summary>Orleans connects to gateways on demand, so its last connection may close while other nodes are healthy.</summary>
     private void OnGatewayCountChanged(GatewayCountChangedEventArgs gateways)
     {
-        if (_stop.IsCancellationRequested || gateways.NumberOfConnectedGateways >= gateways.PreviousNumberOfConnectedGateways)
+        Connection.OnGatewayCountChanged(gateways);
+        Advance(ConnectionStep.Reached);
+        _hasGateway = gateways.NumberOfConnectedGateways > 0;
+        if (!_hasGateway && !_stop.IsCancellationRequested)
         {
-            return;
-        }
-
-        // Orleans also counts connections to gateways that turn out to be another cluster's.
-        if (gateways.NumberOfConnectedGateways == 0 && Interlocked.Exchange(ref _isConnected, false))
-        {
-            _ = CheckForOutageAsync();
+            _ = _finder.AskAsync(asksAll: true);
         }
     }
 
-    /// <summary>
-    /// Checks whether the cluster is really unreachable. Orleans connects to gateways on demand, so its last connection may close
-    /// while other nodes are healthy, for example after they have restarted.
-    /// </summary>
-    private async Task CheckForOutageAsync()
+    /// <summary>Passes on what the registers report. While a gateway serves, only another cluster is a reason to fail.</summary>
+    private void OnReported(ConnectionStatus status)
     {
-        var isReachable = await _finder.IsAnyNodeReachableAsync().ConfigureAwait(false);
-        if (Volatile.Read(ref _isConnected) || _stop.IsCancellationRequested)
+        var isOutage = !_hasGateway && !status.HasWaitingNode;
+        var matters = status.IsConnected || isOutage || status.Refusal?.Node is not null;
+        if (matters && _opened.Task.IsCompleted && !_stop.IsCancellationRequested)
         {
-            return;
-        }
-
-        if (isReachable)
-        {
-            Volatile.Write(ref _isConnected, true);
-        }
-        else
-        {
-            Connection.OutageReason = $"the cluster at {Nodes} is unreachable";
-            _logger.Lost(Nodes);
-        }
-    }
-
-    private void OnConnected()
-    {
-        if (!Interlocked.Exchange(ref _isConnected, true))
-        {
-            Advance(ConnectionStep.Reached);
-            Connection.OutageReason = null;
-            Connection.ClearRefusal();
-            _logger.Connected(Nodes);
+            _reporter.Report(status);
         }
     }
 }

@@ -6,14 +6,22 @@ using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
-/// <summary>The description of a cluster that a node's membership register returns.</summary>
-/// <param name="ClusterId">The id of the node's cluster.</param>
-/// <param name="ClusterName">The name of the node's cluster.</param>
-/// <param name="Gateways">The gateways that accept Orleans clients.</param>
-/// <param name="Registers">The addresses of the cluster's membership registers.</param>
+/// <summary>A membership register's description of its cluster. The members are the addresses of all registers.</summary>
 internal sealed record ClusterTable(
-    string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<NodeAddress> Registers)
+    string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<(string Node, string Address)> Members)
+    : NodeInfo(ClusterId, ClusterName, "", null, Members), INodeLink
 {
+    NodeInfo INodeLink.Node => this;
+
+    bool INodeLink.IsOpen => false;
+
+    // A query has no connection that could break while the policy holds its answer.
+    Task INodeLink.Closed => new TaskCompletionSource().Task;
+
+    void IDisposable.Dispose()
+    {
+    }
+
     /// <summary>Determines whether a gateway belongs to this cluster.</summary>
     public bool ContainsGateway(EndPoint? gateway) => gateway is IPEndPoint wanted
         && Gateways.Any(uri => uri.ToGatewayAddress() is { Endpoint: { } listed }
@@ -81,7 +89,7 @@ internal static class MembershipRegisterClient
             hello.ClusterId,
             hello.ClusterName,
             [.. state.Rows.Where(row => row is { Status: Active, ProxyPort: not 0 }).Select(Gateway)],
-            [.. state.Acceptors.Select(peer => new NodeAddress(peer.Address, peer.Address))]);
+            [.. state.Acceptors.Select(peer => ("", peer.Address))]);
     }
 
     private static async Task<RegisterAnswer?> ExchangeAsync(Stream stream, string kind, CancellationToken cancellationToken)

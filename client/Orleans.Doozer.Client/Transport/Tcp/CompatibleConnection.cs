@@ -91,12 +91,11 @@ internal sealed class CompatibleConnection(WireConnection wire, TimeProvider tim
         var request = new Request { Verb = DoozerVerb.Status };
         var status = await wire.CallAsync(request, StatusTimeout, time, cancellationToken).ConfigureAwait(false);
         var report = Parse(status);
-        var problem = status.Reason == (int)DoozerErrorCode.LimitExceeded ? new NotServingException(status.ErrDetail)
-            : !AllowsUnjoinedNode && NotServingException.IsReportedBy(report) ? new NotServingException(report)
-            : null;
-        if (problem is not null)
+        var isFull = status.Reason == (int)DoozerErrorCode.LimitExceeded;
+        if (isFull || (!AllowsUnjoinedNode && NotServingException.IsReportedBy(report)))
         {
             wire.Dispose();
+            NotServingException problem = isFull ? new(status.ErrDetail) : new(report);
             throw new NotSentException(problem.Message, problem);
         }
 

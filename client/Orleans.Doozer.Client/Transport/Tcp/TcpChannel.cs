@@ -11,10 +11,10 @@ namespace Orleans.Doozer;
 /// <summary>A channel over one connection to a node's client port. The connection detects an unresponsive node.</summary>
 /// <param name="wire">The connection.</param>
 /// <param name="route">The node's response to the initial ROUTE request.</param>
-/// <param name="openConnection">Opens another connection to the same node and store.</param>
+/// <param name="openConnection">Opens another connection to the same node and store; null for none.</param>
 internal sealed class TcpChannel(
-    WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>> openConnection)
-    : IStoreChannel, IWatchChannel, IDisposable
+    WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>>? openConnection)
+    : INodeChannel
 {
     // The delay before a request that a lock depends on is hedged on a second connection, and the timeout of the hedged request.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(100);
@@ -29,39 +29,33 @@ internal sealed class TcpChannel(
     public WireConnection Wire => wire;
 
     /// <summary>Gets what the node reported when the connection was opened.</summary>
-    public RouteAnswer NodeInfo => route;
+    public NodeInfo Node { get; } = new(
+        route.ClusterId, route.ClusterName, route.Node, new(route.Revision),
+        [.. route.Nodes.Where(node => node.Address.Length > 0).Select(node => (node.Node, node.Address))]);
+
+    public bool IsOpen => wire.IsOpen;
+
+    public Task Closed => wire.Closed;
+
+    public (bool IsSuspected, long ReceivedAt) Liveness => (wire.IsSuspected, wire.LastReceivedAt);
+
+    public bool HasLargeTransfer => wire.HasLargeTransfer;
 
     /// <summary>Gets the adapter for nodes of any version that all calls go through, or null to call the node directly.</summary>
     public CompatibleConnection? Compatible { get; init; }
 
-    /// <summary>Selects the store on a new connection, and learns the node's cluster.</summary>
+    /// <summary>Selects the URI's store on a new connection, and learns the node's cluster.</summary>
     /// <exception cref="DoozerException">The node has another store, or denies access.</exception>
     public static async Task<TcpChannel> OpenAsync(
-        WireConnection wire, string store, Func<CancellationToken, Task<WireConnection>> openConnection,
-        CancellationToken cancellationToken) =>
-        new(wire, await SelectStoreAsync(wire, store, cancellationToken).ConfigureAwait(false), async token =>
-        {
-            var extraConnection = await openConnection(token).ConfigureAwait(false);
-            try
-            {
-                await SelectStoreAsync(extraConnection, store, token).ConfigureAwait(false);
-                return extraConnection;
-            }
-            catch
-            {
-                extraConnection.Dispose();
-                throw;
-            }
-        });
-
-    private static async Task<RouteAnswer> SelectStoreAsync(
-        WireConnection wire, string store, CancellationToken cancellationToken)
+        WireConnection wire, DoozerUri uri, TimeProvider time, CancellationToken cancellationToken)
     {
-        var request = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = store }.ToByteString() };
+        var request = new Request { Verb = DoozerVerb.Route, Value = new RouteCall { Store = uri.Store }.ToByteString() };
         var response = await wire.CallAsync(request, cancellationToken).ConfigureAwait(false);
         return TcpMessages.ToStatus(response) is { Error: not DoozerErrorCode.None } refusal
             ? throw DoozerException.From(refusal.Error, refusal.Detail)
-            : RouteAnswer.Parser.ParseFrom(response.Value);
+            : new(wire, RouteAnswer.Parser.ParseFrom(response.Value), Reopen);
+
+        Task<WireConnection> Reopen(CancellationToken token) => WireConnection.OpenAsync(uri, wire.Address, token, time);
     }
 
     public void Dispose() => wire.Dispose();
@@ -109,7 +103,7 @@ internal sealed class TcpChannel(
         }
 
         // The batch fails as a whole. If any request was sent, all must be treated as possibly applied.
-        var isUnsent = lost.Count == calls.Length && lost.TrueForAll(exception => exception is NotSentException);
+        var isUnsent = lost.Count == calls.Length && !lost.Exists(RetriedCall<WriteReply>.WasSent);
         throw isUnsent ? lost[0] : new IOException(lost[0].Message, lost[0]);
     }
 
@@ -241,7 +235,7 @@ internal sealed class TcpChannel(
         {
             return await Get(new(path, DoozerRead.At(revision)), CancellationToken.None).ConfigureAwait(false);
         }
-        catch (NotSentException exception)
+        catch (Exception exception) when (!RetriedCall<WriteReply>.WasSent(exception))
         {
             // Only the read was not sent. The caller must not conclude that the transaction had no effect.
             throw new IOException($"'{path}' could not be read after the transaction: {exception.Message}", exception);
@@ -280,7 +274,7 @@ internal sealed class TcpChannel(
         var first = CallAsync(verb, call, cancellationToken);
         var isBehind = await Task.WhenAny(first, Task.Delay(HedgeDelay, cancellationToken)).ConfigureAwait(false) != first
             && (wire.HasLargeTransfer || wire.LastReceivedAt > sent);
-        if (!isBehind || Compatible is not null)
+        if (!isBehind || openConnection is null)
         {
             return await first.ConfigureAwait(false);
         }

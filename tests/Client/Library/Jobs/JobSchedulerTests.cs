@@ -240,7 +240,8 @@ public sealed class JobSchedulerTests
     }
 
     private static JobScheduler NewScheduler(string application, string? cron = null, string? environment = null) => new(
-        new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } }, new Random(1), application, environment);
+        new Dictionary<string, JobPlan> { [Name] = AtTwo with { Cron = cron ?? AtTwo.Cron } },
+        new Random(1), application, environment);
 
     private (JobScheduler Board, JobState State) Start(JobPlan plan)
     {

@@ -1,0 +1,174 @@
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Calls;
+
+/// <summary>
+/// Sends protocol requests that <see cref="IDoozer"/> cannot express, such as STATUS, SNAPSHOT and HISTORY. A node's error is
+/// returned as a response. Because a raw request may wait indefinitely, the timeout limits an outage and not the call.
+/// </summary>
+internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTimeout, TimeProvider time) : IDisposable
+{
+    // A node without a majority reports that sooner.
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+
+    // A node that kept a long poll open for this long was serving, so a later break begins a new outage.
+    private static readonly TimeSpan ServedAfter = TimeSpan.FromSeconds(2);
+
+    // This request is never sent itself, because the connection keeps a recent response.
+    private static readonly Request RecentStatus = new() { Verb = DoozerVerb.Status };
+
+    // Pipelined requests share one outage, so that they do not multiply the attempts to connect.
+    private readonly SemaphoreSlim reconnecting = new(1, 1);
+    private volatile Outage? outage;
+
+    /// <summary>Sends a request until a node answers. A write moves on from nodes that are read-only.</summary>
+    /// <exception cref="CommandException">No node could be used, or the outcome of a write is unknown.</exception>
+    internal Task<Response> CallAsync(Request request, CancellationToken cancellationToken) =>
+        new Call(this, connection, request, time, cancellationToken).RunAsync();
+
+    /// <summary>Connects, and returns the node's response to a recent STATUS.</summary>
+    internal Task<Response> GetStatusAsync(CancellationToken cancellationToken) => CallAsync(RecentStatus, cancellationToken);
+
+    /// <inheritdoc/>
+    public void Dispose() => reconnecting.Dispose();
+
+    /// <summary>Only a transaction has an id with which the store detects a repetition.</summary>
+    private static bool IsUnsafeToRepeat(Request sent) => sent.Verb is DoozerVerb.Set or DoozerVerb.Delete or DoozerVerb.Nop;
+
+    private static bool IsWrite(Request request) => request.Verb == DoozerVerb.Transaction || IsUnsafeToRepeat(request);
+
+    private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State))).Tried = tried;
+
+    private async Task<CompatibleConnection> ConnectAsync(List<string> readOnly, CancellationToken cancellationToken)
+    {
+        await reconnecting.WaitAsync(cancellationToken);
+        try
+        {
+            while (true)
+            {
+                await BackOffAsync(cancellationToken);
+                try
+                {
+                    return await connection.ConnectAsync(readOnly).WaitAsync(cancellationToken);
+                }
+                catch (CannotConnectException exception) when (connection.HasReachedNode && readOnly.Count == 0)
+                {
+                    Fail(string.Join(", ", exception.Failures));
+                }
+            }
+        }
+        finally
+        {
+            reconnecting.Release();
+        }
+    }
+
+    /// <summary>Pauses before each attempt of an outage but the first.</summary>
+    private async Task BackOffAsync(CancellationToken cancellationToken)
+    {
+        if (connection.IsOpen || outage is not { } current)
+        {
+            return;
+        }
+
+        int attempt = current.Attempts++;
+        if (attempt > 0)
+        {
+            await connection.State.Retry.PauseAsync(attempt - 1, current.Limit.Remaining, time, cancellationToken);
+        }
+
+        if (attempt > 0 && current.Limit.IsExpired)
+        {
+            throw new CommandException($"connection lost: no answer for {outageTimeout.TotalSeconds:0} s; tried {current.Tried}");
+        }
+    }
+
+    /// <summary>The time since the last answer.</summary>
+    private sealed record Outage(CallDeadline Limit)
+    {
+        public int Attempts { get; set; }
+
+        public string Tried { get; set; } = "";
+    }
+
+    private sealed class Call(
+        RawCaller caller, CommandConnection connection, Request request, TimeProvider time, CancellationToken cancellationToken)
+        : RetriedCall<Response>(IsWrite(request))
+    {
+        private readonly List<string> readOnly = [];
+        private CompatibleConnection node = null!;
+        private long sentAt;
+
+        protected override async ValueTask PrepareAsync(int attempt)
+        {
+            node = await caller.ConnectAsync(readOnly, cancellationToken);
+            connection.RequireCurrentRevision(request);
+            cancellationToken.ThrowIfCancellationRequested();
+            sentAt = time.GetTimestamp();
+        }
+
+        protected override Task<Response> SendAsync(int attempt)
+        {
+            bool isUnbounded = request.HasRev || request.Verb == DoozerVerb.Snapshot || IsUnsafeToRepeat(request);
+            TimeSpan timeout = isUnbounded ? Timeout.InfiniteTimeSpan : AnswerTimeout;
+            return ReferenceEquals(request, RecentStatus)
+                ? node.GetStatusAsync(cancellationToken)
+                : node.CallAsync(request, timeout, cancellationToken);
+        }
+
+        protected override DoozerErrorCode ErrorOf(Response reply) => TcpMessages.ToStatus(reply).Error;
+
+        protected override bool OnReply(Response reply, bool settles)
+        {
+            caller.outage = null;
+            if (IsWrite(request) && reply.ErrCode == ServerError.ReadOnly)
+            {
+                readOnly.Add($"{node.Wire.Address}");
+                node.Wire.Dispose();
+                return false;
+            }
+
+            // A command reports a node's error instead of retrying, unless that would hide an unknown outcome.
+            return settles || !MayHaveHappened ? true : throw ServerError.From(request, reply);
+        }
+
+        protected override bool OnLost(int attempt, Exception loss)
+        {
+            if (loss is not (ConnectionLostException or TimeoutException or NotSentException)
+                || (MayHaveHappened && IsUnsafeToRepeat(request)))
+            {
+                return false;
+            }
+
+            // After a timeout, this also moves the node's other requests elsewhere.
+            node.Wire.Dispose();
+            if (request.Verb is DoozerVerb.Wait or DoozerVerb.Follow && time.GetElapsedTime(sentAt) >= ServedAfter)
+            {
+                caller.outage = null;
+                connection.Notice.Reset();
+            }
+
+            bool isSilent = loss is TimeoutException || node.Wire.WasUnresponsive;
+            caller.Fail($"{node.Wire.Address} ({(isSilent ? "unresponsive" : ConnectFailure.Describe(loss))})");
+            return true;
+        }
+
+        protected override Exception? ExplainFailedWrite(Exception failure)
+        {
+            string refusal = ServerError.From(request, new Response { ErrCode = ServerError.ReadOnly }).Message;
+            string tried = string.Join(", ", readOnly);
+            return failure switch
+            {
+                OperationCanceledException when MayHaveHappened =>
+                    new OutcomeUnknownException("interrupted before the response arrived"),
+                CommandException or ConnectionLostException when MayHaveHappened => new OutcomeUnknownException(failure.Message),
+                CannotConnectException { Failures: [] } => new ServerErrorException(ServerError.ReadOnly, refusal),
+                CannotConnectException rest when readOnly.Count > 0 => new CommandException(
+                    $"{refusal}; tried {tried}, and could not connect to {string.Join(", ", rest.Failures)}"),
+                _ => null,
+            };
+        }
+    }
+}
