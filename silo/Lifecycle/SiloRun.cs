@@ -10,6 +10,7 @@ using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Viewer;
 using Orleans.Runtime.MembershipService;
 using Orleans.Serialization;
@@ -194,6 +195,7 @@ internal sealed class SiloRun(
             builder.Services.AddSingleton(names).AddHostedService<NamePublisher>();
         }
 
+        builder.Services.AddSingleton<IResumeCheck>(new RegisterResumeCheck(register));
         AddHostHooks(builder, register);
         builder.Services.AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
@@ -235,7 +237,6 @@ internal sealed class SiloRun(
                 () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
             {
                 FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,
-                MayResume = register.CheckAfterPauseAsync,
                 IsUnresponsive = register.IsUnresponsive,
                 GetRejectionReason = register.GetRejectionReason,
                 OtherClusterAt = register.OtherClusterAt,

@@ -42,7 +42,8 @@ internal static class AuthorName
     public static bool IsValidInLog(string name) => name.Length is > 0 and <= MaxLength
         && !name.AsSpan().ContainsAnyInRange('\0', '\u001F') && !name.AsSpan().ContainsAnyInRange('\u007F', '\u009F');
 
-    private static bool HasReservedPrefix(string name) => IsOfToken(name) || name.StartsWith(WebUiPrefix, StringComparison.Ordinal);
+    private static bool HasReservedPrefix(string name) =>
+        IsOfToken(name) || name.StartsWith(WebUiPrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Trims and truncates a name, and replaces characters that could alter a terminal's or page's output. Returns null if the

@@ -32,7 +32,16 @@ public sealed class LeadershipTransfer(ConsensusTimes times)
     }
 
     /// <summary>Notes that no proposal is in flight. Returns true if the offer is to be sent now.</summary>
-    public bool TryOffer() => IsActive && !IsOffered && (IsOffered = true);
+    public bool TryOffer()
+    {
+        if (!IsActive || IsOffered)
+        {
+            return false;
+        }
+
+        IsOffered = true;
+        return true;
+    }
 
     /// <summary>Abandons a transfer that timed out. Each attempt delays writes, so retries back off exponentially.</summary>
     public void Tick(long nowMs)

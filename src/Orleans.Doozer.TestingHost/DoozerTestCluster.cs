@@ -92,8 +92,11 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     {
         DoozerTestNode? leader = null;
         await UntilAsync(
-            () => (leader = Nodes.FirstOrDefault(node => node.IsLeader)) is not null
-                && Nodes.All(node => node.Leader == leader.Id),
+            () =>
+            {
+                leader = Nodes.FirstOrDefault(node => node.IsLeader);
+                return leader is not null && Nodes.All(node => node.Leader == leader.Id);
+            },
             "the nodes do not agree on a leader", cancellationToken);
         return leader!;
     }

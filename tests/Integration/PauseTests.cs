@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Integration.Tests;
 
@@ -12,29 +12,36 @@ public sealed class PauseTests
     [Fact]
     public async Task Write_AfterALongPause_IsAcknowledgedOnlyIfThePeersAllowTheNodeToResume()
     {
-        var (time, mayResume, asked) = (new JumpingTime(), true, 0);
-        var hooks = new HostHooks(() => [], () => [])
-        {
-            MayResume = () =>
-            {
-                Interlocked.Increment(ref asked);
-                return Task.FromResult(Volatile.Read(ref mayResume));
-            },
-        };
+        var (time, check) = (new JumpingTime(), new ResumeCheck());
         await using var cluster = await TestCluster.StartAsync(
-            1, options => options.ConfigureSilo = silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton(hooks));
+            1,
+            options => options.ConfigureSilo =
+                silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton<IResumeCheck>(check));
         var store = cluster.Node(0).Store;
 
         time.Jump();
         Assert.Equal(DoozerErrorCode.None, await WriteAsync());
-        Assert.NotEqual(0, asked);
+        Assert.True(check.WasAsked);
 
-        Volatile.Write(ref mayResume, false);
+        check.Allows = false;
         time.Jump();
         Assert.NotEqual(DoozerErrorCode.None, await WriteAsync());
 
         async Task<DoozerErrorCode> WriteAsync() =>
             (await store.WriteAsync(new(store.NewRequestId(), WriteKind.Set, "/f", default, Revision.Clobber), default)).Error;
+    }
+
+    private sealed class ResumeCheck : IResumeCheck
+    {
+        public bool Allows { get; set; } = true;
+
+        public bool WasAsked { get; private set; }
+
+        public Task<bool> MayResumeAsync()
+        {
+            WasAsked = true;
+            return Task.FromResult(Allows);
+        }
     }
 
     private sealed class JumpingTime : TimeProvider

@@ -33,7 +33,8 @@ internal sealed record TokenLimits(long? Quota = null, long? Rate = null)
     public static TokenLimits? Parse(ReadOnlySpan<byte> content)
     {
         var limits = None;
-        var lines = Encoding.UTF8.GetString(content).Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var lines = Encoding.UTF8.GetString(content).Split('\n',
+            StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         foreach (var line in lines)
         {
             limits = limits?.With(line);

@@ -28,10 +28,15 @@ internal static class IdentityRules
     public static bool MayStartWithWarnings(bool hasCluster) => hasCluster;
 
     /// <summary>Decides how a node finds its cluster, given its data, <c>-a</c> and <c>-b</c>.</summary>
-    public static ClusterSource ChooseSource(bool hasCluster, bool hasNodeList, bool hasBootCluster) =>
-        hasNodeList ? ClusterSource.NodeList
-        : hasBootCluster && !hasCluster ? ClusterSource.BootCluster
-        : ClusterSource.Self;
+    public static ClusterSource ChooseSource(bool hasCluster, bool hasNodeList, bool hasBootCluster)
+    {
+        if (hasNodeList)
+        {
+            return ClusterSource.NodeList;
+        }
+
+        return hasBootCluster && !hasCluster ? ClusterSource.BootCluster : ClusterSource.Self;
+    }
 
     /// <summary>Determines whether a node is the bootstrap node. One that crashed while joining never becomes it.</summary>
     public static bool IsBootstrapNode(bool hasBootstrapRecord, bool hasCluster, bool mustJoin) =>
@@ -46,11 +51,21 @@ internal static class IdentityRules
     /// least one sees the other, so a name never gets two clusters, even if nodes crash or the name's file is deleted. The
     /// <paramref name="published"/> nodes must be read before <paramref name="first"/>, the node that took the name.
     /// </remarks>
-    public static NamingStep ClaimName(string self, IReadOnlyCollection<string> published, string? first) =>
-        published.Any(node => node != self) || (first is not null && first != self)
-            ? published.Contains(self) ? NamingStep.Withdraw : NamingStep.Join
-        : first is null ? NamingStep.TakeName
-        : published.Contains(self) ? NamingStep.Bootstrap : NamingStep.Publish;
+    public static NamingStep ClaimName(string self, IReadOnlyCollection<string> published, string? first)
+    {
+        var hasPublished = published.Contains(self);
+        if (published.Any(node => node != self) || (first is not null && first != self))
+        {
+            return hasPublished ? NamingStep.Withdraw : NamingStep.Join;
+        }
+
+        if (first is null)
+        {
+            return NamingStep.TakeName;
+        }
+
+        return hasPublished ? NamingStep.Bootstrap : NamingStep.Publish;
+    }
 
     /// <summary>Determines whether an empty node may promise to support a bootstrap candidate, or be one.</summary>
     /// <remarks>A cluster that expects a member here shows that the disk was replaced, and must not be abandoned.</remarks>
@@ -69,14 +84,29 @@ internal static class IdentityRules
     {
         var members = list.Where(address => facts.ClusterAt(address) is { } cluster
             && !facts.Answers.Values.Any(other => ClusterIncarnation.Succeeds(other.ClusterId, cluster))).ToList();
+        if (members.Count > 0)
+        {
+            return (BootstrapStep.Join, members);
+        }
+
+        if (!list.Any(facts.IsOwn))
+        {
+            return (BootstrapStep.AwaitCluster, list);
+        }
+
         var silent = list.Where(address => !facts.Answers.ContainsKey(address)).ToList();
+        if (silent.Count > 0)
+        {
+            return (BootstrapStep.AwaitAnswers, silent);
+        }
+
+        if (!facts.IsOwn(list[0]))
+        {
+            return (BootstrapStep.AwaitCandidate, [list[0]]);
+        }
+
         var rivals = facts.Rivals.Select(rival => rival.Address).Distinct().ToList();
-        return members.Count > 0 ? (BootstrapStep.Join, members)
-            : !list.Any(facts.IsOwn) ? (BootstrapStep.AwaitCluster, list)
-            : silent.Count > 0 ? (BootstrapStep.AwaitAnswers, silent)
-            : !facts.IsOwn(list[0]) ? (BootstrapStep.AwaitCandidate, [list[0]])
-            : rivals.Count > 0 ? (BootstrapStep.AwaitCandidate, rivals)
-            : (BootstrapStep.Bootstrap, list);
+        return rivals.Count > 0 ? (BootstrapStep.AwaitCandidate, rivals) : (BootstrapStep.Bootstrap, list);
     }
 
     /// <summary>
@@ -84,10 +114,16 @@ internal static class IdentityRules
     /// then asks every node for its promise. Of two candidates that wait for each other, the lower id continues.
     /// </summary>
     public static (bool IsCandidate, bool Bootstraps) Announce(
-        BootstrapStep step, BootstrapFacts facts, bool isCandidate, bool hasAsked) =>
-        step == BootstrapStep.Bootstrap ? (true, isCandidate && hasAsked)
-        : (isCandidate && step == BootstrapStep.AwaitCandidate
-            && facts.Rivals.All(rival => rival.Node.CompareTo(facts.Self) > 0), false);
+        BootstrapStep step, BootstrapFacts facts, bool isCandidate, bool hasAsked)
+    {
+        if (step == BootstrapStep.Bootstrap)
+        {
+            return (true, isCandidate && hasAsked);
+        }
+
+        var hasLowestId = facts.Rivals.All(rival => rival.Node.CompareTo(facts.Self) > 0);
+        return (isCandidate && step == BootstrapStep.AwaitCandidate && hasLowestId, false);
+    }
 
     /// <summary>Chooses the node to join when nodes of several clusters answer.</summary>
     public static PeerFacts ChooseCluster(IReadOnlyList<PeerFacts> peers) => ClusterSide.Group(peers)
@@ -156,10 +192,15 @@ internal static class IdentityRules
     /// If the running cluster was restored too, every node was probably given the option. A service manager would retry until the
     /// first node is down and then create a second cluster, so that refusal is permanent.
     /// </remarks>
-    public static IdentityDecision Restore(IReadOnlyList<PeerFacts> peers) =>
-        peers.FirstOrDefault(peer => peer.Cluster.Id.IsRestored) is { } restored ? new(Fence, RestoredTwice, restored)
-        : peers.Count > 0 ? new(Refuse, ClusterIsRunning, peers[0])
-        : IdentityDecision.Continue;
+    public static IdentityDecision Restore(IReadOnlyList<PeerFacts> peers)
+    {
+        if (peers.FirstOrDefault(peer => peer.Cluster.Id.IsRestored) is { } restored)
+        {
+            return new(Fence, RestoredTwice, restored);
+        }
+
+        return peers.Count > 0 ? new(Refuse, ClusterIsRunning, peers[0]) : IdentityDecision.Continue;
+    }
 
     /// <summary>Determines whether <c>--recover</c> was merely left in the start command after a recovery.</summary>
     /// <remarks>A recovery gives the node a new id, which invalidates the one that <c>--yes</c> confirmed.</remarks>
@@ -177,11 +218,13 @@ internal static class IdentityRules
         // The data may predate every running node, so the peers' own view counts as much as the voters that the data lists.
         var votes = self.Voters.Count(voter => voter == self.Self || peers.Any(peer => peer.Node == voter));
         var running = peers.FirstOrDefault(peer => peer.Cluster.HasQuorum);
+        if (running is not null || votes > self.Voters.Count / 2)
+        {
+            return new(Refuse, self.Cluster.IsRecovered ? AlreadyRecovered : ClusterIsRunning, running);
+        }
+
         var survivor = peers.FirstOrDefault(peer => peer.IsVoter || self.Members.Contains(peer.Node));
-        return running is not null || votes > self.Voters.Count / 2
-            ? new(Refuse, self.Cluster.IsRecovered ? AlreadyRecovered : ClusterIsRunning, running)
-            : survivor is not null ? new(Refuse, OtherSurvivors, survivor)
-            : IdentityDecision.Continue;
+        return survivor is not null ? new(Refuse, OtherSurvivors, survivor) : IdentityDecision.Continue;
     }
 
     /// <summary>Decides whether a node's stores may be recovered. They are recovered together if one of them needs it.</summary>
@@ -264,11 +307,20 @@ internal static class IdentityRules
     public static bool ReportsQuorum(NodeFacts self) => !self.IsStarting || StandingOf(self.Cluster) != Provisional;
 
     /// <summary>Judges how much evidence there is that an operator wants a cluster.</summary>
-    public static ClusterStanding StandingOf(ClusterFacts cluster) =>
-        cluster.Id.IsRecovered ? Established
-        : !cluster.Id.IsRestored ? cluster is { Members: 1, IsSoleAcceptor: true } ? Lone : Established
-        : cluster.Members > Math.Max(1, cluster.Id.RestoredListLength / 2) ? Established
-        : Provisional;
+    public static ClusterStanding StandingOf(ClusterFacts cluster)
+    {
+        if (cluster.Id.IsRecovered)
+        {
+            return Established;
+        }
+
+        if (cluster.Id.IsRestored)
+        {
+            return cluster.Members > Math.Max(1, cluster.Id.RestoredListLength / 2) ? Established : Provisional;
+        }
+
+        return cluster is { Members: 1, IsSoleAcceptor: true } ? Lone : Established;
+    }
 
     private static IdentityDecision Resolve(NodeFacts self, ClusterSide own, ClusterSide other)
     {
@@ -279,14 +331,21 @@ internal static class IdentityRules
 
         // The address at which they met does not count: a backup that is merely tested there replaces nothing.
         var addresses = self.NodeList.Append(self.Address).Where(address => address != other.Peer.Address);
-        var (outcome, reason) = FindFence(self, own, other, other.Id.IsRestoredOver(own.Id, addresses)) is not None and var cause
-            ? (Fence, cause)
-            : self.IsStarting && self.NodeList.Contains(other.Peer.Address) ? ResolveAtStartup(self, own, other)
-            : other.HasQuorum && other.Peer is { ProbesThisNode: true, IsOverdue: true }
-                && (other.Outranks(own) || other.WinsStalemate(own))
-            ? (Refuse, OtherCluster)
-            : (Continue, None);
-        return outcome == Continue ? IdentityDecision.Continue : new(outcome, reason, other.Peer);
+        var cause = FindFence(self, own, other, other.Id.IsRestoredOver(own.Id, addresses));
+        if (cause != None)
+        {
+            return new(Fence, cause, other.Peer);
+        }
+
+        if (self.IsStarting && self.NodeList.Contains(other.Peer.Address))
+        {
+            var (outcome, reason) = ResolveAtStartup(self, own, other);
+            return outcome == Continue ? IdentityDecision.Continue : new(outcome, reason, other.Peer);
+        }
+
+        var isContested = other.HasQuorum && other.Peer is { ProbesThisNode: true, IsOverdue: true };
+        var yields = isContested && (other.Outranks(own) || other.WinsStalemate(own));
+        return yields ? new(Refuse, OtherCluster, other.Peer) : IdentityDecision.Continue;
     }
 
     /// <summary>Finds the proof, if any, that this node's cluster is obsolete.</summary>

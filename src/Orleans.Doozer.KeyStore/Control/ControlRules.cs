@@ -26,10 +26,13 @@ internal static class ControlRules
 
         if (IsVoterSlot(path))
         {
-            return write.Kind == WriteKind.Delete ? CheckDelete(view, path)
-                : !write.Lease.IsNone ? DoozerErrorCode.VoteNeeded
-                : write.Value.IsEmpty || IsMember(view, Encoding.UTF8.GetString(write.Value.Span)) ? DoozerErrorCode.None
-                : DoozerErrorCode.NoMember;
+            return write switch
+            {
+                { Kind: WriteKind.Delete } => CheckDelete(view, path),
+                { Lease.IsNone: false } => DoozerErrorCode.VoteNeeded,
+                { Value.IsEmpty: true } => DoozerErrorCode.None,
+                _ => IsMember(view, Encoding.UTF8.GetString(write.Value.Span)) ? DoozerErrorCode.None : DoozerErrorCode.NoMember,
+            };
         }
 
         // A copied tree could put a file in place of the lease directory, or add the address of a node from another cluster.

@@ -20,9 +20,12 @@ internal static class LeaseRules
         }
 
         // The lease is looked up in the view, because the same transaction may have granted it.
-        return write.Lease.IsNone ? DoozerErrorCode.None
-            : !view.Get(write.Lease.Path).Revision.IsFile ? DoozerErrorCode.LeaseEnded
-            : leases.CountFiles(write.Lease) >= MaxFiles ? DoozerErrorCode.LimitExceeded
-            : DoozerErrorCode.None;
+        return write.Lease switch
+        {
+            { IsNone: true } => DoozerErrorCode.None,
+            var lease when !view.Get(lease.Path).Revision.IsFile => DoozerErrorCode.LeaseEnded,
+            var lease when leases.CountFiles(lease) >= MaxFiles => DoozerErrorCode.LimitExceeded,
+            _ => DoozerErrorCode.None,
+        };
     }
 }

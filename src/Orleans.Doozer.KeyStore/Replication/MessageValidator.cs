@@ -49,13 +49,25 @@ internal static class MessageValidator
         _ => "its type is unknown",
     };
 
-    private static string? Validate(Accept accept, NodeId from, KnownState known, DecodedBatchCache batches) =>
-        accept.Entry is not { Batch: not null } entry ? "it has no batch"
-        : Validate(entry.Ballot, from, known) ?? Validate(entry.Slot) ?? Validate(accept.DecidedTo)
-            ?? (entry.Slot - accept.DecidedTo > known.Options.Alpha
-                ? $"it proposes in slot {entry.Slot}, but the last decided slot is {accept.DecidedTo}"
-                : !batches.TryRead(entry) ? "this version cannot read its batch"
-                : null);
+    private static string? Validate(Accept accept, NodeId from, KnownState known, DecodedBatchCache batches)
+    {
+        if (accept.Entry is not { Batch: not null } entry)
+        {
+            return "it has no batch";
+        }
+
+        if ((Validate(entry.Ballot, from, known) ?? Validate(entry.Slot) ?? Validate(accept.DecidedTo)) is { } problem)
+        {
+            return problem;
+        }
+
+        if (entry.Slot - accept.DecidedTo > known.Options.Alpha)
+        {
+            return $"it proposes in slot {entry.Slot}, but the last decided slot is {accept.DecidedTo}";
+        }
+
+        return batches.TryRead(entry) ? null : "this version cannot read its batch";
+    }
 
     private static string? Validate(Promise promise, KnownState known, DecodedBatchCache batches)
     {

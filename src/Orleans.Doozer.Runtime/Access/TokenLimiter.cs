@@ -70,7 +70,8 @@ internal sealed class TokenLimiter(
         return (int)Math.Min(WindowPermits, ((bytes * WindowPermits) + window - 1) / window);
     }
 
-    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> AdmitAsync(DoozerTransaction transaction, TokenLimits limits)
+    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> AdmitAsync(DoozerTransaction transaction,
+        TokenLimits limits)
     {
         var memory = WriteOverheadBytes + transaction.SizeBytes;
         if (!waiting.TryReserve(memory))
@@ -137,7 +138,7 @@ internal sealed class TokenLimiter(
         }
         catch (OperationCanceledException)
         {
-            var detail = $"this node has not applied the earlier writes of the access token '{token}' in time; nothing was changed";
+            var detail = $"this node has not applied earlier writes of the access token '{token}' in time; nothing was changed";
             return (null, new(DoozerErrorCode.Unavailable, detail, default, 0));
         }
 

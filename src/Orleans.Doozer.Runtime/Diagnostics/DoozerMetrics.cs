@@ -151,7 +151,8 @@ public sealed class DoozerMetrics : IDisposable
 
     internal void RecordRejection() => _rejected.Add(1);
 
-    internal void RecordTokenLimit(string token, string reason) => _limitedWrites.Add(1, new("token", token), new("reason", reason));
+    internal void RecordTokenLimit(string token, string reason) =>
+        _limitedWrites.Add(1, new("token", token), new("reason", reason));
 
     private static KeyValuePair<string, object?> Outcome(DoozerErrorCode error) =>
         new(OutcomeTag, error == DoozerErrorCode.None ? OutcomeOk : error.ToString());

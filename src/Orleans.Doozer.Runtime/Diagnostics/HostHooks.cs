@@ -2,7 +2,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
-/// <summary>Callbacks through which the host supplies information that the store lacks, mostly for the node's status.</summary>
+/// <summary>Callbacks through which the host supplies information that the store lacks, for the node's status.</summary>
 /// <param name="Notices">Returns notices for the operator.</param>
 /// <param name="RegisterAcceptors">Returns the ids of the nodes that host the membership register.</param>
 internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumerable<string>> RegisterAcceptors)
@@ -19,7 +19,4 @@ internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumer
 
     /// <summary>Returns whether a node is unresponsive. Without a majority, the membership declares no node dead.</summary>
     public Func<NodeId, bool> IsUnresponsive { get; init; } = _ => false;
-
-    /// <summary>Checks with the other nodes, after this node was paused, that its cluster has not been superseded.</summary>
-    public Func<Task<bool>>? MayResume { get; init; }
 }

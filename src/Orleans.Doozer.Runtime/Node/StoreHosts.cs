@@ -44,6 +44,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly ILogger _logger;
     private readonly ISiloList? _silos;
     private readonly HostHooks? _hooks;
+    private readonly IResumeCheck? _resumeCheck;
     private readonly StoreBootstrap _bootstrap;
     private readonly MemoryBudget _memory;
 
@@ -62,7 +63,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         ILocalSiloDetails silo,
         ILogger<StoreHosts> logger,
         ISiloList? silos = null,
-        HostHooks? hooks = null)
+        HostHooks? hooks = null,
+        IResumeCheck? resumeCheck = null)
     {
         _identity = identity;
         _journal = journal;
@@ -81,6 +83,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _logger = logger;
         _silos = silos;
         _hooks = hooks;
+        _resumeCheck = resumeCheck;
         _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
     }
 
@@ -125,7 +128,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
                 _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
             {
                 Memory = _memory,
-                MayResume = _hooks?.MayResume,
+                ResumeCheck = _resumeCheck,
                 Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
             };
             var (host, bootstraps) = await OpenWithinMemoryAsync(store, services, isBootstrapNode, cancellationToken);

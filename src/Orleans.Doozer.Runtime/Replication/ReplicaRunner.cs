@@ -85,9 +85,9 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             var previousMs = _lastStepMs;
             _lastStepMs = _clock.NowMs;
             var wasPaused = _clock.IsStarted && _lastStepMs - previousMs > LongPauseMs;
-            if (wasPaused && _host.Failure is null && _services.MayResume is { } mayContinue)
+            if (wasPaused && _host.Failure is null && _services.ResumeCheck is { } check)
             {
-                if (!await mayContinue())
+                if (!await check.MayResumeAsync())
                 {
                     _host.Stop(new DoozerUnavailableException("it was paused, and the other nodes continued without it"));
                 }

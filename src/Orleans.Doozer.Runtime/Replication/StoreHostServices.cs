@@ -29,9 +29,8 @@ internal sealed class StoreHostServices(
     /// <summary>Gets the node's memory budget, which all its stores share.</summary>
     public MemoryBudget Memory { get; init; } = new(options);
 
-    /// <summary>Gets the check whether this node may resume after a long pause, or null if no other cluster can replace its
-    /// own.</summary>
-    public Func<Task<bool>>? MayResume { get; init; }
+    /// <summary>Gets the check after a long pause, or null if no other cluster can replace this one.</summary>
+    public IResumeCheck? ResumeCheck { get; init; }
 
     /// <summary>Gets the store's directory grains. Without them, watches receive no new changes.</summary>
     public IDirectoryGrains? Directories { get; init; }

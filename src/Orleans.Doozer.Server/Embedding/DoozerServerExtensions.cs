@@ -9,6 +9,7 @@ using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
 using Orleans.Doozer.Viewer.Health;
@@ -31,6 +32,7 @@ public static class DoozerServerExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedIdentityMonitor>());
         services.AddHostedService<SecurityMonitor>();
         services.TryAddSingleton(CreateHooks);
+        services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>
             {
@@ -104,9 +106,6 @@ public static class DoozerServerExtensions
         var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
         return new(
             () => NodeNotices.Of(settings, stores.Value.Get(settings.Stores[0])),
-            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? [])
-        {
-            MayResume = register is null ? null : register.CheckAfterPauseAsync,
-        };
+            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? []);
     }
 }
