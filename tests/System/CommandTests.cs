@@ -145,7 +145,7 @@ public sealed class CommandTests(SharedNode shared)
             Programs.Doozerd, ["-l", $"127.0.0.1:{node.Port}", "-d", directory, "-a", $"127.0.0.1:{other.Nodes[0].Port}"]);
 
         Assert.Equal(1, mixed.ExitCode);
-        Assert.Contains("addresses of only one cluster", mixed.Error, StringComparison.Ordinal);
+        Assert.Contains("belongs to cluster", mixed.Error, StringComparison.Ordinal);
         Assert.Equal(0, (await DoozerAsync(other.Uri, "x", "add", "/still/here")).ExitCode);
     }
 

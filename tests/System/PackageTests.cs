@@ -56,7 +56,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
 
         await shop.WaitAsync(default);
 
-        Assert.Equal("imported", await shop.PostAsync("shop/import", default));
+        Assert.Equal("imported", await shop.PostAsync("import", default));
         Assert.Equal("not set", await shop.GetAsync("price/elsewhere", default));
         Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", "shop/report"], uri: cluster.Uri)).ExitCode);
         await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop writes its report");
