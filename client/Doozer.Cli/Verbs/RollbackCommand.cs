@@ -66,6 +66,7 @@ internal sealed class RollbackCommand : Verb
         if (context.Options.DryRun)
         {
             Print(context.Output, plan.Changes);
+            await context.Output.FlushAsync(cancellationToken);
             context.Console.WriteError(
                 $"dry run: nothing was changed; transactions needed for revision {to}: {transactions.Count}");
             return ExitCode.Success;
@@ -79,6 +80,7 @@ internal sealed class RollbackCommand : Verb
         }
 
         await CommitAsync(context, session, plan, transactions, to, cancellationToken);
+        await context.Output.FlushAsync(cancellationToken);
         context.Console.WriteError($"rolled {path} back to revision {to}; to undo that, run the command with --to {from}");
         return ExitCode.Success;
     }
