@@ -7,19 +7,19 @@ public sealed class SampleTests
 {
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Demo_FromStartToEnd_ShowsWhatAShopGetsFromACluster()
+    public async Task Demo_WithoutATerminal_ShowsEachFeatureAndFailoverAndExits()
     {
-        using var output = new StringWriter();
+        var demo = await Programs.RunAsync(Programs.Demo, [], seconds: 300);
 
-        await Demo.RunAsync(output, default);
-
-        var said = output.ToString();
-        Assert.Contains("it hears 9.90", said, StringComparison.Ordinal);
-        Assert.Matches("shop [12]: sold; |shop [12]: sold\\r?\\n", said);
-        Assert.Matches("shop [12]: sold out", said);
-        Assert.Matches("shop [12]: imported", said);
-        Assert.Matches("shop [12]: another shop is importing", said);
-        Assert.Matches("shop [123] writes it now", said);
-        Assert.Equal(2, Regex.Count(said, "shop [123]: 7.50"));
+        Assert.Equal((0, ""), (demo.ExitCode, demo.Error));
+        var output = demo.Output.ReplaceLineEndings("\n");
+        Assert.Contains("GET http://shop/price returned 9.90", output, StringComparison.Ordinal);
+        Assert.Matches("Shop [12]: sold\n", output);
+        Assert.Matches("Shop [12]: sold out", output);
+        Assert.Matches("Shop [12]: imported", output);
+        Assert.Matches("Shop [12]: another shop is importing", output);
+        Assert.Matches(@"Shop [123] took over after \d+\.\d s", output);
+        Assert.Matches(@"The next write succeeded after \d+ ms", output);
+        Assert.Equal(2, Regex.Count(output, "Shop [123] shows 7.50"));
     }
 }

@@ -38,7 +38,7 @@ internal static class Stock
 
         var result = await doozer.If(from).IsAt(stock.Revision).If(to).IsMissing()
             .Set(to, stock.Value).Delete(from).CommitAsync();
-        return result.Succeeded ? Results.Ok() : Results.Conflict("somebody changed one of the two; try again");
+        return result.Succeeded ? Results.Ok() : Results.Conflict("one of the items changed; try again");
     }
 }
 

@@ -23,6 +23,9 @@ internal static class Programs
     /// <summary>The sample application.</summary>
     public static string Shop { get; } = Find("client/Samples/Shop", "shop");
 
+    /// <summary>README's first command.</summary>
+    public static string Demo { get; } = Find("client/Samples/Demo", "demo");
+
     /// <summary>The sample application with the store inside its silos.</summary>
     public static string Orders { get; } = Find("client/Samples/EmbeddedSilo", "orders");
 

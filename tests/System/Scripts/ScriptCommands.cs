@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Orleans.Doozer.SystemTests.Application;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
@@ -33,11 +34,13 @@ internal static class ScriptCommands
 
     private static Command CreateDemo()
     {
-        var command = new Command("demo", "Three nodes and three shops that use them: settings, a lock, an election, and kill -9 of the leaders.");
-        command.SetAction(async (_, stop) =>
+        var command = new Command("demo", "Runs client/Samples/Demo.");
+        command.SetAction(async (_, _) =>
         {
-            await Demo.RunAsync(Console.Out, stop);
-            return 0;
+            // The demo shares this terminal, so it receives Ctrl-C itself and must be allowed to clean up.
+            using var demo = Process.Start(Programs.Demo);
+            await demo.WaitForExitAsync(CancellationToken.None);
+            return demo.ExitCode;
         });
         return command;
     }
