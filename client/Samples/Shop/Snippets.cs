@@ -18,6 +18,32 @@ internal static class Snippets
         await Task.Delay(1000, held.Lost);                                    // canceled if the lock is lost
     }
 
+    /// <summary>The tutorial's program.</summary>
+    public static void RunTutorial(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        var cluster = "doozer:?ca=127.0.0.1:8046";
+        builder.Configuration.AddDoozer(cluster, "/config/shop");                 // settings from the cluster
+        builder.Services.AddDoozerClient(cluster);                                // registers IDoozer
+        builder.Services.AddScheduledJob<Report>("shop/report", "0 2 * * *");     // daily at 02:00 UTC, on one instance
+
+        var app = builder.Build();
+        app.MapGet("/", (IConfiguration settings) => $"{settings["Greeting"]}! The discount is {settings["Prices:Discount"]}%.\n");
+        app.Run();
+    }
+
+    /// <summary>Shows the basic file operations.</summary>
+    public static async Task UseFilesAsync(IDoozer doozer)
+    {
+        await doozer.CreateAsync("/shop/notes/today", "open");                  // throws if the file exists
+        var note = await doozer.GetAsync("/shop/notes/today");                  // null if it does not exist
+        var names = await doozer.ListAsync("/shop/notes");                      // the names in one directory
+        await foreach (var file in doozer.WalkAsync("/shop/notes/**"))          // all matching files, at one revision
+        {
+            await doozer.DeleteAsync(file.Path, file.Revision);                 // or Revision.Clobber, for any revision
+        }
+    }
+
     /// <summary>Runs the code in the braces in one process at a time.</summary>
     public static async Task ReportAsync(IDoozer doozer, CancellationToken stopping)
     {
@@ -108,5 +134,16 @@ internal static class Snippets
     public sealed class ShopOptions
     {
         public decimal Price { get; set; }
+    }
+}
+
+internal sealed class Report(IDoozer doozer) : IScheduledJob
+{
+    public async Task RunAsync(ScheduledRun run, CancellationToken stopping)
+    {
+        // Revision.Clobber overwrites a file, whatever its current revision is.
+        await doozer.SetAsync("/shop/report/process", $"{Environment.ProcessId}", Revision.Clobber, stopping);
+        await Task.Delay(TimeSpan.FromSeconds(5), stopping);    // the work
+        await doozer.SetAsync("/shop/report/result", $"written in attempt {run.Attempt}", Revision.Clobber, stopping);
     }
 }

@@ -7,8 +7,9 @@ internal static partial class Manual
 {
     private static readonly string[] Folders = ["docs", "client", "silo", "src", "tests", ".github"];
 
-    /// <summary>Gets the full paths of all pages.</summary>
-    public static IReadOnlyList<string> Pages { get; } = [PathOf("README.md"), .. Find("*.md")];
+    /// <summary>Gets the full paths of all pages, except the generated ones in the folders of the API reference.</summary>
+    public static IReadOnlyList<string> Pages { get; } =
+        [PathOf("README.md"), .. Find("*.md").Where(page => Directory.GetParent(page)!.Parent!.FullName != PathOf("docs/api"))];
 
     public static string PathOf(string file) => Path.GetFullPath(file, Programs.Root);
 

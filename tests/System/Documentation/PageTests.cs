@@ -37,11 +37,12 @@ public sealed partial class PageTests
     }
 
     [Fact]
-    public void Readme_Links_IncludeEveryPageOfTheManual()
+    public void Index_Links_IncludeEveryPageOfTheManual()
     {
-        var manual = Directory.GetFiles(Manual.PathOf("docs"), "*.md", SearchOption.AllDirectories);
+        var manual = Manual.Pages.Where(page => page.StartsWith(Manual.PathOf("docs"), StringComparison.Ordinal));
+        var index = Manual.PathOf("docs/README.md");
 
-        Assert.Empty(manual.Except(LinksOf(Manual.PathOf("README.md")).Select(link => link.File)));
+        Assert.Equal([index], manual.Except(LinksOf(index).Select(link => link.File)));
     }
 
     private static IEnumerable<(string File, string Anchor)> LinksOf(string page) =>
