@@ -39,11 +39,12 @@ internal static partial class NuGetConfig
         // Once there is a mapping, NuGet ignores every source that it does not name.
         var listing = await Dotnet.RunAsync(directory, "nuget", "list", "source");
         var inherited = EnabledSource().Matches(listing).Select(match => match.Groups[1].Value).Where(name => name != Source);
+        var local = new XElement("add", new XAttribute("key", Source), new XAttribute("value", packages));
         new XDocument(
             new XComment(Marker),
             new XElement(
                 "configuration",
-                new XElement("packageSources", new XElement("add", new XAttribute("key", Source), new XAttribute("value", packages))),
+                new XElement("packageSources", local),
                 new XElement(
                     "packageSourceMapping",
                     Map(Source, "Orleans.Doozer.*", "doozer", "doozerd"),

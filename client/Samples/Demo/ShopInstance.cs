@@ -11,7 +11,7 @@ internal sealed class ShopInstance : IDisposable
         Address = new Uri($"http://127.0.0.1:{port}");
         Process = new ChildProcess(
             "client/Samples/Shop", "shop", directory,
-            [$"--urls={Address}", $"--cluster={cluster}", "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Shop=Information"]);
+            [$"--urls={Address}", $"--cluster={cluster}", "--Logging:LogLevel:Microsoft=Warning"]);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = Address };
     }
 
@@ -21,7 +21,7 @@ internal sealed class ShopInstance : IDisposable
 
     public ChildProcess Process { get; }
 
-    /// <summary>Gets whether this process runs the leader-elected service, which logs the sold-out items when it starts.</summary>
+    /// <summary>Gets whether this process runs the leader-elected service, which logs when it starts.</summary>
     public bool IsElected => Process.IsStarted && Process.HasLogged("Sold out:");
 
     public async Task StartAsync(CancellationToken stop)
@@ -36,7 +36,8 @@ internal sealed class ShopInstance : IDisposable
         }
     }
 
-    public Task<string> GetAsync(string path, CancellationToken stop) => _http.GetStringAsync(new Uri(path, UriKind.Relative), stop);
+    public Task<string> GetAsync(string path, CancellationToken stop) =>
+        _http.GetStringAsync(new Uri(path, UriKind.Relative), stop);
 
     public async Task<string> PostAsync(string path, CancellationToken stop)
     {

@@ -28,7 +28,7 @@ internal static class Snippets
         builder.Services.AddScheduledJob<Report>("shop/report", "0 2 * * *");     // daily at 02:00 UTC, on one instance
 
         var app = builder.Build();
-        app.MapGet("/", (IConfiguration settings) => $"{settings["Greeting"]}! The discount is {settings["Prices:Discount"]}%.\n");
+        app.MapGet("/", (IConfiguration config) => $"{config["Greeting"]}! The discount is {config["Prices:Discount"]}%.\n");
         app.Run();
     }
 
