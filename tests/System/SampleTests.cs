@@ -9,7 +9,7 @@ public sealed class SampleTests
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Demo_WithoutATerminal_ShowsEachFeatureAndFailoverAndExits()
     {
-        var demo = await Programs.RunAsync(Programs.Demo, [], seconds: 300);
+        var demo = await Programs.RunAsync(Programs.Demo, [Programs.Doozerd], seconds: 300);
 
         Assert.Equal((0, ""), (demo.ExitCode, demo.Error));
         var output = demo.Output.ReplaceLineEndings("\n");

@@ -3,8 +3,8 @@ using System.Diagnostics;
 
 namespace Doozer.Demo;
 
-/// <summary>A program of this repository that the demo starts, kills and restarts.</summary>
-internal sealed class ChildProcess(string project, string program, string workingDirectory, string[] arguments) : IDisposable
+/// <summary>A program that the demo starts, kills and restarts.</summary>
+internal sealed class ChildProcess(string program, string workingDirectory, string[] arguments) : IDisposable
 {
     private const int RetainedLines = 200;
 
@@ -15,7 +15,7 @@ internal sealed class ChildProcess(string project, string program, string workin
 
     public void Start()
     {
-        var start = new ProcessStartInfo(Locate(), arguments)
+        var start = new ProcessStartInfo(program, arguments)
         {
             WorkingDirectory = workingDirectory,
             RedirectStandardOutput = true,
@@ -59,13 +59,5 @@ internal sealed class ChildProcess(string project, string program, string workin
         {
             _log.TryDequeue(out _);
         }
-    }
-
-    // Every project builds into the same relative folder, such as bin/Release/net10.0.
-    private string Locate()
-    {
-        var demo = Path.GetFullPath("../../..", AppContext.BaseDirectory);
-        var output = Path.GetRelativePath(demo, AppContext.BaseDirectory);
-        return Path.GetFullPath(Path.Combine(demo, "../../..", project, output, program));
     }
 }

@@ -8,14 +8,14 @@ internal sealed class LocalCluster : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly string[] _addresses;
 
-    public LocalCluster(PortBlock[] ports, string directory)
+    public LocalCluster(string doozerd, PortBlock[] ports, string directory)
     {
         _addresses = [.. ports.Select(block => $"127.0.0.1:{block.Client}")];
         WebUI = new Uri($"http://127.0.0.1:{ports[0].Web}");
         Nodes = [.. ports.Select(CreateNode)];
 
         ChildProcess CreateNode(PortBlock block, int index) => new(
-            "silo", "doozerd", directory,
+            doozerd, directory,
             ["--listen", _addresses[index], "--attach", string.Join(',', _addresses), "--web", $"127.0.0.1:{block.Web}"]);
     }
 

@@ -2,6 +2,14 @@ using System.Runtime.InteropServices;
 using Doozer.Demo;
 using Orleans.Doozer;
 
+if (args.Length > 1 || (args.Length == 1 && !File.Exists(args[0])))
+{
+    await Console.Error.WriteLineAsync("Usage: demo [DOOZERD]\nDOOZERD is the path of a server to run, such as a native build.");
+    return 2;
+}
+
+var doozerd = args is [var path] ? Path.GetFullPath(path) : BuildOutput.Doozerd;
+
 // The demo has its own unsecured cluster, so the settings and credentials of another one must not apply.
 foreach (string name in Environment.GetEnvironmentVariables().Keys)
 {
@@ -19,7 +27,8 @@ using var onHangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Interrup
 var exitCode = 0;
 try
 {
-    await Tour.RunAsync(keepRunning: !Console.IsInputRedirected && !Console.IsOutputRedirected, interrupt.Token);
+    var isTerminal = !Console.IsInputRedirected && !Console.IsOutputRedirected;
+    await Tour.RunAsync(doozerd, keepRunning: isTerminal, interrupt.Token);
 }
 catch (Exception) when (interrupt.IsCancellationRequested)
 {

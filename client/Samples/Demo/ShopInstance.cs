@@ -10,7 +10,7 @@ internal sealed class ShopInstance : IDisposable
         Name = $"Shop {number}";
         Address = new Uri($"http://127.0.0.1:{port}");
         Process = new ChildProcess(
-            "client/Samples/Shop", "shop", directory,
+            BuildOutput.Shop, directory,
             [$"--urls={Address}", $"--cluster={cluster}", "--Logging:LogLevel:Microsoft=Warning"]);
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = Address };
     }

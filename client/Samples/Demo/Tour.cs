@@ -9,14 +9,14 @@ internal sealed class Tour(LocalCluster cluster, ShopInstance[] shops, IDoozer d
     private const int Size = 3;
     private const string Price = "/config/shop/Price";
 
-    public static async Task RunAsync(bool keepRunning, CancellationToken stop)
+    public static async Task RunAsync(string doozerd, bool keepRunning, CancellationToken stop)
     {
         Heading("Starting a cluster of three nodes.");
         var ports = PortBlock.FindFree(Size);
         var directory = Directory.CreateTempSubdirectory("doozer-demo-");
         try
         {
-            using var cluster = new LocalCluster(ports, directory.FullName);
+            using var cluster = new LocalCluster(doozerd, ports, directory.FullName);
             using var first = new ShopInstance(1, ports[0].Shop, cluster.ConnectionString, directory.FullName);
             using var second = new ShopInstance(2, ports[1].Shop, cluster.ConnectionString, directory.FullName);
             using var third = new ShopInstance(3, ports[2].Shop, cluster.ConnectionString, directory.FullName);
