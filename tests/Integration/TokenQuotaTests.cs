@@ -13,6 +13,7 @@ public sealed class TokenQuotaTests
     private static readonly string Author = AuthorName.OfToken("shop");
 
     [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Quota_FloodedAtAllNodes_HoldsAndSurvivesARestartAndAJoin()
     {
         await using var cluster = await TestCluster.StartWithElectionsAsync(3, options => options.OnDisk = true);

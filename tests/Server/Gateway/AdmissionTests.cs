@@ -102,7 +102,9 @@ public sealed class AdmissionTests
         await RequireAsync(reader, "'ro' lacks permission to write /ctl/lease/0000000000000001", Commit(Delete(1)));
         await RequireAsync(reader, "'ro' lacks permission to write /lock/shop/*", Commit(Delete(1), Append("/lock/shop")));
         await RequireAsync(reader, "'ro' lacks permission to read /other", Get("/other"));
-        await RequireAsync(writer, "'rw' lacks permission to write /lock/other/*", Commit(Append("/lock/other"), "/lock/other"));
+        await RequireAsync(
+            writer, "'rw' lacks permission to write /lock/other/*; it allows the lock names 'shop'",
+            Commit(Append("/lock/other"), "/lock/other"));
 
         // The store chooses the name of an appended file, and never chooses this one.
         await RequireAsync(writer, "'rw' lacks permission to write /queue/*", Commit(Append("/queue")));
