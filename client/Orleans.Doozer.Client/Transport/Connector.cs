@@ -91,7 +91,9 @@ internal sealed class Connector<TLink>(ConnectionPolicy policy, Dialer<TLink> di
             case ConnectionAction.Dial dial:
                 var attempt = new CancellationTokenSource();
                 _connections.Add(dial.Endpoint, (attempt, null));
-                _ = Task.Run(() => DialAsync(dial, attempt));
+
+                // A command would wait a millisecond for the first pool thread. Actions stay in order if a dial ends inline.
+                _ = policy.IsOnDemand ? DialAsync(dial, attempt) : Task.Run(() => DialAsync(dial, attempt));
                 break;
             case ConnectionAction.Close close:
                 Close(close.Endpoint);

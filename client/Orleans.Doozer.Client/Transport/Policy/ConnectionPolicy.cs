@@ -29,6 +29,8 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
     private NodeEndpoint? _lastUsed;
     private bool _isSurveying;
 
+    public bool IsOnDemand => settings.IsOnDemand;
+
     /// <summary>Gets the actions that the host has yet to perform.</summary>
     public Queue<ConnectionAction> Actions { get; } = new();
 
