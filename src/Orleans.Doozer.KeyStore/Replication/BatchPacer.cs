@@ -10,6 +10,7 @@ namespace Orleans.Doozer.KeyStore;
 /// nodes have a longer route. The next batch waits for most of them, but no longer than that. If they do not return, the leader
 /// skips the wait for a growing number of batches, until clients return in time.</item>
 /// <item>A batch starts while others are in flight if it holds at least half as many commands.</item>
+/// <item>On a slow network, small batches also start when <see cref="Overlap"/> allows it.</item>
 /// </list>
 /// A single client never waits.
 /// </summary>
@@ -18,8 +19,10 @@ internal sealed class BatchPacer
     private const long MaxWaitMs = 10;
     private const int MaxBatchesWithoutWait = 31;
 
-    private readonly Queue<(Slot Slot, int Commands, long BeganMs)> _inFlight = new();
+    private readonly Queue<(Slot Slot, int Commands, int Bytes, long BeganMs)> _inFlight = new();
     private int _commandsInFlight;
+    private long _bytesInFlight;
+    private long _newestMs;
 
     // The commands of the batches that were applied since the last one began.
     private int _answered;
@@ -33,7 +36,7 @@ internal sealed class BatchPacer
     public long? DueMs { get; private set; }
 
     /// <summary>Records that a batch was proposed.</summary>
-    public void OnProposed(Slot slot, int commands, long nowMs)
+    public void OnProposed(Slot slot, int commands, long nowMs, int bytes = 0)
     {
         if (DueMs is { } dueMs)
         {
@@ -41,8 +44,10 @@ internal sealed class BatchPacer
             _batchesLeft = _batchesWithoutWait = timedOut ? Math.Min((2 * _batchesWithoutWait) + 1, MaxBatchesWithoutWait) : 0;
         }
 
-        _inFlight.Enqueue((slot, commands, nowMs));
+        _inFlight.Enqueue((slot, commands, bytes, nowMs));
         _commandsInFlight += commands;
+        _bytesInFlight += bytes;
+        _newestMs = nowMs;
         (_answered, _expected, DueMs) = (0, 0, null);
     }
 
@@ -56,6 +61,7 @@ internal sealed class BatchPacer
         {
             _inFlight.Dequeue();
             _commandsInFlight -= batch.Commands;
+            _bytesInFlight -= batch.Bytes;
             if (_batchesLeft > 0)
             {
                 _batchesLeft--;
@@ -74,9 +80,15 @@ internal sealed class BatchPacer
     public void Reset()
     {
         _inFlight.Clear();
-        (_commandsInFlight, _answered, _expected, DueMs) = (0, 0, 0, null);
+        (_commandsInFlight, _bytesInFlight, _answered, _expected, DueMs) = (0, 0, 0, 0, null);
         (_batchesWithoutWait, _batchesLeft) = (0, 0);
     }
+
+    /// <summary>Returns when a batch may start regardless of the other rules, or null if not before one is applied.</summary>
+    /// <param name="batchBytes">The size of a full batch. Beyond it, overlapping would need memory that has no budget.</param>
+    public long? NextOverlapMs(int batchBytes) => _inFlight.TryPeek(out var oldest) && _bytesInFlight < batchBytes
+        ? Overlap.NextStartMs(_inFlight.Count, oldest.BeganMs, _newestMs)
+        : null;
 
     /// <summary>Whether the next batch begins now.</summary>
     public bool IsDue(int waiting, long nowMs) =>

@@ -33,6 +33,20 @@ public sealed class Effects
     /// </summary>
     public long? WakeAtMs { get; set; }
 
+    /// <summary>Requests a step at a time, unless an earlier one is requested.</summary>
+    internal void WakeBy(long atMs) => WakeAtMs = Math.Min(WakeAtMs ?? atMs, atMs);
+
+    /// <summary>Determines whether a time has come, and otherwise requests a step for it. Null means never.</summary>
+    internal bool IsDueOrWake(long? dueMs, long nowMs)
+    {
+        if (dueMs > nowMs)
+        {
+            WakeBy(dueMs.Value);
+        }
+
+        return dueMs <= nowMs;
+    }
+
     /// <summary>Empties it for the next step.</summary>
     public void Clear()
     {

@@ -6,18 +6,17 @@ namespace Orleans.Doozer.KeyStore;
 /// Linearizable reads without the leader. A round asks the voters for their highest voted slots, and waits until no majority
 /// can have voted for a slot that is not applied locally. A write acknowledged before the round began has the votes of a
 /// majority. A slot with only a minority of votes, because the other disks are full, stops blocking reads once all voters have
-/// replied. One round serves all readers that were waiting when it started.
+/// replied. One round serves all readers that were waiting when it started. On a slow network, rounds
+/// <see cref="Overlap"/>, and a round that completes also serves the readers of earlier ones.
 /// </summary>
 internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 {
-    private readonly List<AnsweredRound> _awaitingApply = [];
-    private Dictionary<NodeId, Slot> _answers = [];
-    private IReadOnlyList<VotingConfiguration> _configurations = [];
+    // Both lists hold the oldest round first.
+    private readonly List<Round> _awaitingQuorum = [];
+    private readonly List<Round> _awaitingApply = [];
     private List<long> _waiting = [];
-    private List<long> _reading = [];
     private RetryTimer? _retry;
-    private Slot _scheduled;
-    private long _round;
+    private long _number;
 
     public void Add(long token) => _waiting.Add(token);
 
@@ -25,51 +24,46 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
     public void Remove(long token)
     {
         _waiting.Remove(token);
-        _awaitingApply.ForEach(answered => answered.Tokens.Remove(token));
-        if (_reading.Remove(token) && _reading.Count == 0)
-        {
-            // No readers remain; stop the round.
-            _retry = null;
-        }
+        _awaitingApply.ForEach(round => round.Tokens.Remove(token));
+        _awaitingQuorum.ForEach(round => round.Tokens.Remove(token));
+        _awaitingQuorum.RemoveAll(round => round.Tokens.Count == 0);
     }
 
-    /// <summary>Starts a round if readers wait and none is under way.</summary>
+    /// <summary>Starts a round if readers wait and the rounds in flight allow another.</summary>
     public void Start(Slot applied, Slot ownVoted, ConfigurationSchedule schedule, long alpha, long nowMs, Effects effects)
     {
-        // The voters of an old configuration may be gone permanently, so a round that waits for them restarts with the new
-        // ones.
-        if (_retry is not null && (!ReferenceEquals(_configurations[0], schedule.For(applied.Next)) || _scheduled != schedule.Latest.From))
+        // The voters of an old configuration may be gone permanently, so rounds that wait for them restart with the new ones.
+        if (_awaitingQuorum is [var oldest, ..] && !oldest.AsksVotersOf(schedule, applied))
         {
-            _retry = null;
-            _waiting.AddRange(_reading);
-            _reading = [];
+            _waiting.AddRange(_awaitingQuorum.SelectMany(round => round.Tokens));
+            _awaitingQuorum.Clear();
         }
 
-        if (_retry is not null || _waiting.Count == 0)
+        if (_waiting.Count == 0 || !IsDue(nowMs, effects))
         {
             return;
         }
 
-        (_reading, _waiting) = (_waiting, []);
-        _round++;
-        _configurations = schedule.Between(applied.Next, applied + alpha);
-        _scheduled = schedule.Latest.From;
-        _answers = new() { [self] = ownVoted };
+        var voters = schedule.Between(applied.Next, applied + alpha);
+        var started = new Round(++_number, new() { [self] = ownVoted }, voters, schedule.Latest.From, nowMs, _waiting);
+        _waiting = [];
+        _awaitingQuorum.Add(started);
         _retry = new RetryTimer(times, nowMs);
-        SendQueries(effects);
-        CompleteIfQuorum(nowMs);
+        SendQueries(started, effects);
+        CompleteIfQuorum(_awaitingQuorum.Count - 1, nowMs);
     }
 
     public void Receive(NodeId from, HighestAccepted answer, long nowMs)
     {
-        if (_retry is not null && answer.Round == _round)
+        var index = _awaitingQuorum.FindIndex(round => round.Number == answer.Round);
+        if (index >= 0)
         {
-            _answers.TryAdd(from, answer.Slot);
-            CompleteIfQuorum(nowMs);
+            _awaitingQuorum[index].Answers.TryAdd(from, answer.Slot);
+            CompleteIfQuorum(index, nowMs);
         }
         else
         {
-            _awaitingApply.Find(answered => answered.Round == answer.Round)?.Answers.TryAdd(from, answer.Slot);
+            _awaitingApply.Find(round => round.Number == answer.Round)?.Answers.TryAdd(from, answer.Slot);
         }
     }
 
@@ -101,51 +95,68 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
             }
         }
 
-        if (_retry is not null && _retry.IsDue(nowMs))
+        // The newest round serves all readers, so only that one is repeated.
+        if (_awaitingQuorum is [.., var newest] && _retry!.IsDue(nowMs))
         {
-            SendQueries(effects);
+            SendQueries(newest, effects);
         }
     }
 
-    private void SendQueries(Effects effects)
+    private static void SendQueries(Round round, Effects effects)
     {
-        var asked = new SortedSet<NodeId>(_answers.Keys);
-        foreach (var configuration in _configurations)
+        var asked = new SortedSet<NodeId>(round.Answers.Keys);
+        foreach (var configuration in round.Asked)
         {
             foreach (var voter in configuration.Voters)
             {
                 if (asked.Add(voter))
                 {
-                    effects.Messages.Add(new(voter, new HighestAcceptedQuery(_round)));
+                    effects.Messages.Add(new(voter, new HighestAcceptedQuery(round.Number)));
                 }
             }
         }
     }
 
-    private void CompleteIfQuorum(long nowMs)
+    private bool IsDue(long nowMs, Effects effects) => _awaitingQuorum.Count == 0
+        || effects.IsDueOrWake(
+            Overlap.NextStartMs(_awaitingQuorum.Count, _awaitingQuorum[0].StartedMs, _awaitingQuorum[^1].StartedMs), nowMs);
+
+    private void CompleteIfQuorum(int index, long nowMs)
     {
-        foreach (var configuration in _configurations)
+        var round = _awaitingQuorum[index];
+        foreach (var configuration in round.Asked)
         {
-            if (!configuration.IsQuorum(_answers.ContainsKey))
+            if (!configuration.IsQuorum(round.Answers.ContainsKey))
             {
                 return;
             }
         }
 
-        _retry = null;
-        _awaitingApply.Add(new(_round, _answers, _configurations, _scheduled, nowMs + (2 * times.ElectionMaxMs), _reading));
-        _reading = [];
+        for (var earlier = 0; earlier < index; earlier++)
+        {
+            round.Tokens.AddRange(_awaitingQuorum[earlier].Tokens);
+        }
+
+        _awaitingQuorum.RemoveRange(0, index + 1);
+        round.DeadlineMs = nowMs + (2 * times.ElectionMaxMs);
+        _awaitingApply.Add(round);
     }
 
-    /// <summary>A round that a majority has answered. Replies from the other voters may still arrive.</summary>
-    private sealed record AnsweredRound(
-        long Round,
+    /// <summary>One query to the voters. Replies may still arrive after a majority has answered.</summary>
+    private sealed record Round(
+        long Number,
         Dictionary<NodeId, Slot> Answers,
         IReadOnlyList<VotingConfiguration> Asked,
         Slot Scheduled,
-        long DeadlineMs,
+        long StartedMs,
         List<long> Tokens)
     {
+        /// <summary>Gets or sets when the round stops waiting for the slots that the voters reported.</summary>
+        public long DeadlineMs { get; set; }
+
+        public bool AsksVotersOf(ConfigurationSchedule schedule, Slot applied) =>
+            ReferenceEquals(Asked[0], schedule.For(applied.Next)) && Scheduled == schedule.Latest.From;
+
         /// <summary>Whether a majority may have voted for a later slot before it was asked.</summary>
         public bool MayMissWrites(Slot applied)
         {

@@ -243,7 +243,7 @@ public sealed partial class Replica
             if (Disk.IsBacklogged)
             {
                 // No input arrives when the backlog has been written.
-                effects.WakeAtMs = nowMs + BacklogPollMs;
+                effects.WakeBy(nowMs + BacklogPollMs);
                 break;
             }
 
@@ -251,13 +251,12 @@ public sealed partial class Replica
             {
                 SendBatch(BatchCodec.Empty, nowMs, effects);
             }
-            else if (_commands.Waiting > 0 && !_transfer.IsActive && _proposer.InFlight < _options.PipelinedBatches
-                && IsBatchDue(nowMs, effects))
+            else if (_commands.Waiting > 0 && !_transfer.IsActive && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
                 var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.MaxMs) : 0;
                 var batch = _commands.TakeBatch(_proposer.Next, timeMs);
-                _pacer.OnProposed(_proposer.Next, waiting - _commands.Waiting, nowMs);
+                _pacer.OnProposed(_proposer.Next, waiting - _commands.Waiting, nowMs, batch.Length);
                 if (_commands.Taken is { } commands)
                 {
                     _batches.Keep(_proposer.Next, batch, commands);
@@ -287,7 +286,7 @@ public sealed partial class Replica
         if (_leadership.IdleHeartbeatMs > 0)
         {
             // A proposal returns the followers to the normal election timeout, so the next heartbeat must be on time.
-            effects.WakeAtMs = nowMs + _options.Times.HeartbeatMs;
+            effects.WakeBy(nowMs + _options.Times.HeartbeatMs);
         }
 
         _leadership.OnProposed(Applied, _schedule!.For(_proposer.Next), nowMs);
@@ -309,19 +308,24 @@ public sealed partial class Replica
         }
         else if (_leadership.AnnouncementDueMs is { } dueMs)
         {
-            effects.WakeAtMs = Math.Min(effects.WakeAtMs ?? dueMs, dueMs);
+            effects.WakeBy(dueMs);
         }
     }
 
     private bool IsBatchDue(long nowMs, Effects effects)
     {
-        if (_pacer.IsDue(_commands.Waiting, nowMs))
+        var hasRoom = _proposer.InFlight < _options.PipelinedBatches;
+        if (hasRoom && _pacer.IsDue(_commands.Waiting, nowMs))
         {
             return true;
         }
 
-        effects.WakeAtMs = _pacer.DueMs ?? effects.WakeAtMs;
-        return false;
+        if (hasRoom && _pacer.DueMs is { } dueMs)
+        {
+            effects.WakeBy(dueMs);
+        }
+
+        return effects.IsDueOrWake(_pacer.NextOverlapMs(_options.BatchBytes), nowMs);
     }
 
     /// <summary>

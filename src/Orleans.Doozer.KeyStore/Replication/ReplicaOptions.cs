@@ -36,9 +36,9 @@ public sealed record ReplicaOptions
     public long WaitingBytes { get; init; } = 64L << 20;
 
     /// <summary>
-    /// Gets the maximum number of undecided batches. At the limit, arriving commands accumulate for the next batch. Below it, a
-    /// batch starts if it holds at least half as many commands as are in flight (<see cref="BatchPacer"/>). The default is 2:
-    /// one batch is assembled while another is written to disk, and a third gains nothing.
+    /// Gets the maximum number of undecided batches on a fast network (see <see cref="BatchPacer"/>). At the limit, arriving
+    /// commands accumulate for the next batch. The default is 2: one batch is assembled while another is written to disk, and a
+    /// third gains nothing.
     /// </summary>
     public int PipelinedBatches { get; init; } = 2;
 

@@ -7,6 +7,19 @@ public sealed class BatchPacerTests
     [Fact]
     public void BatchPace_FirstBatch_StartsImmediately() => Assert.True(_pace.IsDue(1, 0));
 
+    [Theory]
+    [InlineData(2, 100, 20L)]
+    [InlineData(30, 100, 34L)]
+    [InlineData(160, 100, 170L)]
+    [InlineData(30, 500, null)]
+    public void NextOverlap_TwoBatchesInFlight_FollowsTheirAgeUnlessTheyAreLarge(long secondMs, int bytes, long? dueMs)
+    {
+        _pace.OnProposed(new(1), 1, 0, bytes);
+        _pace.OnProposed(new(2), 1, secondMs, bytes);
+
+        Assert.Equal(dueMs, _pace.NextOverlapMs(batchBytes: 1000));
+    }
+
     [Fact]
     public void BatchPace_SingleClient_NeverWaits()
     {

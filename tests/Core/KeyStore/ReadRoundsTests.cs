@@ -59,6 +59,62 @@ public sealed class ReadRoundsTests
         Assert.Equal([1], _effects.Reads);
     }
 
+    [Fact]
+    public void Start_RoundJustBegan_WaitsAndRequestsAStep()
+    {
+        Read(1, 0);
+        Read(2, 3);
+
+        Assert.Empty(_effects.Messages);
+        Assert.Equal(20, _effects.WakeAtMs);
+    }
+
+    [Fact]
+    public void Receive_AnswerToAnEarlierRound_DoesNotReleaseALaterReader()
+    {
+        Read(1, 0);
+        Read(2, 20);
+
+        Assert.Equal([1], Answer(round: 1, 60));
+        Assert.Equal([1, 2], Answer(round: 2, 80));
+    }
+
+    [Fact]
+    public void Receive_AnswerToALaterRound_AlsoReleasesEarlierReaders()
+    {
+        Read(1, 0);
+        Read(2, 20);
+        Read(3, 40);
+
+        Assert.Equal([1, 2], Answer(round: 2, 80).Order());
+    }
+
+    [Fact]
+    public void Start_PeersNeverAnswer_StartsABoundedNumberOfRounds()
+    {
+        var rounds = new HashSet<long>();
+        for (var nowMs = 0; nowMs < 5_000; nowMs++)
+        {
+            Read(nowMs, nowMs);
+            rounds.UnionWith(_effects.Messages.Select(outgoing => ((HighestAcceptedQuery)outgoing.Message).Round));
+        }
+
+        Assert.Equal(32, rounds.Count);
+    }
+
+    private void Read(long token, long nowMs)
+    {
+        _rounds.Add(token);
+        Start(nowMs);
+    }
+
+    private List<long> Answer(long round, long nowMs)
+    {
+        _rounds.Receive(A, new HighestAccepted(round, Slot.Zero), nowMs);
+        _rounds.OnApplied(Slot.Zero, _schedule, _effects.Reads);
+        return _effects.Reads;
+    }
+
     private void Start(long nowMs)
     {
         _effects.Clear();
