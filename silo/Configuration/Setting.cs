@@ -21,6 +21,7 @@ internal enum Setting
     Pulse,
     Voters,
     Timeout,
+    ElectionTimeout,
     Zone,
     SiloPort,
     GatewayPort,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Doozer.Silo.Web;
+using Orleans.Doozer.Consensus;
 
 namespace Doozer.Silo;
 
@@ -47,6 +48,13 @@ internal static class SiloCommandLine
         Description = "How long a voter may be unresponsive before another node replaces it; 0 means never. "
             + "Use the same value on all nodes. [DOOZER_TIMEOUT, default 60]",
         HelpName = "seconds",
+    };
+
+    private static readonly Option<string> ElectionTimeout = new("--election-timeout")
+    {
+        Description = "How long the leader may be silent before the voters elect another. Allow at least three round trips "
+            + "between the nodes, and use the same value on all of them. [DOOZER_ELECTION_TIMEOUT, default 300]",
+        HelpName = "milliseconds",
     };
 
     private static readonly Option<string> Voters = new("--voters")
@@ -103,7 +111,7 @@ internal static class SiloCommandLine
         [
             AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
             AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
-            Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
+            ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
             WebCommandLine.Remote, WebCommandLine.Host, Version,
         ];
         foreach (var option in all)
@@ -184,6 +192,7 @@ internal static class SiloCommandLine
             given.Notices)
         {
             Address = address.Address,
+            Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
         };
         return RecoveryCommandLine.Read(result, settings).Validate();
@@ -238,6 +247,20 @@ internal static class SiloCommandLine
         return timeout == TimeSpan.Zero || timeout >= TimeSpan.FromSeconds(1)
             ? timeout
             : throw new SettingsException($"--timeout: '{text}' is too short; give at least 1 second, or 0 to disable it");
+    }
+
+    private static ConsensusTimes ReadTimes(string? text)
+    {
+        if (text is null)
+        {
+            return new();
+        }
+
+        // A longer election would outlast the requests that wait for it.
+        var isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var electionMs);
+        return isNumber && electionMs is >= 100 and <= 2_000
+            ? ConsensusTimes.ForElectionTimeout(electionMs)
+            : throw new SettingsException($"--election-timeout: '{text}' is not a number of milliseconds from 100 to 2000");
     }
 
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)

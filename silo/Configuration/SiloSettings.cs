@@ -1,4 +1,5 @@
 using System.Net;
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Journal;
@@ -57,6 +58,9 @@ internal sealed record SiloSettings(
 
     /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }
+
+    /// <summary>Gets the election timeout, and the intervals that follow from it.</summary>
+    public ConsensusTimes Times { get; init; } = new();
 
     /// <summary>Gets how long --recover and --restore wait for another node before they consider it stopped.</summary>
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(2);
@@ -128,6 +132,7 @@ internal sealed record SiloSettings(
         options.Pulse = Pulse;
         options.Voters = Voters;
         options.VoterTimeout = VoterTimeout;
+        options.Times = Times;
         options.Zone = Zone;
         options.RefuseOtherGrains = true;
         options.NodeFiles[RegisterReconciler.AddressFile] = RegisterAddress;

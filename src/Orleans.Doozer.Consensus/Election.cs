@@ -27,6 +27,16 @@ public sealed record ConsensusTimes
     /// accordingly.</summary>
     public long RestMs => Math.Max(HeartbeatMs, Math.Min(ElectionMinMs, LeaderSilenceMs / 3));
 
+    /// <summary>Returns the default options, scaled so that the minimum election timeout has the given length.</summary>
+    public static ConsensusTimes ForElectionTimeout(long electionMs) => new()
+    {
+        HeartbeatMs = electionMs / 4,
+        ElectionMinMs = electionMs,
+        ElectionMaxMs = 2 * electionMs,
+        RetryMs = electionMs / 2,
+        LeaderSilenceMs = 5 * electionMs,
+    };
+
     /// <summary>
     /// Returns a description of the first invalid option, or null if all are valid. The options must also suit the network: a
     /// timeout must be longer than the message latency.

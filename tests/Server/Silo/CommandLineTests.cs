@@ -25,6 +25,8 @@ public sealed class CommandLineTests
     [InlineData("with -b give only other nodes", "-a", "127.0.0.1:8046,db2", "-b", "doozer:?ca=db3")]
     [InlineData("is not a number from 1", "--history", "-5")]
     [InlineData("is not a number of seconds", "-pulse", "soon")]
+    [InlineData("is not a number of milliseconds from 100 to 2000", "--election-timeout", "1")]
+    [InlineData("is not a number of milliseconds", "--election-timeout", "1s")]
     [InlineData("--tlscert and --tlskey must be set together", "-tlscert", "only.pem")]
     [InlineData("--secret-file cannot be read", "--secret-file", "/no/such/file")]
     [InlineData("doozer:?", "-b", "127.0.0.1:8046")]
@@ -49,6 +51,17 @@ public sealed class CommandLineTests
         var command = SiloCommandLine.Create();
 
         Assert.Equal(expected, SiloCommand.DescribeSwitch(command, command.Parse(arguments), arguments));
+    }
+
+    [Fact]
+    public void Read_ElectionTimeout_ScalesTheDefaultIntervals()
+    {
+        var options = new DoozerOptions();
+
+        Read("--election-timeout", "1000").Apply(options);
+
+        Assert.Equal((250, 1000, 2000), (options.Times.HeartbeatMs, options.Times.ElectionMinMs, options.Times.ElectionMaxMs));
+        Assert.Equal(Read().Times, Read("--election-timeout", "300").Times);
     }
 
     [Fact]
