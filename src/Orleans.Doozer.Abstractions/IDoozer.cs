@@ -41,6 +41,8 @@ public interface IDoozer
     /// </summary>
     /// <returns>The revision of the change.</returns>
     /// <exception cref="DoozerRevisionMismatchException">The file has a different revision, or was deleted.</exception>
+    /// <exception cref="DoozerException">The path is a directory (<see cref="DoozerErrorCode.IsDirectory"/>). To remove one,
+    /// delete its files.</exception>
     Task<Revision> DeleteAsync(string path, Revision expected, CancellationToken cancellationToken = default);
 
     /// <summary>
