@@ -107,7 +107,8 @@ public sealed class AdmissionTests
             Commit(Append("/lock/other"), "/lock/other"));
 
         // The store chooses the name of an appended file, and never chooses this one.
-        await RequireAsync(writer, "'rw' lacks permission to write /queue/*", Commit(Append("/queue")));
+        await RequireAsync(
+            writer, "'rw' lacks permission to write /queue/*; it allows /queue/0000000000000000", Commit(Append("/queue")));
         Assert.False((await writer.CallAsync(Commit(Append("/lock/shop")))).HasErrCode);
     }
 
