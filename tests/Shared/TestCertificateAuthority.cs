@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Orleans.Doozer.Security;
@@ -41,13 +42,14 @@ internal sealed class TestCertificateAuthority : IDisposable
     /// <summary>Returns the certificate files of a host.</summary>
     public IdentitySettings FilesOf(string host) => new() { Authority = AuthorityFile, Certificate = Name(host, "pem"), Key = Name(host, "key") };
 
-    /// <summary>Writes a new certificate, replacing the old one.</summary>
-    public void Write(string host, int days)
+    /// <summary>Writes a new certificate, replacing the old one. It is also valid for the given IP addresses.</summary>
+    public void Write(string host, int days, params string[] addresses)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);
+        Array.ForEach(addresses, address => names.AddIpAddress(IPAddress.Parse(address)));
         request.CertificateExtensions.Add(names.Build());
         var now = DateTimeOffset.UtcNow;
         using var issued = request.Create(_certificate, now.AddYears(-1), now.AddDays(days), RandomNumberGenerator.GetBytes(8));

@@ -23,6 +23,12 @@ internal static class CompareCommand
         HelpName = "phase,...",
     };
 
+    private static readonly Option<string> NetworkName = new Option<string>("--network")
+    {
+        Description = "The network: zones has 2 ms between the nodes and regions 60 ms; both use mutual TLS and need root",
+        DefaultValueFactory = _ => "loopback",
+    }.AcceptOnlyFromAmong([.. Network.RoundTrips.Keys]);
+
     private static readonly Option<string[]> Variables = new("--env")
     {
         Description = "An environment variable for the nodes of one system; may be repeated",
@@ -57,7 +63,7 @@ internal static class CompareCommand
     {
         var command = new Command("compare", "Compare builds of doozerd, etcd and ZooKeeper in alternating rounds")
         {
-            Systems, Only, Variables, WarmUps, Rounds, Seconds, Doozer, Data, Json, Report,
+            Systems, Only, NetworkName, Variables, WarmUps, Rounds, Seconds, Doozer, Data, Json, Report,
         };
         command.SetAction(RunAsync);
         return command;
@@ -76,10 +82,12 @@ internal static class CompareCommand
                 LoadOptions.AtLeast(1, "--rounds", parsed.GetValue(Rounds)),
                 LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(2),
                 choices.ToDictionary(choice => choice.Name, WarmUpOf));
+            var roundTrip = Network.RoundTrips[parsed.GetValue(NetworkName)!];
+            await using var network = await Network.CreateAsync(roundTrip, cancellationToken);
             var systems = new List<ISystem>();
             foreach (var choice in choices)
             {
-                systems.Add(await CreateSystemAsync(choice, parsed, cancellationToken));
+                systems.Add(await CreateSystemAsync(choice, network, parsed, cancellationToken));
             }
 
             await new Comparison(settings, systems, Record, Console.Error).RunAsync(cancellationToken);
@@ -103,16 +111,25 @@ internal static class CompareCommand
         choice.WarmUp ?? (choice.Name == ZooKeeperSystem.SystemName ? JvmWarmUp : TimeSpan.Zero);
 
     private static async Task<ISystem> CreateSystemAsync(
-        SystemChoice choice, ParseResult parsed, CancellationToken cancellationToken)
+        SystemChoice choice, Network network, ParseResult parsed, CancellationToken cancellationToken)
     {
         var data = parsed.GetValue(Data) ?? Path.GetTempPath();
         if (!choice.IsPeer)
         {
-            var cluster = new ClusterSettings(DoozerdProgram.Find(choice.Doozerd), data) { Variables = choice.Variables };
+            var cluster = new ClusterSettings(DoozerdProgram.Find(choice.Doozerd), data)
+            {
+                Network = network,
+                Variables = choice.Variables,
+            };
             return new DoozerSystem(choice.Name, cluster, Executables.FindDoozer(parsed.GetValue(Doozer)));
         }
 
-        var settings = new PeerSettings(await PeerLoad.BuildAsync(cancellationToken), data, choice.Variables);
+        if (choice.Name == ZooKeeperSystem.SystemName && network != Network.Loopback)
+        {
+            throw new UsageException("--network: ZooKeeper runs only on loopback; omit zookeeper from --systems");
+        }
+
+        var settings = new PeerSettings(await PeerLoad.BuildAsync(cancellationToken), data, choice.Variables, network);
         return choice.Name == EtcdSystem.SystemName ? new EtcdSystem(settings) : new ZooKeeperSystem(settings);
     }
 

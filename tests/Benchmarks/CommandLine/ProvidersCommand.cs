@@ -42,7 +42,12 @@ internal static class ProvidersCommand
         {
             var address = $"127.0.0.1:{TestPorts.Take(1)[0]}";
             using var server = new ServerProcess(
-                "redis", "redis-server", ["--port", address.Split(':')[1], "--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", ""], directory.FullName);
+                "redis",
+                [
+                    "redis-server", "--port", address.Split(':')[1], "--bind", "127.0.0.1",
+                    "--appendonly", "yes", "--appendfsync", "always", "--save", "",
+                ],
+                directory.FullName);
             var redis = ConfigurationOptions.Parse(address);
             redis.AbortOnConnectFail = false;
             await new ProviderRun(

@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Benchmarks.Compare;
 /// <see cref="UsageException"/>.</summary>
 internal sealed class ChildProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    // Writing a million keys to etcd takes several minutes.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
     private readonly string _name;
     private readonly Process _process;
     private readonly Task<string> _errors;

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Benchmarks.Compare;
 internal static class ComparisonReport
 {
     /// <summary>Formats the samples. The other systems get a column with their ratio to the baseline, which is etcd if it was
-    /// measured and the first system otherwise.</summary>
+    /// measured and the first system otherwise. The ratio of the medians is followed by the range of the rounds.</summary>
     public static string Format(Samples samples)
     {
         var systems = samples.All.Select(sample => sample.System).Distinct().ToList();
@@ -19,10 +19,17 @@ internal static class ComparisonReport
             [
                 measure,
                 .. systems.Select(system => MarkdownTable.Number(samples.Median(system, measure))),
-                .. others.Select(system => Ratio(samples.Median(system, measure) / samples.Median(baseline, measure))),
+                .. others.Select(system => Compare(samples, system, baseline, measure)),
             ]));
         var failures = samples.All.Where(sample => sample.Failure is not null).Select(sample => $"- {sample.System}, {sample}\n");
         return table + (failures.Any() ? "\n" + string.Concat(failures) : "");
+    }
+
+    private static string Compare(Samples samples, string system, string baseline, string measure)
+    {
+        var median = Ratio(samples.Median(system, measure) / samples.Median(baseline, measure));
+        var rounds = samples.Ratios(system, baseline, measure);
+        return rounds.Length > 1 ? $"{median} ({Ratio(rounds.Min())}-{Ratio(rounds.Max())})" : median;
     }
 
     private static string Ratio(double? ratio) => ratio?.ToString("0.00", CultureInfo.InvariantCulture) ?? "";

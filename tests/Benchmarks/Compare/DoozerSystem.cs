@@ -12,10 +12,7 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
         var cluster = new Cluster(await DoozerdCluster.StartAsync(settings, cancellationToken), doozer);
         try
         {
-            await cluster.GetLoadProgram(Workload.Write, [0])
-                .With("--sequential-keys", "--total", Round.Keys, "--key-space-size", Round.Keys)
-                .With("--val-size", Comparison.ValueSize, "--clients", Round.FillClients, "--warm-up", TimeSpan.Zero)
-                .RunAsync(cancellationToken);
+            await cluster.FillAsync(Round.Keys, cancellationToken);
             return cluster;
         }
         catch
@@ -32,6 +29,14 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
         public TimeSpan StartupTime => cluster.StartupTime;
 
         public Task<int> FindLeaderAsync(CancellationToken cancellationToken) => cluster.FindLeaderAsync(cancellationToken);
+
+        public Task FillAsync(int keys, CancellationToken cancellationToken) =>
+            GetLoadProgram(Workload.Write, Enumerable.Range(0, Processes.Count))
+                .With("--sequential-keys", "--total", keys, "--key-space-size", keys, "--val-size", Comparison.ValueSize)
+                .With("--clients", Round.FillClients, "--conns", Processes.Count, "--warm-up", TimeSpan.Zero)
+                .RunAsync(cancellationToken);
+
+        public Task<TimeSpan> RestartAsync(CancellationToken cancellationToken) => cluster.RestartAllAsync(cancellationToken);
 
         public LoadProgram GetLoadProgram(Workload workload, IEnumerable<int> nodes)
         {

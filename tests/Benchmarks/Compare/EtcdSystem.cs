@@ -2,7 +2,7 @@ using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.Compare;
 
-/// <summary>etcd with its default settings.</summary>
+/// <summary>etcd with its default settings, except that it keeps only as many revisions as Doozer.</summary>
 internal sealed class EtcdSystem(PeerSettings settings) : PeerSystem(SystemName, settings)
 {
     public const string SystemName = "etcd";
@@ -12,16 +12,24 @@ internal sealed class EtcdSystem(PeerSettings settings) : PeerSystem(SystemName,
 
     protected override string[] Prepare(int node, int[] clientPorts, string home)
     {
-        var (client, peer) = (Url(clientPorts[node]), Url(clientPorts[node] + PortOffset));
-        var members = clientPorts.Select((port, index) => $"n{index}={Url(port + PortOffset)}");
+        var (client, peer) = (Url(node, clientPorts[node]), Url(node, clientPorts[node] + PortOffset));
+        var members = clientPorts.Select((port, index) => $"n{index}={Url(index, port + PortOffset)}");
         return
         [
             _etcd, "--name", $"n{node}", "--data-dir", Path.Combine(home, $"n{node}"),
             "--listen-client-urls", client, "--advertise-client-urls", client,
             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
             "--initial-cluster", string.Join(',', members), "--initial-cluster-state", "new",
+            "--auto-compaction-mode", "revision", "--auto-compaction-retention", "100000",
+            .. TlsOptions("--"), .. TlsOptions("--peer-"),
         ];
     }
 
-    private static string Url(int port) => $"http://127.0.0.1:{port}";
+    private string[] TlsOptions(string prefix) => Network.Certificates is { } files
+        ? [$"{prefix}trusted-ca-file={files.Ca}", $"{prefix}cert-file={files.Certificate}", $"{prefix}key-file={files.Key}",
+            $"{prefix}client-cert-auth"]
+        : [];
+
+    private string Url(int node, int port) =>
+        $"{(Network.Certificates is null ? "http" : "https")}://{Network.HostOf(node)}:{port}";
 }

@@ -24,6 +24,12 @@ internal interface ICluster : IAsyncDisposable
     /// <summary>Finds the leader's index in <see cref="Processes"/>.</summary>
     Task<int> FindLeaderAsync(CancellationToken cancellationToken);
 
+    /// <summary>Creates the keys of a key space of the given size.</summary>
+    Task FillAsync(int keys, CancellationToken cancellationToken);
+
+    /// <summary>Kills all nodes, and returns the time from restarting them until each has acknowledged a write.</summary>
+    Task<TimeSpan> RestartAsync(CancellationToken cancellationToken);
+
     /// <summary>Gets the program that runs a workload against the given nodes, or null if the system lacks the workload. Every
     /// such program accepts the options of <c>doozer bench</c>.</summary>
     LoadProgram? GetLoadProgram(Workload workload, IEnumerable<int> nodes);

@@ -26,7 +26,7 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
         ?? throw new UsageException($"{this} printed no result");
 
     /// <summary>Runs the program and returns its standard output.</summary>
-    /// <exception cref="UsageException">The program failed or did not exit within two minutes.</exception>
+    /// <exception cref="UsageException">The program failed or did not exit within ten minutes.</exception>
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
         await using var process = Start();

@@ -14,25 +14,22 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
 
     public string Name => name;
 
+    protected Network Network => settings.Network;
+
     public async Task<ICluster> StartAsync(CancellationToken cancellationToken)
     {
         var home = Directory.CreateDirectory(Path.Combine(settings.Root, $"{name}-{Guid.NewGuid():N}")).FullName;
         var ports = TestPorts.Take(Nodes, PortOffset, 2 * PortOffset);
-        var cluster = new Cluster(new LoadProgram(settings.PeerLoad, name), ports, home);
+        var commands = Enumerable.Range(0, Nodes).Select(node => Network.On(node, Prepare(node, ports, home))).ToList();
+        var cluster = new Cluster(
+            new LoadProgram(settings.PeerLoad, name),
+            [.. ports.Select((port, node) => $"{Network.HostOf(node)}:{port}")],
+            home,
+            node => new ServerProcess($"{name}-{node}", commands[node], home, settings.Variables));
         try
         {
-            var commands = Enumerable.Range(0, Nodes).Select(node => Prepare(node, ports, home)).ToList();
-            var started = Stopwatch.GetTimestamp();
-            foreach (var (node, command) in commands.Index())
-            {
-                cluster.Nodes.Add(new ServerProcess($"{name}-{node}", command[0], command[1..], home, settings.Variables));
-            }
-
-            await cluster.GetProgram("first-write", [0]).RunAsync(cancellationToken);
-            cluster.StartupTime = Stopwatch.GetElapsedTime(started);
-            await cluster.GetProgram("fill", [await cluster.FindLeaderAsync(cancellationToken)])
-                .With("--key-space-size", Round.Keys, "--val-size", Comparison.ValueSize, "--clients", Round.FillClients)
-                .RunAsync(cancellationToken);
+            cluster.StartupTime = await cluster.StartNodesAsync(awaitedNodes: 1, cancellationToken);
+            await cluster.FillAsync(Round.Keys, cancellationToken);
             return cluster;
         }
         catch (Exception exception)
@@ -51,7 +48,7 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
     /// <summary>Writes a node's configuration below <paramref name="home"/> and returns its program and arguments.</summary>
     protected abstract string[] Prepare(int node, int[] clientPorts, string home);
 
-    private sealed class Cluster(LoadProgram peerLoad, int[] ports, string home) : ICluster
+    private sealed class Cluster(LoadProgram peerLoad, string[] endpoints, string home, Func<int, ServerProcess> start) : ICluster
     {
         public List<ServerProcess> Nodes { get; } = [];
 
@@ -61,8 +58,33 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
 
         public async Task<int> FindLeaderAsync(CancellationToken cancellationToken)
         {
-            var program = GetProgram("leader", Enumerable.Range(0, ports.Length)).With("--conns", ports.Length);
+            var program = GetProgram("leader", Enumerable.Range(0, endpoints.Length)).With("--conns", endpoints.Length);
             return int.Parse(await program.RunAsync(cancellationToken), CultureInfo.InvariantCulture);
+        }
+
+        /// <summary>Starts all nodes, and returns the time until the first few have each acknowledged a write.</summary>
+        public async Task<TimeSpan> StartNodesAsync(int awaitedNodes, CancellationToken cancellationToken)
+        {
+            var started = Stopwatch.GetTimestamp();
+            Nodes.AddRange(Enumerable.Range(0, endpoints.Length).Select(start));
+            for (var node = 0; node < awaitedNodes; node++)
+            {
+                await GetProgram("first-write", [node]).RunAsync(cancellationToken);
+            }
+
+            return Stopwatch.GetElapsedTime(started);
+        }
+
+        public async Task FillAsync(int keys, CancellationToken cancellationToken) =>
+            await GetProgram("fill", [await FindLeaderAsync(cancellationToken)])
+                .With("--key-space-size", keys, "--val-size", Comparison.ValueSize, "--clients", Round.FillClients)
+                .RunAsync(cancellationToken);
+
+        public Task<TimeSpan> RestartAsync(CancellationToken cancellationToken)
+        {
+            Nodes.ForEach(process => process.Dispose());
+            Nodes.Clear();
+            return StartNodesAsync(endpoints.Length, cancellationToken);
         }
 
         public LoadProgram? GetLoadProgram(Workload workload, IEnumerable<int> nodes) => workload switch
@@ -76,7 +98,7 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
         };
 
         public LoadProgram GetProgram(string workload, IEnumerable<int> nodes) =>
-            peerLoad.With(workload, "--endpoints", string.Join(',', nodes.Select(node => $"127.0.0.1:{ports[node]}")));
+            peerLoad.With(workload, "--endpoints", string.Join(',', nodes.Select(node => endpoints[node])));
 
         public ValueTask DisposeAsync()
         {
@@ -91,4 +113,5 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
 /// <param name="PeerLoad">The compiled load generator.</param>
 /// <param name="Root">The directory for the nodes' data.</param>
 /// <param name="Variables">Additional environment variables of the nodes.</param>
-internal sealed record PeerSettings(string PeerLoad, string Root, IReadOnlyDictionary<string, string> Variables);
+/// <param name="Network">The network of the nodes.</param>
+internal sealed record PeerSettings(string PeerLoad, string Root, IReadOnlyDictionary<string, string> Variables, Network Network);

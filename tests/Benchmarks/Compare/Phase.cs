@@ -16,13 +16,14 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         Load("reads", new("Linearizable reads, 256 clients", Workload.Read, 256) { WarmUp = 0.25 }),
         Load("locks", new("Lock and unlock, 64 clients", Workload.Lock, 64) { WarmUp = 0.5 }),
         Optional("hot-lock", new("Lock and unlock, 16 contenders", Workload.Lock, 16) { WarmUp = 0.5, Options = ["--hot"] }),
-        Optional("orleans-writes", new("Writes over Orleans, 256 clients", Workload.OrleansWrite, 256) { WarmUp = 1 }),
         Reading("loaded-memory", round => round.RecordMemory("RSS of a node after the load")),
+        Load("orleans-writes", new("Writes over Orleans, 256 clients", Workload.OrleansWrite, 256) { WarmUp = 1 }),
         Load("lock", new("Lock and unlock, 1 client", Workload.Lock, 1) { WarmUp = 0.5 }),
         Load("write", new("Write, 1 client", Workload.Write, 1) { HasCpu = true }),
         Load("follower-write", new("Write, 1 client at a follower", Workload.Write, 1) { Target = Target.Followers }),
-        Optional("orleans-write", new("Write over Orleans, 1 client", Workload.OrleansWrite, 1) { WarmUp = 1 }),
+        Load("orleans-write", new("Write over Orleans, 1 client", Workload.OrleansWrite, 1) { WarmUp = 1 }),
         Load("read", new("Linearizable read, 1 client", Workload.Read, 1)),
+        Optional("paced-reads", new("Linearizable reads, 8 clients, 60/s", Workload.Read, 8) { Options = ["--rate", 60] }),
         new("watch", round => round.MeasureWatchesAsync("Watch latency, 1 watch", watches: 1, writesPerSecond: 100)),
         new("fan-out", round => round.MeasureWatchesAsync("Watch latency, 1,000 watches", watches: 1000, writesPerSecond: 10))
         {
@@ -37,11 +38,14 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         {
             IsOptional = true,
         },
-        new("pause", round => round.MeasureFailoverAsync(
-            "Write outage while the leader is paused", leader => leader.Signal("STOP"), leader => leader.Signal("CONT")))
+        new("large", round => round.MeasureLargeStoreAsync(
+            "A million keys",
+            new("Overwrites of a million keys", Workload.Write, 256) { Keys = 1_000_000, Length = 22.5, HasLongest = true }))
         {
             IsOptional = true,
         },
+        new("pause", round => round.MeasureFailoverAsync(
+            "Write outage while the leader is paused", leader => leader.Signal("STOP"), leader => leader.Signal("CONT"))),
         new("failover", round => round.MeasureFailoverAsync("Write outage after kill -9 of the leader", leader => leader.Kill())),
     ];
 
@@ -72,6 +76,12 @@ internal sealed record LoadPlan(string Title, Workload Workload, int Clients)
     public double Length { get; init; } = 1;
 
     public Target Target { get; init; }
+
+    /// <summary>Gets the size of the key space.</summary>
+    public int Keys { get; init; } = Round.Keys;
+
+    /// <summary>Gets whether to record the longest request.</summary>
+    public bool HasLongest { get; init; }
 
     /// <summary>Gets additional arguments of the load program.</summary>
     public object[] Options { get; init; } = [];

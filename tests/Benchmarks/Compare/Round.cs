@@ -12,7 +12,7 @@ internal sealed class Round(
     public const int Keys = 1000;
 
     /// <summary>The number of clients that create the keys.</summary>
-    public const int FillClients = 64;
+    public const int FillClients = 256;
 
     private const int MaxConnections = 16;
     private const int GapWriters = 8;
@@ -62,6 +62,11 @@ internal sealed class Round(
         }
 
         RecordLatency(plan.Title, result.Latency, plan.HasP99);
+        if (plan.HasLongest)
+        {
+            Record($"{plan.Title}, longest (ms)", result.Latency.Max);
+        }
+
         if (plan.HasCpu)
         {
             Record($"{plan.Title}, CPU of all nodes per request (µs)", cpu.TotalMicroseconds / result.Operations);
@@ -87,6 +92,15 @@ internal sealed class Round(
                 .StartAsync(cancellationToken);
             await MeasureAsync(plan);
         }
+    }
+
+    /// <summary>Fills a large key space, overwrites it at random, and restarts all nodes.</summary>
+    public async Task MeasureLargeStoreAsync(string title, LoadPlan overwrites)
+    {
+        await cluster.FillAsync(overwrites.Keys, cancellationToken);
+        await MeasureAsync(overwrites);
+        Record($"{title}, peak RSS (MiB)", cluster.Processes.Max(process => UsageMeter.ReadPeakMemoryMb(process.Id)));
+        Record($"{title}, restart after kill -9 (s)", (await cluster.RestartAsync(cancellationToken)).TotalSeconds);
     }
 
     public async Task MeasureIdleCpuAsync(double length)
@@ -122,8 +136,8 @@ internal sealed class Round(
         // One Orleans client connects to every node.
         var connections = plan.Workload == Workload.OrleansWrite ? 1 : Math.Min(plan.Clients, MaxConnections);
         return cluster.GetLoadProgram(plan.Workload, await ChooseNodesAsync(plan.Target))?
-            .With("--clients", plan.Clients, "--conns", connections, "--key-space-size", Keys, "--val-size", Comparison.ValueSize)
-            .With(plan.Options);
+            .With("--clients", plan.Clients, "--conns", connections, "--key-space-size", plan.Keys)
+            .With("--val-size", Comparison.ValueSize).With(plan.Options);
     }
 
     // The leader comes first, so a single connection reaches it whichever node won the election.

@@ -45,12 +45,18 @@ internal sealed class Samples
     public void Write(string path) => File.WriteAllText(path, JsonSerializer.Serialize(_all, Json));
 
     /// <summary>Returns the values of a measure in ascending order.</summary>
-    public double[] Values(string system, string measure) =>
-        [.. Of(system, measure).Where(sample => sample.Failure is null).Select(sample => sample.Value).Order()];
+    public double[] Values(string system, string measure) => [.. InOrder(system, measure).Order()];
 
     /// <summary>Returns the median of a measure, or null if it has no values.</summary>
     public double? Median(string system, string measure) =>
         Values(system, measure) is { Length: > 0 } values ? MedianOf(values) : null;
+
+    /// <summary>Returns the ratio of two systems in each round, or none if a failure left their rounds unpaired.</summary>
+    public double[] Ratios(string system, string baseline, string measure)
+    {
+        var (ours, theirs) = (InOrder(system, measure), InOrder(baseline, measure));
+        return ours.Length == theirs.Length ? [.. ours.Zip(theirs, (one, other) => one / other)] : [];
+    }
 
     /// <summary>Returns the median of a non-empty sequence.</summary>
     public static double MedianOf(IEnumerable<double> values)
@@ -59,6 +65,9 @@ internal sealed class Samples
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
-    private IEnumerable<Sample> Of(string system, string measure) =>
-        _all.Where(sample => sample.System == system && sample.Measure == measure);
+    private double[] InOrder(string system, string measure) =>
+    [
+        .. _all.Where(sample => sample.System == system && sample.Measure == measure && sample.Failure is null)
+            .Select(sample => sample.Value),
+    ];
 }

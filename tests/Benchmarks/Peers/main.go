@@ -1,6 +1,7 @@
 // Command peer-load generates load for etcd and ZooKeeper, with the workloads, options and JSON output of `doozer bench`.
 //
 //	peer-load etcd|zookeeper WORKLOAD --endpoints HOST:PORT,... [options]
+//	peer-load link PREFIX ROUND-TRIP
 package main
 
 import (
@@ -48,6 +49,10 @@ var workloads = map[string]func(options, []client){
 }
 
 func main() {
+	if len(os.Args) == 4 && os.Args[1] == "link" {
+		link(os.Args[2], os.Args[3])
+		return
+	}
 	if len(os.Args) < 3 || systems[os.Args[1]] == nil || workloads[os.Args[2]] == nil {
 		check(errors.New("usage: peer-load etcd|zookeeper put|range|lock|watch-latency|gap|first-write|fill|leader [options]"))
 	}

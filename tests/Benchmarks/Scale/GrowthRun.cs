@@ -43,7 +43,7 @@ internal sealed class GrowthRun(ClusterSettings settings, string doozer)
         var started = Stopwatch.GetTimestamp();
         await cli.With("backup", Path.Combine(cluster.Home, "backup")).RunAsync(cancellationToken);
         var backup = Stopwatch.GetElapsedTime(started);
-        var restart = await RestartAsync(cluster, files, cancellationToken);
+        var restart = await cluster.RestartAllAsync(cancellationToken);
         return
         [
             ("Write every file (s)", load.Seconds),
@@ -55,20 +55,5 @@ internal sealed class GrowthRun(ClusterSettings settings, string doozer)
         ];
 
         double ReadMemory() => cluster.Processes.Average(process => UsageMeter.ReadMemoryMb(process.Id));
-    }
-
-    private static async Task<TimeSpan> RestartAsync(DoozerdCluster cluster, int files, CancellationToken cancellationToken)
-    {
-        var nodes = Enumerable.Range(0, cluster.Processes.Count).ToList();
-        nodes.ForEach(node => cluster.Processes[node].Kill());
-        var started = Stopwatch.GetTimestamp();
-        nodes.ForEach(cluster.Restart);
-        foreach (var node in nodes)
-        {
-            await cluster.WaitAsync(node, status => status.Files >= files && status.Leader.Length > 0, cancellationToken);
-        }
-
-        await cluster.WaitForWriteAsync(cancellationToken);
-        return Stopwatch.GetElapsedTime(started);
     }
 }

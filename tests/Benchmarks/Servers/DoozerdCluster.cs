@@ -17,6 +17,9 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
     /// <summary>Gets the address of the first node's web UI, or null for none.</summary>
     public string? Web { get; init; }
 
+    /// <summary>Gets the network. Only loopback has room for more than three nodes.</summary>
+    public Network Network { get; init; } = Network.Loopback;
+
     /// <summary>Gets additional options of each node.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
@@ -24,7 +27,7 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
     public IReadOnlyDictionary<string, string>? Variables { get; init; }
 }
 
-/// <summary>A cluster of doozerd voters on loopback, each with its own data directory.</summary>
+/// <summary>A cluster of doozerd voters on this machine, each with its own data directory.</summary>
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
@@ -63,7 +66,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
                 cluster._processes.Add(cluster.Start(i));
             }
 
-            await cluster.WaitForWriteAsync(cancellationToken);
+            await cluster.WaitForWriteAsync(0, cancellationToken);
             cluster.StartupTime = Stopwatch.GetElapsedTime(started);
             for (var i = 0; i < settings.Nodes; i++)
             {
@@ -99,6 +102,22 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         _processes[node] = Start(node);
     }
 
+    /// <summary>Kills all nodes, and returns the time from restarting them until each has acknowledged a write.</summary>
+    /// <exception cref="UsageException">A node did not start.</exception>
+    public async Task<TimeSpan> RestartAllAsync(CancellationToken cancellationToken)
+    {
+        var nodes = Enumerable.Range(0, _processes.Count).ToList();
+        _processes.ForEach(process => process.Kill());
+        var started = Stopwatch.GetTimestamp();
+        nodes.ForEach(Restart);
+        foreach (var node in nodes)
+        {
+            await WaitForWriteAsync(node, cancellationToken);
+        }
+
+        return Stopwatch.GetElapsedTime(started);
+    }
+
     /// <summary>Starts an additional node that joins the cluster.</summary>
     public void Add()
     {
@@ -111,11 +130,6 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     public Task WaitAsync(int node, Func<StatusReport, bool> holds, CancellationToken cancellationToken) =>
         PollAsync(node, async session => holds(await session.StatusAsync()), cancellationToken);
 
-    /// <summary>Waits until the first node acknowledges a write.</summary>
-    /// <exception cref="UsageException">The node has exited, or a minute has passed.</exception>
-    public Task WaitForWriteAsync(CancellationToken cancellationToken) =>
-        PollAsync(0, async session => await session.PutAsync("/started", ReadOnlyMemory<byte>.Empty) > 0, cancellationToken);
-
     public ValueTask DisposeAsync()
     {
         _processes.ForEach(process => process.Dispose());
@@ -123,18 +137,21 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static List<Endpoint> FindEndpoints(int count) =>
-        [.. TestPorts.TakeForDoozerd(count).Select(port => new Endpoint("127.0.0.1", port))];
+    private List<Endpoint> FindEndpoints(int count) =>
+        [.. TestPorts.TakeForDoozerd(count).Select((port, node) => new Endpoint(_settings.Network.HostOf(node), port))];
 
     private ServerProcess Start(int node)
     {
-        string[] arguments =
+        string[] command =
         [
-            "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false",
+            _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false",
             "-d", Path.Combine(Home, $"n{node}"), "-a", string.Join(',', Endpoints.Take(_settings.Nodes)), .. _settings.Options,
         ];
-        return new ServerProcess($"doozerd-{node}", _settings.Doozerd, arguments, Home, _settings.Variables);
+        return new ServerProcess($"doozerd-{node}", _settings.Network.On(node, command), Home, _settings.Variables);
     }
+
+    private Task WaitForWriteAsync(int node, CancellationToken cancellationToken) =>
+        PollAsync(node, async session => await session.PutAsync("/started", ReadOnlyMemory<byte>.Empty) > 0, cancellationToken);
 
     private async Task PollAsync(int node, Func<TcpSession, Task<bool>> probeAsync, CancellationToken cancellationToken)
     {

@@ -26,6 +26,9 @@ internal sealed class UsageMeter
     /// <summary>Reads the resident memory in MiB.</summary>
     public static double ReadMemoryMb(int processId) => ReadMemoryMb(processId, "VmRSS:");
 
+    /// <summary>Reads the highest resident memory so far in MiB.</summary>
+    public static double ReadPeakMemoryMb(int processId) => ReadMemoryMb(processId, "VmHWM:");
+
     /// <summary>Checks whether a process exists.</summary>
     public static bool IsAlive(int processId) => Directory.Exists($"/proc/{processId}");
 

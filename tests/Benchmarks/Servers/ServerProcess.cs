@@ -7,20 +7,16 @@ internal sealed class ServerProcess : IDisposable
 {
     private readonly Process _process;
 
-    /// <summary>Starts the process.</summary>
+    /// <summary>Starts the process. <paramref name="command"/> is the program and its arguments.</summary>
     public ServerProcess(
-        string name,
-        string program,
-        IEnumerable<string> arguments,
-        string directory,
-        IEnumerable<KeyValuePair<string, string>>? variables = null)
+        string name, string[] command, string directory, IEnumerable<KeyValuePair<string, string>>? variables = null)
     {
         Name = name;
         LogFile = Path.Combine(directory, $"{name}.log");
 
         // The shell opens the log and then execs the program, so the process ID is the program's.
         var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = directory };
-        string[] all = ["-c", "exec \"$0\" \"$@\" >>\"$BENCHMARK_LOG\" 2>&1 </dev/null", program, .. arguments];
+        string[] all = ["-c", "exec \"$0\" \"$@\" >>\"$BENCHMARK_LOG\" 2>&1 </dev/null", .. command];
         foreach (var argument in all)
         {
             start.ArgumentList.Add(argument);
@@ -32,7 +28,7 @@ internal sealed class ServerProcess : IDisposable
         }
 
         start.Environment["BENCHMARK_LOG"] = LogFile;
-        _process = Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
+        _process = Process.Start(start) ?? throw new InvalidOperationException($"{command[0]} did not start");
     }
 
     public string Name { get; }

@@ -56,6 +56,18 @@ public sealed class ComparisonTests
     }
 
     [Fact]
+    public void Report_SeveralRounds_HasTheRangeOfTheirRatios()
+    {
+        foreach (var (ours, theirs) in new[] { (4, 1), (3, 3), (6, 2) })
+        {
+            _samples.Add(new Sample("native", "rate", ours));
+            _samples.Add(new Sample("etcd", "rate", theirs));
+        }
+
+        Assert.EndsWith(" 2.00 (1.00-4.00) |\n", ComparisonReport.Format(_samples));
+    }
+
+    [Fact]
     public void Options_NameOneSystem_ApplyOnlyToIt()
     {
         var choices = SystemChoice.Parse("a=out/a,b=out/a,etcd", ["b:X=1:2=3"], "a=1.5");
@@ -106,6 +118,10 @@ public sealed class ComparisonTests
         }
 
         public Task<int> FindLeaderAsync(CancellationToken cancellationToken) => Task.FromResult(0);
+
+        public Task FillAsync(int keys, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<TimeSpan> RestartAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
         public LoadProgram? GetLoadProgram(Workload workload, IEnumerable<int> nodes) => null;
 
