@@ -15,6 +15,7 @@ public sealed class StateMachine
     private readonly RequestTable _requests;
     private readonly AuthorTable _authors;
     private readonly SlotLog _slots;
+    private readonly Defragmenter _defragmenter;
     private readonly XxHash3 _hasher = new();
     private readonly List<(HistoryRecord Record, StoreView View)> _changes = [];
     private long _edits;
@@ -39,6 +40,7 @@ public sealed class StateMachine
         TimeMs = timeMs;
         Invariant.Require(options.History > 0, "a store must keep at least one revision");
         Options = options;
+        _defragmenter = new(options);
         _requests = requests;
         ChainHash = chainHash;
         History = new(view, options);
@@ -79,7 +81,8 @@ public sealed class StateMachine
 
     /// <summary>Gets the estimated memory of the files, versions and remembered requests. Any thread may read it.</summary>
     public long MemoryBytes =>
-        Current.MemoryBytes + Current.VersionBytes + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
+        Current.MemoryBytes + Current.VersionBytes + _defragmenter.OverheadBytes(Current)
+        + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
 
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
@@ -199,8 +202,11 @@ public sealed class StateMachine
     /// <param name="except">A slot whose state stays, because its snapshot is being saved.</param>
     public void ReleaseOldStates(Slot? except = null) => _slots.Release(SnapshotCandidate, except);
 
-    /// <summary>Determines whether a request was applied and is still remembered.</summary>
-    internal bool Remembers(Grains.RequestId id) => _requests.TryFind(new(id.Client, id.Sequence), out _);
+    /// <summary>
+    /// Gets the result of a request that was applied and is still remembered. Only the applying thread may call it.
+    /// </summary>
+    public bool TryGetOutcome(Grains.RequestId id, out CommandOutcome outcome) =>
+        _requests.TryFind(new(id.Client, id.Sequence), out outcome);
 
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
     {
@@ -218,6 +224,7 @@ public sealed class StateMachine
             outcomes[i] = ApplyOnce(commands[i], slot, ref view);
         }
 
+        view = _defragmenter.Step(view, view.Revision.Value - Current.Revision.Value, Edit);
         if (view.Position != slot)
         {
             view = view.MoveTo(slot);

@@ -57,6 +57,15 @@ public sealed record StateMachineOptions
         init;
     }
 
+    /// <summary>
+    /// Gets whether a large store spends memory to avoid the garbage collector's long pauses (<see cref="Defragmenter"/>). It may
+    /// differ between nodes. The default is true.
+    /// </summary>
+    public bool MayDefragment { get; init; } = true;
+
+    /// <summary>Determines whether a store is defragmented. In a smaller one, the history is most of the heap.</summary>
+    public bool Defragments(long files) => MayDefragment && 2 * files >= History;
+
     /// <summary>Determines whether some revisions with the given bytes of log exceed a size limit of the history.</summary>
     internal bool ExceedsHistoryBytes(long revisions, long logBytes, long versionUpdates) =>
         logBytes > HistoryBytes

@@ -44,8 +44,8 @@ internal static class CommandRules
             return DoozerErrorCode.BadPath;
         }
 
-        var item = FileTree.Find(view.Root, path, out var key, out var belowFile);
-        var error = CheckTree(write, path, item, belowFile);
+        var entry = FileTree.Find(view.Root, path, out var belowFile);
+        var error = CheckTree(write, path, entry, belowFile);
         if (error == DoozerErrorCode.None && !command.IsLegacy)
         {
             error = write.Kind == WriteKind.Delete ? DoozerErrorCode.None : LeaseRules.Check(view, write, path, leases);
@@ -55,14 +55,13 @@ internal static class CommandRules
 
         if (error == DoozerErrorCode.None)
         {
-            // An overwritten file reuses its path string, so the history of a busy file holds only one copy.
             record = write.Kind == WriteKind.Delete
-                ? new FilelessRecord(DoozerEventKind.Delete, key ?? path, StoredFile.From(item), revision, slot, stamp)
+                ? new FilelessRecord(DoozerEventKind.Delete, path, entry.File, revision, slot, stamp)
                 : new HistoryRecord(
                     DoozerEventKind.Set,
-                    key ?? path,
+                    path,
                     new(write.Value.Span, revision, write.Lease, stamp),
-                    StoredFile.From(item),
+                    entry.File,
                     revision,
                     slot);
         }
@@ -78,9 +77,9 @@ internal static class CommandRules
             return compare.Kind == CompareKind.NotNewer;
         }
 
-        var item = FileTree.Find(view.Root, compare.Path, out _, out var belowFile);
-        var file = StoredFile.From(item);
-        var revision = item is NameMap || compare.Path == DoozerPath.Root ? Revision.Directory : file.Revision;
+        var entry = FileTree.Find(view.Root, compare.Path, out var belowFile);
+        var file = entry.File;
+        var revision = entry.Directory is not null || compare.Path == DoozerPath.Root ? Revision.Directory : file.Revision;
         return compare.Kind switch
         {
             // A path below a file cannot be written anyway, and Doozer reports that error first.
@@ -92,7 +91,7 @@ internal static class CommandRules
         };
     }
 
-    private static DoozerErrorCode CheckTree(DoozerWrite write, string path, object? item, bool belowFile)
+    private static DoozerErrorCode CheckTree(DoozerWrite write, string path, TreeEntry entry, bool belowFile)
     {
         if (write.Kind == WriteKind.Delete)
         {
@@ -105,6 +104,6 @@ internal static class CommandRules
             : IsDirectory() ? DoozerErrorCode.IsDirectory
             : DoozerErrorCode.None;
 
-        bool IsDirectory() => item is NameMap || path == DoozerPath.Root;
+        bool IsDirectory() => entry.Directory is not null || path == DoozerPath.Root;
     }
 }

@@ -16,6 +16,7 @@ public sealed class History
     private readonly StateMachineOptions _options;
     private readonly long _base;
     private readonly HistoryRing _ring;
+    private readonly RecentPaths _paths;
     private StoreView _current;
     private StoreView? _rebuilt;
     private long _head;
@@ -31,6 +32,7 @@ public sealed class History
         _floor = _base - 1;
         _current = start;
         _ring = new((long)_limit + _stride);
+        _paths = new(_limit);
         _ring.Put(HistoryRecord.Start(start));
     }
 
@@ -108,7 +110,13 @@ public sealed class History
     {
         _written++;
         var keepsState = _written % _stride == 0;
-        _ring.Put(record with { LogBytes = LogBytes, Whole = keepsState ? view : null, Trail = view.Versions.Trail });
+        _ring.Put(record with
+        {
+            Path = _paths.Share(record.Path),
+            LogBytes = LogBytes,
+            Whole = keepsState ? view : null,
+            Trail = view.Versions.Trail,
+        });
         return keepsState;
     }
 

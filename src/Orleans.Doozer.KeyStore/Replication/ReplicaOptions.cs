@@ -67,14 +67,14 @@ public sealed record ReplicaOptions
     public long SnapshotSlots { get; init; } = 25_000;
 
     /// <summary>
-    /// Gets how many freed revisions also make a snapshot due. The store's file count applies if it is higher, so that a large
-    /// store is not rewritten for a few changes. The default is 100,000.
+    /// Gets how many freed revisions also make a snapshot due. Half of the store's file count applies if it is higher, so that
+    /// a large store is not rewritten for a few changes. The default is 100,000.
     /// </summary>
     public long SnapshotRevisions { get; init; } = 100_000;
 
     /// <summary>
-    /// Gets how many freed bytes of the on-disk log also make a snapshot due. The store's size applies if it is higher. The
-    /// default is 64 MiB.
+    /// Gets how many freed bytes of the on-disk log also make a snapshot due. Half of the store's size applies if it is
+    /// higher. The default is 64 MiB.
     /// </summary>
     public long SnapshotBytes { get; init; } = 64L << 20;
 

@@ -14,8 +14,8 @@ internal sealed class SnapshotPolicy(ReplicaOptions options, DeterministicRandom
     /// <summary>Determines whether a snapshot is due.</summary>
     public bool IsDue(StateMachine machine) =>
         machine.SnapshotCandidate - machine.BaseSlot >= _jitter * options.SnapshotSlots
-        || machine.RevisionsToFree >= _jitter * Math.Max(options.SnapshotRevisions, machine.Current.FileCount)
-        || machine.BytesToFree >= _jitter * Math.Max(options.SnapshotBytes, machine.Current.SizeBytes);
+        || machine.RevisionsToFree >= _jitter * Math.Max(options.SnapshotRevisions, machine.Current.FileCount / 2)
+        || machine.BytesToFree >= _jitter * Math.Max(options.SnapshotBytes, machine.Current.SizeBytes / 2);
 
     /// <summary>Records that a snapshot was requested, and draws new jitter for the next one.</summary>
     public void Begin() => _jitter = NextJitter(random);

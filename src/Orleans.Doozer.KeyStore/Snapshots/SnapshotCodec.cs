@@ -26,9 +26,9 @@ public static class SnapshotCodec
         return EncodeLazily(state, configurations, chunkBytes);
     }
 
-    /// <summary>Decodes a snapshot.</summary>
+    /// <summary>Decodes a snapshot, in the layout that suits a state machine with <paramref name="options"/>, if given.</summary>
     /// <exception cref="InvariantViolationException">The chunks are not exactly those of one snapshot in order.</exception>
-    public static StoreSnapshot Decode(IEnumerable<byte[]> chunks)
+    public static StoreSnapshot Decode(IEnumerable<byte[]> chunks, StateMachineOptions? options = null)
     {
         using var enumerator = chunks.GetEnumerator();
         var reader = new ChunkReader(enumerator);
@@ -36,7 +36,7 @@ public static class SnapshotCodec
         var configurations = ReadConfigurations(header);
         var requests = ReadRequests(reader, header);
         var leased = new List<KeyValuePair<string, StoredFile>>();
-        var view = ReadFiles(reader, header, leased);
+        var view = ReadFiles(reader, header, leased, packs: options?.Defragments(header.Files) ?? false);
         if (header.Version == VersionedVersion)
         {
             view = view.With(VersionState.Of(VersionCodec.Decode(reader, header)));
@@ -195,11 +195,12 @@ public static class SnapshotCodec
         return requests;
     }
 
-    private static StoreView ReadFiles(ChunkReader reader, SnapshotHeader header, List<KeyValuePair<string, StoredFile>> leased)
+    private static StoreView ReadFiles(
+        ChunkReader reader, SnapshotHeader header, List<KeyValuePair<string, StoredFile>> leased, bool packs)
     {
         var known = header.Authors.Select(author => new KnownAuthor(author.Name, new(author.Since)));
         var authors = new AuthorTable(new AuthorNames([.. known], header.LastAuthor));
-        var builder = new TreeBuilder(authors);
+        var builder = new TreeBuilder(authors, packs);
         for (var i = 0L; i < header.Files; i++)
         {
             var row = reader.Read(SnapshotFile.Parser);

@@ -8,29 +8,26 @@ namespace Orleans.Doozer.KeyStore;
 internal static class FileTree
 {
     /// <summary>
-    /// Finds the file (<see cref="StoredFile.Item"/>) or directory (<see cref="NameMap"/>) at a path. Returns null if there is
-    /// none, or for an empty root. <paramref name="belowFile"/> is true if an ancestor of the path is a file.
-    /// <paramref name="key"/> is the tree's own string for a file's path.
+    /// Finds the file or directory at a path. The entry is missing if there is none, or for an empty root.
+    /// <paramref name="belowFile"/> is true if an ancestor of the path is a file.
     /// </summary>
-    public static object? Find(NameMap? root, ReadOnlySpan<char> path, out string? key, out bool belowFile)
+    public static TreeEntry Find(NameMap? root, ReadOnlySpan<char> path, out bool belowFile)
     {
-        key = null;
         belowFile = false;
-        object? item = root;
+        var entry = new TreeEntry(root);
         var rest = path[1..];
-        while (item is not null && !rest.IsEmpty)
+        while (entry.Item is not null && !rest.IsEmpty)
         {
-            if (item is not NameMap directory)
+            if (entry.Directory is not { } directory)
             {
-                key = null;
                 belowFile = true;
-                return null;
+                return default;
             }
 
-            item = NameMap.Find(directory, TakeName(ref rest), out key);
+            entry = NameMap.Find(directory, TakeName(ref rest));
         }
 
-        return item;
+        return entry;
     }
 
     /// <summary>Writes a file and creates its missing directories. No ancestor of the path may be a file.</summary>
@@ -44,20 +41,20 @@ internal static class FileTree
         var slash = path.IndexOf('/', start);
         if (slash < 0)
         {
-            return NameMap.Put(directory, path, start, path.Length, file.Item, edit);
+            return NameMap.Put(directory, path.AsSpan(start), file.Item, edit);
         }
 
-        var below = (NameMap?)NameMap.Find(directory, path.AsSpan(start..slash));
-        return NameMap.Put(directory, path, start, slash, Put(below, path, slash + 1, file, edit), edit);
+        var below = NameMap.Find(directory, path.AsSpan(start..slash)).Directory;
+        return NameMap.Put(directory, path.AsSpan(start..slash), Put(below, path, slash + 1, file, edit), edit);
     }
 
     private static NameMap? Remove(NameMap? directory, string path, int start, uint edit)
     {
         var slash = path.IndexOf('/', start);
         var name = path.AsSpan(start, (slash < 0 ? path.Length : slash) - start);
-        if (slash > 0 && Remove((NameMap?)NameMap.Find(directory, name), path, slash + 1, edit) is { } remaining)
+        if (slash > 0 && Remove(NameMap.Find(directory, name).Directory, path, slash + 1, edit) is { } remaining)
         {
-            return NameMap.Put(directory, path, start, slash, remaining, edit);
+            return NameMap.Put(directory, name, remaining, edit);
         }
 
         return NameMap.Remove(directory, name, edit);

@@ -21,14 +21,14 @@ public static class MemoryCost
     /// <summary>The memory of a remembered request, with its part of the index.</summary>
     internal const int RequestBytes = 72;
 
-    // The headers of the content array and the path string, the revision and the stamp, and the entry in the directory.
-    private const int FileBytes = 104;
+    // The header and padding of the content array, the revision and the stamp, and the entry in the directory.
+    private const int FileBytes = 64;
 
-    // The entry in the lease's set of files.
-    private const int EphemeralBytes = 48;
+    // The entry in the lease's set of files, and the header of its path string.
+    private const int EphemeralBytes = 72;
 
-    // The node with its two arrays, the header of the path string, and the entry in the parent.
-    private const int DirectoryBytes = 152;
+    // The node with its two arrays, and the entry in the parent.
+    private const int DirectoryBytes = 144;
 
     // An appended file's name is a revision, which the path of the write does not contain yet.
     private const string AppendedName = "/00000000000000000000";
@@ -39,8 +39,8 @@ public static class MemoryCost
     /// <summary>Returns the memory of a file, or 0 for a missing one.</summary>
     internal static long OfFile(string path, StoredFile file) => file.Exists ? OfFile(path, file.Length, file.Lease) : 0;
 
-    /// <summary>Returns the memory of a directory whose path has the given length.</summary>
-    internal static long OfDirectory(int pathLength) => DirectoryBytes + (2L * pathLength);
+    /// <summary>Returns the memory of a directory whose name has the given length.</summary>
+    internal static long OfDirectory(int nameLength) => DirectoryBytes + nameLength;
 
     /// <summary>Returns the memory of the directories above a file that are missing from a tree.</summary>
     internal static long OfMissingDirectories(NameMap? root, string path)
@@ -49,8 +49,8 @@ public static class MemoryCost
         var directory = root;
         for (var start = 1; start < path.Length && path.IndexOf('/', start) is var slash and > 0; start = slash + 1)
         {
-            directory = directory is null ? null : NameMap.Find(directory, path.AsSpan(start..slash)) as NameMap;
-            bytes += directory is null ? OfDirectory(slash) : 0;
+            directory = NameMap.Find(directory, path.AsSpan(start..slash)).Directory;
+            bytes += directory is null ? OfDirectory(slash - start) : 0;
         }
 
         return bytes;
@@ -65,7 +65,7 @@ public static class MemoryCost
     /// which changes nothing.
     /// </summary>
     internal static long Growth(StateMachine machine, Command command) =>
-        command.Request is { } id && !machine.Remembers(id)
+        command.Request is { } id && !machine.TryGetOutcome(id, out _)
             ? Growth(machine.Current.Root, machine.Current.Versions.Table, command)
             : 0;
 
@@ -84,7 +84,7 @@ public static class MemoryCost
 
             // A write that frees memory offsets no other, because several writes may replace the same file.
             var path = write.Kind == WriteKind.Append ? write.Path + AppendedName : write.Path;
-            var replaced = StoredFile.From(FileTree.Find(root, path, out _, out _));
+            var replaced = FileTree.Find(root, path, out _).File;
             var added = OfFile(path, write.Value.Length, write.Lease) + OfMissingDirectories(root, path);
             var version = Math.Min(OfVersion(path, replaced), versions?.RoomFor(path) ?? long.MaxValue);
             bytes += Math.Max(0, added + version - OfFile(path, replaced));
@@ -100,6 +100,7 @@ public static class MemoryCost
     private static long OfVersion(string path, StoredFile replaced) =>
         VersionedChange.SizeOf(path, replaced.Length, 2 * AuthorName.MaxLength) + ChildVersions.OverheadOf(path);
 
+    // The tree holds only a file's name, but the history may hold its whole path.
     private static long OfFile(string path, int valueLength, LeaseId lease) =>
-        FileBytes + (2L * path.Length) + valueLength + (lease.IsNone ? 0 : EphemeralBytes);
+        FileBytes + path.Length + valueLength + (lease.IsNone ? 0 : EphemeralBytes + (2L * path.Length));
 }

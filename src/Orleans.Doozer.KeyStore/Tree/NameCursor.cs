@@ -11,26 +11,21 @@ internal sealed class NameCursor
     /// <summary>Positions the cursor before the first name at or after <paramref name="from"/>.</summary>
     public NameCursor(NameMap? map, ReadOnlySpan<char> from = default)
     {
-        var head = new NamePrefix(from);
         while (map is { Height: > 0 })
         {
-            var child = map.FindChild(from, head);
+            var child = map.IndexFrom(from);
             _path.Push((map, child + 1));
             map = map.Child(child);
         }
 
         if (map is not null)
         {
-            var index = map.Search(from, head);
-            _path.Push((map, index < 0 ? ~index : index));
+            _path.Push((map, map.IndexFrom(from)));
         }
     }
 
-    /// <summary>
-    /// Advances to the next file or directory. <paramref name="key"/> is a string that ends with the name; for a file, it is
-    /// the path.
-    /// </summary>
-    public bool TryNext(out ReadOnlySpan<char> name, out string key, out object item)
+    /// <summary>Advances to the next file or directory. The name is ASCII.</summary>
+    public bool TryNext(out ReadOnlySpan<byte> name, out TreeEntry entry)
     {
         while (_path.TryPop(out var at))
         {
@@ -43,8 +38,7 @@ internal sealed class NameCursor
             if (at.Node.Height == 0)
             {
                 name = at.Node.NameAt(at.Next);
-                key = at.Node.KeyAt(at.Next);
-                item = at.Node.ItemAt(at.Next);
+                entry = at.Node.EntryAt(at.Next);
                 return true;
             }
 
@@ -52,8 +46,7 @@ internal sealed class NameCursor
         }
 
         name = default;
-        key = "";
-        item = "";
+        entry = default;
         return false;
     }
 }

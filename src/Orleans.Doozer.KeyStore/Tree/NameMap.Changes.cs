@@ -3,11 +3,8 @@ namespace Orleans.Doozer.KeyStore;
 /// <content>Node updates: replacing an item, and splitting and merging so that all leaves stay at the same depth.</content>
 internal sealed partial class NameMap
 {
-    // The width of a bulk-loaded node, which leaves room for insertions.
-    private const int BulkLoadWidth = MaxWidth * 3 / 4;
-
-    /// <summary>A key that is not after any name in this subtree.</summary>
-    private NameKey FirstKey
+    /// <summary>A name that is not after any name in this subtree.</summary>
+    private NameRange FirstName
     {
         get
         {
@@ -17,87 +14,85 @@ internal sealed partial class NameMap
                 node = node.Child(0);
             }
 
-            return node._keys[0];
+            return node._names[..1];
         }
     }
 
-    /// <summary>Builds a map bottom-up from sorted entries. Each key's name starts at <paramref name="nameStart"/>.</summary>
-    public static NameMap? Build(ReadOnlySpan<KeyValuePair<string, object>> entries, int nameStart)
+    /// <summary>Creates a leaf from sorted names and their files or directories.</summary>
+    public static NameMap CreateLeaf(NameList names, object?[] items) => Create(names, items, page: null, height: 0, edit: 0);
+
+    /// <summary>Creates the parent of adjacent nodes of one height.</summary>
+    public static NameMap CreateParent(NameMap[] children, uint edit)
     {
-        if (entries.IsEmpty)
-        {
-            return null;
-        }
-
-        var keys = new NameKey[entries.Length];
-        var items = new object[entries.Length];
-        for (var i = 0; i < entries.Length; i++)
-        {
-            (keys[i], items[i]) = (new(entries[i].Key, nameStart), entries[i].Value);
-        }
-
-        for (var height = 0; ; height++)
-        {
-            var nodes = new NameMap[(keys.Length + BulkLoadWidth - 1) / BulkLoadWidth];
-            for (var i = 0; i < nodes.Length; i++)
-            {
-                var start = (int)((long)keys.Length * i / nodes.Length);
-                var end = (int)((long)keys.Length * (i + 1) / nodes.Length);
-                nodes[i] = Create(keys[start..end], items[start..end], height, nameStart, edit: 0);
-            }
-
-            if (nodes.Length == 1)
-            {
-                return nodes[0];
-            }
-
-            keys = Array.ConvertAll(nodes, static node => node.FirstKey);
-            items = Array.ConvertAll(nodes, static object (node) => node);
-        }
+        var names = NameList.Join(Array.ConvertAll(children, static child => child.FirstName));
+        return Create(names, [.. children], page: null, children[0].Height + 1, edit);
     }
 
-    private static NameMap Create(NameKey[] keys, object[] items, int height, int nameStart, uint edit)
+    /// <summary>Returns this node with a child or directory replaced by one that has the same names.</summary>
+    public NameMap Replace(int index, NameMap equal, uint edit) => With(index, equal, countDelta: 0, edit);
+
+    /// <summary>Creates a node that owns <paramref name="items"/>, in which null stands for a file in the page.</summary>
+    private static NameMap Create(NameList names, object?[] items, byte[]? page, int height, uint edit)
     {
-        var count = height == 0 ? keys.Length : 0;
-        for (var i = 0; height > 0 && i < items.Length; i++)
+        var (hasItem, kept) = (0u, 0);
+        var count = height == 0 ? items.Length : 0;
+        for (var i = 0; i < items.Length; i++)
         {
-            count += ((NameMap)items[i]).Count;
+            if (items[i] is { } item)
+            {
+                hasItem |= 1u << i;
+                items[kept++] = item;
+                count += height == 0 ? 0 : ((NameMap)item).Count;
+            }
         }
 
-        return new(keys, items, height, nameStart, count, edit);
+        Array.Resize(ref items, kept);
+        return new(names, page, hasItem, items!, height, count, edit);
     }
 
-    private NameMap PutBelow(string path, int end, in NamePrefix head, object item, uint edit, out NameMap? right)
+    /// <summary>Returns an item for each entry, with null for a file in the page.</summary>
+    private object?[] CopyItems()
+    {
+        var items = new object?[Width];
+        var next = 0;
+        for (var i = 0; i < items.Length; i++)
+        {
+            items[i] = HasItem(i) ? _items[next++] : null;
+        }
+
+        return items;
+    }
+
+    private NameMap PutBelow(ReadOnlySpan<byte> name, object item, uint edit, out NameMap? right)
     {
         right = null;
-        var name = path.AsSpan(_nameStart, end - _nameStart);
         if (Height == 0)
         {
-            var found = Search(name, head);
-            return found >= 0 ? With(found, item, 0, edit) : Insert(~found, KeyOf(path, _nameStart, end), item, edit, out right);
+            var found = Search(name);
+            return found >= 0 ? With(found, item, 0, edit) : Insert(~found, NameList.Of(name)[..], item, edit, out right);
         }
 
-        var index = FindChild(name, head);
+        var index = FindChild(name);
         var child = Child(index);
         var before = child.Count;
-        var changed = child.PutBelow(path, end, head, item, edit, out var added);
+        var changed = child.PutBelow(name, item, edit, out var added);
         var node = With(index, changed, changed.Count - before, edit);
-        return added is null ? node : node.Insert(index + 1, added.FirstKey, added, edit, out right);
+        return added is null ? node : node.Insert(index + 1, added.FirstName, added, edit, out right);
     }
 
     /// <summary>Removes a name and returns the remaining subtree, or null if it is empty.</summary>
-    private NameMap? RemoveBelow(ReadOnlySpan<char> name, in NamePrefix head, uint edit)
+    private NameMap? RemoveBelow(ReadOnlySpan<byte> name, uint edit)
     {
         if (Height == 0)
         {
-            var found = Search(name, head);
+            var found = Search(name);
             return found < 0 ? this : Without(found, edit);
         }
 
-        var index = FindChild(name, head);
+        var index = FindChild(name);
         var child = Child(index);
         var before = child.Count;
-        var changed = child.RemoveBelow(name, head, edit);
+        var changed = child.RemoveBelow(name, edit);
         if (changed is null)
         {
             return Without(index, edit);
@@ -112,34 +107,46 @@ internal sealed partial class NameMap
     /// </summary>
     private NameMap With(int index, object item, int countDelta, uint edit)
     {
+        var at = ItemIndex(index);
+        if (!HasItem(index))
+        {
+            object[] more = [.. _items.AsSpan(0, at), item, .. _items.AsSpan(at)];
+            return new(_names, _page, _hasItem | (1u << index), more, Height, Count, edit);
+        }
+
         if (edit != 0 && _edit == edit)
         {
-            _items[index] = item;
+            _items[at] = item;
             Count += countDelta;
             return this;
         }
 
         var items = _items.AsSpan().ToArray();
-        items[index] = item;
-        return new(_keys, items, Height, _nameStart, Count + countDelta, edit);
+        items[at] = item;
+        return new(_names, _page, _hasItem, items, Height, Count + countDelta, edit);
     }
 
     /// <summary>Returns this node with an entry or child inserted, split in two if it is full.</summary>
-    private NameMap Insert(int index, in NameKey key, object item, uint edit, out NameMap? right)
+    private NameMap Insert(int index, NameRange name, object item, uint edit, out NameMap? right)
     {
-        NameKey[] keys = [.. _keys.AsSpan(0, index), key, .. _keys.AsSpan(index)];
-        object[] items = [.. _items.AsSpan(0, index), item, .. _items.AsSpan(index)];
-        return Split(keys, items, edit, out right);
+        var items = AllItems();
+        var names = NameList.Join(_names[..index], name, _names[index..]);
+        return Split(names, [.. items[..index], item, .. items[index..]], edit, out right);
     }
 
-    private NameMap? Without(int index, uint edit) => Width == 1
-        ? null
-        : Create(
-            [.. _keys.AsSpan(0, index), .. _keys.AsSpan(index + 1)],
-            [.. _items.AsSpan(0, index), .. _items.AsSpan(index + 1)],
-            Height,
-            _nameStart,
-            edit);
+    private NameMap? Without(int index, uint edit)
+    {
+        if (Width == 1)
+        {
+            return null;
+        }
+
+        var items = AllItems();
+        var names = NameList.Join(_names[..index], _names[(index + 1)..]);
+        return Create(names, [.. items[..index], .. items[(index + 1)..]], _page, Height, edit);
+    }
+
+    private ReadOnlySpan<object?> AllItems() => _page is null ? _items : CopyItems();
 
     /// <summary>
     /// Merges a child with the next one, or rebalances them into two equal nodes if the result would be too wide.
@@ -147,31 +154,33 @@ internal sealed partial class NameMap
     private NameMap Merge(int index, uint edit)
     {
         var (left, right) = (Child(index), Child(index + 1));
-        NameKey[] keys = [.. left._keys, .. right._keys];
-        object[] items = [.. left._items, .. right._items];
 
-        // A node's first key is not used as a bound, but in the middle of the merged node it must be a valid one.
-        keys[left.Width] = right.FirstKey;
-        var joined = left.Split(keys, items, edit, out var rest);
+        // A node's first name is not used as a bound, but in the middle of the merged node it must be a valid one.
+        var names = NameList.Join(left._names[..], right.FirstName, right._names[1..]);
+        var joined = left.Split(names, [.. left.AllItems(), .. right.UnpackItems()], edit, out var rest);
         var node = With(index, joined, joined.Count - left.Count, edit);
-        return rest is null
-            ? node.Without(index + 1, edit)!
-            : new(
-                [.. node._keys.AsSpan(0, index + 1), rest.FirstKey, .. node._keys.AsSpan(index + 2)],
-                [.. node._items.AsSpan(0, index + 1), rest, .. node._items.AsSpan(index + 2)],
-                Height,
-                _nameStart,
-                node.Count - right.Count + rest.Count,
-                edit);
+        if (rest is null)
+        {
+            return node.Without(index + 1, edit)!;
+        }
+
+        var items = node.CopyItems();
+        items[index + 1] = rest;
+        var separators = NameList.Join(node._names[..(index + 1)], rest.FirstName, node._names[(index + 2)..]);
+        return Create(separators, items, page: null, Height, edit);
     }
 
-    /// <summary>Creates a node of this height from the keys and items, or two nodes if they exceed the limit.</summary>
-    private NameMap Split(NameKey[] keys, object[] items, uint edit, out NameMap? right)
+    /// <summary>Creates a node of this height and with this page, or two nodes if the items exceed the limit.</summary>
+    private NameMap Split(NameList names, object?[] items, uint edit, out NameMap? right)
     {
-        var half = keys.Length > MaxWidth ? (keys.Length + 1) / 2 : keys.Length;
-        right = half < keys.Length ? Create(keys[half..], items[half..], Height, _nameStart, edit) : null;
-        return right is null
-            ? Create(keys, items, Height, _nameStart, edit)
-            : Create(keys[..half], items[..half], Height, _nameStart, edit);
+        if (items.Length <= MaxWidth)
+        {
+            right = null;
+            return Create(names, items, _page, Height, edit);
+        }
+
+        var half = (items.Length + 1) / 2;
+        right = Create(NameList.Join(names[half..]), items[half..], _page, Height, edit);
+        return Create(NameList.Join(names[..half]), items[..half], _page, Height, edit);
     }
 }

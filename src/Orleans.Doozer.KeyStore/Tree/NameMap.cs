@@ -1,3 +1,6 @@
+using System.Numerics;
+using System.Text;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -8,7 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 /// <remarks>An instance is a node with its subtree, and null is the empty map. Changes that are published together share a
 /// unique <em>edit</em> number. A node created in the current edit is not shared yet, so its items are replaced in place. Edit
-/// 0 always copies. Arrays have no spare capacity. A key array is never modified, and is shared by all nodes that differ only
+/// 0 always copies. Arrays have no spare capacity. The names are never modified, and are shared by all nodes that differ only
 /// in their items.</remarks>
 internal sealed partial class NameMap
 {
@@ -21,17 +24,24 @@ internal sealed partial class NameMap
     private const int MinWidth = MaxWidth / 4;
 
     private readonly uint _edit;
-    private readonly int _nameStart;
-    private readonly NameKey[] _keys;
-    private readonly object[] _items;
+    private readonly NameList _names;
+    private readonly byte[]? _page;
 
-    private NameMap(NameKey[] keys, object[] items, int height, int nameStart, int count, uint edit)
+    // Bit i is set if entry i has an item; otherwise it is a file in the page. Omitting those makes a copy of the node smaller.
+    private readonly uint _hasItem;
+    private readonly object[] _items;
+    private readonly byte _width;
+    private readonly byte _height;
+
+    private NameMap(NameList names, byte[]? page, uint hasItem, object[] items, int height, int count, uint edit)
     {
         _edit = edit;
-        _nameStart = nameStart;
-        _keys = keys;
+        _names = names;
+        _page = items.Length < names.Length ? page : null;
+        _hasItem = hasItem;
         _items = items;
-        Height = height;
+        _width = (byte)names.Length;
+        _height = (byte)height;
         Count = count;
     }
 
@@ -39,37 +49,27 @@ internal sealed partial class NameMap
     public int Count { get; private set; }
 
     /// <summary>How many levels of nodes are below this one; 0 for a leaf.</summary>
-    public int Height { get; }
+    public int Height => _height;
 
     /// <summary>The entries or children of this node alone.</summary>
-    public int Width => _keys.Length;
+    public int Width => _width;
 
-    /// <summary>Finds the item with a name, or returns null.</summary>
-    public static object? Find(NameMap? map, ReadOnlySpan<char> name) => Find(map, name, out _);
-
-    /// <summary>Finds the item with a name and the string stored as its key, or returns null.</summary>
-    public static object? Find(NameMap? map, ReadOnlySpan<char> name, out string? key)
+    /// <summary>Finds the entry with a name, which may be missing.</summary>
+    public static TreeEntry Find(NameMap? map, ReadOnlySpan<char> name)
     {
-        key = null;
         if (map is null)
         {
-            return null;
+            return default;
         }
 
-        var head = new NamePrefix(name);
+        var key = NameList.Narrow(name, stackalloc byte[NameList.BufferLength(name)]);
         while (map.Height > 0)
         {
-            map = map.Child(map.FindChild(name, head));
+            map = map.Child(map.FindChild(key));
         }
 
-        var index = map.Search(name, head);
-        if (index < 0)
-        {
-            return null;
-        }
-
-        key = map._keys[index].Path;
-        return map._items[index];
+        var index = map.Search(key);
+        return index < 0 ? default : map.EntryAt(index);
     }
 
     /// <summary>Gets the name at a zero-based index, or returns false if the index is out of range.</summary>
@@ -92,7 +92,7 @@ internal sealed partial class NameMap
             map = map.Child(child);
         }
 
-        name = map.NameAt(index).ToString();
+        name = Encoding.ASCII.GetString(map.NameAt(index));
         return true;
     }
 
@@ -100,10 +100,9 @@ internal sealed partial class NameMap
     public static int CountBefore(NameMap? map, ReadOnlySpan<char> name)
     {
         var count = 0;
-        var head = new NamePrefix(name);
         while (map is { Height: > 0 })
         {
-            var child = map.FindChild(name, head);
+            var child = map.IndexFrom(name);
             for (var i = 0; i < child; i++)
             {
                 count += map.Child(i).Count;
@@ -112,34 +111,32 @@ internal sealed partial class NameMap
             map = map.Child(child);
         }
 
-        var index = map?.Search(name, head) ?? 0;
-        return count + (index < 0 ? ~index : index);
+        return count + (map?.IndexFrom(name) ?? 0);
     }
 
     /// <summary>Adds or replaces an entry.</summary>
     /// <param name="map">The map before.</param>
-    /// <param name="path">A path through or to the entry. If it ends at the entry, the string becomes a new entry's key, so a
-    /// file's key is its path.</param>
-    /// <param name="start">The offset at which the name starts, which is the same throughout one map.</param>
-    /// <param name="end">The offset at which the name ends.</param>
+    /// <param name="name">A valid name.</param>
     /// <param name="item">A file (<see cref="StoredFile.Item"/>) or a directory (<see cref="NameMap"/>, so a directory is never
     /// empty).</param>
     /// <param name="edit">The edit number.</param>
-    public static NameMap Put(NameMap? map, string path, int start, int end, object item, uint edit)
+    public static NameMap Put(NameMap? map, ReadOnlySpan<char> name, object item, uint edit)
     {
+        var key = NameList.Narrow(name, stackalloc byte[NameList.BufferLength(name)]);
         if (map is null)
         {
-            return new([KeyOf(path, start, end)], [item], height: 0, start, count: 1, edit);
+            return Create(NameList.Of(key), [item], page: null, height: 0, edit);
         }
 
-        var left = map.PutBelow(path, end, new(path.AsSpan(start..end)), item, edit, out var right);
-        return right is null ? left : Create([left.FirstKey, right.FirstKey], [left, right], left.Height + 1, start, edit);
+        var left = map.PutBelow(key, item, edit, out var right);
+        return right is null ? left : CreateParent([left, right], edit);
     }
 
     /// <summary>Removes an entry that is here.</summary>
     public static NameMap? Remove(NameMap? map, ReadOnlySpan<char> name, uint edit)
     {
-        var rest = map?.RemoveBelow(name, new(name), edit);
+        var key = NameList.Narrow(name, stackalloc byte[NameList.BufferLength(name)]);
+        var rest = map?.RemoveBelow(key, edit);
         while (rest is { Height: > 0, Width: 1 })
         {
             rest = rest.Child(0);
@@ -151,42 +148,34 @@ internal sealed partial class NameMap
     /// <summary>
     /// Returns an entry's name, or a child's separator. The separator is a lower bound for every child but the first.
     /// </summary>
-    internal ReadOnlySpan<char> NameAt(int index) => KeyAt(index).AsSpan(_nameStart);
-
-    /// <summary>Returns the string that ends with the name. For a file, it is the path.</summary>
-    internal string KeyAt(int index) => _keys[index].Path;
+    internal ReadOnlySpan<byte> NameAt(int index) => _names[index];
 
     /// <summary>Returns a leaf's file or directory, or an inner node's child.</summary>
-    internal object ItemAt(int index) => _items[index];
+    internal TreeEntry EntryAt(int index) =>
+        HasItem(index) ? new(_items[ItemIndex(index)]) : new(_page, _names.FileOffsetAt(index));
 
     internal NameMap Child(int index) => (NameMap)_items[index];
 
     /// <summary>Returns the index of the only child that can contain a name.</summary>
-    internal int FindChild(ReadOnlySpan<char> name, in NamePrefix head)
+    private int FindChild(ReadOnlySpan<byte> name)
     {
-        // The first child holds everything before the second. Its own key is stale if smaller names were added since.
-        var index = Search(name, head, first: 1);
+        // The first child holds everything before the second. Its own separator is stale if smaller names were added since.
+        var index = _names.Search(name, first: 1);
         return index >= 0 ? index : ~index - 1;
     }
 
-    /// <summary>Where a name is among the keys, or the complement of where it would be.</summary>
-    internal int Search(ReadOnlySpan<char> name, in NamePrefix head, int first = 0)
+    /// <summary>Returns the index of a name in a leaf, or the complement of where it would be.</summary>
+    private int Search(ReadOnlySpan<byte> name) => _names.Search(name);
+
+    /// <summary>Returns the index of the first child or entry that is not entirely before a name.</summary>
+    internal int IndexFrom(ReadOnlySpan<char> name)
     {
-        var (low, high) = (first, _keys.Length - 1);
-        while (low <= high)
-        {
-            var middle = (low + high) >>> 1;
-            var order = _keys[middle].CompareTo(name, head, _nameStart);
-            if (order == 0)
-            {
-                return middle;
-            }
-
-            (low, high) = order < 0 ? (low, middle - 1) : (middle + 1, high);
-        }
-
-        return ~low;
+        var key = NameList.Narrow(name, stackalloc byte[NameList.BufferLength(name)]);
+        var index = Height > 0 ? FindChild(key) : Search(key);
+        return index < 0 ? ~index : index;
     }
 
-    private static NameKey KeyOf(string path, int start, int end) => new(end == path.Length ? path : path[..end], start);
+    private bool HasItem(int index) => (_hasItem & (1u << index)) != 0;
+
+    private int ItemIndex(int index) => BitOperations.PopCount(_hasItem & ((1u << index) - 1));
 }

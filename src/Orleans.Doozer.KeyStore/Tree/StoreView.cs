@@ -1,3 +1,4 @@
+using System.Text;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -54,13 +55,13 @@ public sealed class StoreView
     /// </summary>
     public FileContent Get(string path)
     {
-        var item = Find(path);
-        var file = StoredFile.From(item);
-        return file.Exists ? new(file.Revision, file.Value) : new(RevisionOfOther(path, item), default);
+        var entry = Find(path);
+        var file = entry.File;
+        return file.Exists ? new(file.Revision, file.Value) : new(RevisionOfOther(path, entry), default);
     }
 
     /// <summary>The file at a path; null when there is none.</summary>
-    public DoozerEntry? GetEntry(string path) => StoredFile.From(Find(path)).ToEntry(path, Authors.Names);
+    public DoozerEntry? GetEntry(string path) => Find(path).File.ToEntry(path, Authors.Names);
 
     /// <summary>
     /// Returns the usage of an access token, given its author name. It is that of the store's current state, even in an old view.
@@ -68,16 +69,16 @@ public sealed class StoreView
     public long BytesOf(string author) => Authors.BytesOf(author);
 
     /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
-    public LeaseId LeaseOf(string path) => StoredFile.From(Find(path)).Lease;
+    public LeaseId LeaseOf(string path) => Find(path).File.Lease;
 
     /// <summary>Returns the metadata at a path, including a file's length or a directory's number of entries.</summary>
     public DoozerStat Stat(string path)
     {
-        var item = Find(path);
-        var file = StoredFile.From(item);
+        var entry = Find(path);
+        var file = entry.File;
         if (!file.Exists)
         {
-            return new(RevisionOfOther(path, item), (item as NameMap)?.Count ?? 0);
+            return new(RevisionOfOther(path, entry), entry.Directory?.Count ?? 0);
         }
 
         return new(file.Revision, file.Length)
@@ -92,21 +93,21 @@ public sealed class StoreView
     /// directory does not exist.
     /// </summary>
     public bool TryGetName(string directory, int offset, out string name) =>
-        NameMap.TryGetName(Find(directory) as NameMap, offset, out name);
+        NameMap.TryGetName(Find(directory).Directory, offset, out name);
 
     /// <summary>A page of the names in a directory, in byte order, strictly after <paramref name="after"/>.</summary>
     public DirectoryPage List(string directory, string? after, int limit)
     {
-        if (Find(directory) is not NameMap map)
+        if (Find(directory).Directory is not { } map)
         {
             return new(Get(directory).Revision, [], false);
         }
 
         var names = new List<string>();
         var cursor = new NameCursor(map, after);
-        while (cursor.TryNext(out var name, out _, out _))
+        while (cursor.TryNext(out var name, out _))
         {
-            if (after is not null && name.SequenceEqual(after))
+            if (after is not null && Ascii.Equals(name, after))
             {
                 continue;
             }
@@ -116,7 +117,7 @@ public sealed class StoreView
                 return new(Revision.Directory, names, true);
             }
 
-            names.Add(name.ToString());
+            names.Add(Encoding.ASCII.GetString(name));
         }
 
         return new(Revision.Directory, names, false);
@@ -125,7 +126,7 @@ public sealed class StoreView
     /// <summary>The names in a directory just before one, the nearest first; none when there is no such directory.</summary>
     public IReadOnlyList<string> ListBefore(string directory, string name, int limit)
     {
-        var map = Find(directory) as NameMap;
+        var map = Find(directory).Directory;
         var names = new List<string>();
         for (var i = NameMap.CountBefore(map, name) - 1; names.Count < limit && NameMap.TryGetName(map, i, out var before); i--)
         {
@@ -154,12 +155,12 @@ public sealed class StoreView
 
     /// <summary>
     /// Determines, by comparing two references, whether a subtree is unchanged between two views of one replica. It may also
-    /// return false for a subtree that changed and changed back.
+    /// return false for a subtree that changed and changed back, or that was defragmented.
     /// </summary>
-    public bool IsUnchanged(string path, StoreView other) => ReferenceEquals(Find(path), other.Find(path));
+    public bool IsUnchanged(string path, StoreView other) => Find(path) == other.Find(path);
 
-    private static Revision RevisionOfOther(string path, object? item) =>
-        item is NameMap || path == DoozerPath.Root ? Revision.Directory : Revision.Missing;
+    private static Revision RevisionOfOther(string path, TreeEntry entry) =>
+        entry.Directory is not null || path == DoozerPath.Root ? Revision.Directory : Revision.Missing;
 
     /// <summary>Returns all files with their leases, in walk order.</summary>
     internal IEnumerable<(string Path, StoredFile File)> WalkFiles() => new WalkPlan(Glob.Everything).Walk(Root, null);
@@ -167,13 +168,16 @@ public sealed class StoreView
     /// <summary>Returns the file at a path, or the files below it, with their leases, in walk order.</summary>
     internal IEnumerable<(string Path, StoredFile File)> WalkFiles(string path) => Find(path) switch
     {
-        null => [],
-        NameMap directory => new WalkPlan(Glob.Everything).Walk(directory, null),
-        var file => [(path, StoredFile.From(file))],
+        { Item: null } => [],
+        { Directory: { } directory } => new WalkPlan(Glob.Everything).Walk(directory, null, path),
+        var entry => [(path, entry.File)],
     };
 
     internal StoreView MoveTo(Slot position) =>
         new(Root, Revision, position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = Versions };
+
+    internal StoreView With(NameMap equalRoot) =>
+        new(equalRoot, Revision, Position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = Versions };
 
     internal StoreView With(AuthorTable authors) =>
         new(Root, Revision, Position, FileCount, SizeBytes, authors) { MemoryBytes = MemoryBytes, Versions = Versions };
@@ -181,8 +185,8 @@ public sealed class StoreView
     internal StoreView With(VersionState versions) =>
         new(Root, Revision, Position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = versions };
 
-    private object? Find(string path) =>
+    private TreeEntry Find(string path) =>
         string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')
-            ? null
-            : FileTree.Find(Root, path, out _, out _);
+            ? default
+            : FileTree.Find(Root, path, out _);
 }

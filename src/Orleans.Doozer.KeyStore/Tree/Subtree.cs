@@ -33,7 +33,7 @@ public sealed class Subtree
         }
 
         var relative = _path == DoozerPath.Root ? path : path.AsSpan(_path.Length);
-        return new(path, FileTree.Find(_files, relative, out _, out _) as NameMap, Revision, _authors);
+        return new(path, FileTree.Find(_files, relative, out _).Directory, Revision, _authors);
     }
 
     /// <summary>Returns the same files at a later revision, up to which they did not change.</summary>
@@ -47,7 +47,7 @@ public sealed class Subtree
         for (var end = _path.Length; end > 1 && root is not null;)
         {
             var slash = _path.LastIndexOf('/', end - 1);
-            root = NameMap.Put(null, _path, slash + 1, end, root, edit: 0);
+            root = NameMap.Put(null, _path.AsSpan((slash + 1)..end), root, edit: 0);
             end = slash;
         }
 

@@ -1,13 +1,14 @@
-using System.Runtime.InteropServices;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Builds a tree from files in walking order, in linear time: each directory is made once, when the walk leaves
 /// it.</summary>
-internal sealed class TreeBuilder(AuthorTable authors)
+/// <param name="authors">The table that counts the files' authors.</param>
+/// <param name="packs">Whether small files are packed, as the <see cref="Defragmenter"/> would.</param>
+internal sealed class TreeBuilder(AuthorTable authors, bool packs = false)
 {
-    private readonly List<Level> _open = [new(Path: "")];
+    private readonly List<Level> _open = [new(Path: "", packs)];
     private string _last = "";
     private long _memoryBytes;
 
@@ -31,12 +32,12 @@ internal sealed class TreeBuilder(AuthorTable authors)
         for (var slash = path.IndexOf('/', _open[^1].NameStart); slash > 0; slash = path.IndexOf('/', slash + 1))
         {
             RequireOrder(path[..slash], path);
-            _open.Add(new(path[..slash]));
-            _memoryBytes += MemoryCost.OfDirectory(slash);
+            _memoryBytes += MemoryCost.OfDirectory(slash - _open[^1].NameStart);
+            _open.Add(new(path[..slash], packs));
         }
 
         RequireOrder(path, path);
-        _open[^1].Entries.Add(new(path, file.Item));
+        _open[^1].Entries.Add(path, file.Item);
         _last = path;
         authors.Replace(path, default, file);
         FileCount++;
@@ -48,7 +49,7 @@ internal sealed class TreeBuilder(AuthorTable authors)
     public StoreView Build(Revision revision, Slot position)
     {
         Close(1);
-        return new(_open[0].Build(), revision, position, FileCount, SizeBytes, authors) { MemoryBytes = _memoryBytes };
+        return new(_open[0].Entries.Build(), revision, position, FileCount, SizeBytes, authors) { MemoryBytes = _memoryBytes };
     }
 
     private void Close(int depth)
@@ -57,29 +58,26 @@ internal sealed class TreeBuilder(AuthorTable authors)
         {
             var level = _open[^1];
             _open.RemoveAt(_open.Count - 1);
-            _open[^1].Entries.Add(new(level.Path, level.Build()!));
+            _open[^1].Entries.Add(level.Path, level.Entries.Build()!);
         }
     }
 
     private void RequireOrder(string key, string path)
     {
         // In one directory the keys differ in their names only.
-        var entries = _open[^1].Entries;
-        if (entries.Count > 0 && string.CompareOrdinal(entries[^1].Key, key) >= 0)
+        if (string.CompareOrdinal(_open[^1].Entries.LastKey, key) >= 0)
         {
             throw new InvariantViolationException($"the files are not in walking order: '{path}' comes after '{_last}'");
         }
     }
 
-    private sealed record Level(string Path)
+    private sealed record Level(string Path, bool Packs)
     {
         public int NameStart => Path.Length + 1;
 
-        public List<KeyValuePair<string, object>> Entries { get; } = [];
+        public NameMapBuilder Entries { get; } = new(Path.Length + 1, Packs);
 
         public bool IsAbove(string path) =>
             path.Length > Path.Length && path[Path.Length] == '/' && path.StartsWith(Path, StringComparison.Ordinal);
-
-        public NameMap? Build() => NameMap.Build(CollectionsMarshal.AsSpan(Entries), NameStart);
     }
 }

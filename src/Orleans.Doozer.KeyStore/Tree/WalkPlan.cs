@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -30,17 +32,24 @@ internal sealed class WalkPlan
         }
     }
 
-    /// <summary>The files below a root that match, in walking order, strictly after a path.</summary>
-    public IEnumerable<(string Path, StoredFile File)> Walk(NameMap? root, string? after) =>
-        WalkSteps(root, after).Where(found => found.File.Exists);
+    /// <summary>Returns the files below a root that match, in walking order, strictly after a path.</summary>
+    /// <param name="root">The directory.</param>
+    /// <param name="after">The path, or null for all files.</param>
+    /// <param name="rootPath">The path of the directory. Only a plan for all files may start below the store's root.</param>
+    public IEnumerable<(string Path, StoredFile File)> Walk(NameMap? root, string? after, string rootPath = DoozerPath.Root) =>
+        WalkSteps(root, after, rootPath).Where(found => found.File.Exists);
 
     /// <summary>Walks like <see cref="Walk"/>, but periodically yields a missing file, so that the caller can pause.</summary>
-    public IEnumerable<(string Path, StoredFile File)> WalkSteps(NameMap? root, string? after)
+    public IEnumerable<(string Path, StoredFile File)> WalkSteps(NameMap? root, string? after, string rootPath = DoozerPath.Root)
     {
         var passed = 0;
         var bound = after is null or "" or "/" ? [] : after[1..].Split('/');
+
+        // The tree stores only names, so the current path is assembled here.
+        var buffer = new char[DoozerPath.DefaultMaxLength];
+        rootPath.CopyTo(buffer);
         var levels = new Stack<Level>();
-        levels.Push(Enter(root, 0, bound));
+        levels.Push(Enter(root, rootPath.AsSpan().TrimEnd('/').Length, 0, bound));
         while (levels.TryPeek(out var level))
         {
             if (++passed % StepNames == 0)
@@ -49,28 +58,43 @@ internal sealed class WalkPlan
             }
 
             var depth = levels.Count - 1;
-            if (!level.Names.TryNext(out var name, out var path, out var item) || IsPast(depth, name))
+            if (!level.Names.TryNext(out var ascii, out var entry))
+            {
+                levels.Pop();
+                continue;
+            }
+
+            var path = AppendName(buffer, level.PathLength, ascii);
+            var name = path[^ascii.Length..];
+            if (IsPast(depth, name))
             {
                 levels.Pop();
                 continue;
             }
 
             var onBound = level.OnBound && depth < bound.Length && name.SequenceEqual(bound[depth]);
-            if (item is NameMap directory)
+            if (entry.Directory is { } directory)
             {
                 if (CanEnter(depth, name))
                 {
-                    levels.Push(Enter(directory, depth + 1, onBound ? bound : null));
+                    levels.Push(Enter(directory, path.Length, depth + 1, onBound ? bound : null));
                 }
             }
             else if (!onBound && (_all || _glob.IsMatch(path)))
             {
-                yield return (path, StoredFile.From(item));
+                yield return (path.ToString(), entry.File);
             }
         }
     }
 
-    private Level Enter(NameMap? directory, int depth, string[]? bound)
+    private static ReadOnlySpan<char> AppendName(char[] buffer, int pathLength, ReadOnlySpan<byte> name)
+    {
+        buffer[pathLength] = '/';
+        var nameLength = Encoding.ASCII.GetChars(name, buffer.AsSpan(pathLength + 1));
+        return buffer.AsSpan(0, pathLength + 1 + nameLength);
+    }
+
+    private Level Enter(NameMap? directory, int pathLength, int depth, string[]? bound)
     {
         var from = depth < _components.Count ? _components[depth].Prefix : "";
         if (bound is not null && depth < bound.Length && string.CompareOrdinal(bound[depth], from) > 0)
@@ -78,7 +102,7 @@ internal sealed class WalkPlan
             from = bound[depth];
         }
 
-        return new(new(directory, from), bound is not null);
+        return new(new(directory, from), pathLength, bound is not null);
     }
 
     private bool IsPast(int depth, ReadOnlySpan<char> name)
@@ -106,5 +130,5 @@ internal sealed class WalkPlan
 
     private readonly record struct Component(string Prefix, bool IsLiteral, Glob? Matcher);
 
-    private readonly record struct Level(NameCursor Names, bool OnBound);
+    private readonly record struct Level(NameCursor Names, int PathLength, bool OnBound);
 }

@@ -10,7 +10,7 @@ internal sealed class PastViewBuilder(AuthorNames names, Revision revision, Slot
     private readonly SortedDictionary<string, int> _ids = new(StringComparer.Ordinal);
     private AuthorNames _names = names;
 
-    /// <summary>Adds a current file without copying it. These files must arrive in walking order.</summary>
+    /// <summary>Adds a current file. These files must arrive in walking order.</summary>
     public void Keep(string path, StoredFile file) => _unchanged.Add(path, file);
 
     /// <summary>Adds an earlier version, in any order.</summary>

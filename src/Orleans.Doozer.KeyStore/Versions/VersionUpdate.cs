@@ -31,7 +31,7 @@ internal record VersionUpdate(long TimeMs)
             return null;
         }
 
-        var previous = change.Previous.IsPersistent ? change.Previous.ToEntry(change.Path, view.Authors.Names) : null;
+        var previous = change.Previous.IsPersistent ? change.Previous.Detach().ToEntry(change.Path, view.Authors.Names) : null;
         return new(new VersionedChange(change.Path, change.Revision, previous) { TimeMs = change.Stamp.TimeMs, Author = author });
     }
 

@@ -21,6 +21,9 @@ internal sealed class MemoryBudget
 
     // The approximate size of an encoded file in a snapshot, apart from its path and value.
     private const long EncodedFileBytes = 24;
+
+    // With a smaller share, a store needs the memory for its files, and a compaction of the heap is short.
+    private const long DefragmentedFileBytes = 512 * MiB;
     private readonly DoozerOptions _options;
     private readonly DoozerOptions _defaults = new();
     private readonly int _stores;
@@ -158,6 +161,7 @@ internal sealed class MemoryBudget
             {
                 HistoryBytes = historyBytes,
                 HistoryMemoryBytes = hasOwnHistory ? long.MaxValue : HistoryBytes / _stores,
+                MayDefragment = FileBytes / _stores >= DefragmentedFileBytes,
             },
             SnapshotBytes = historyBytes / 4,
             RetainedLogBytes = (_options.InMemory ? BacklogBytes : diskBytes / 8) / _stores,

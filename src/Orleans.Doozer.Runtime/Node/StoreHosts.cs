@@ -201,7 +201,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             _bootstrap.WarnIfAlone(store, _silos);
         }
 
-        var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks) : null;
+        var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks, options.State) : null;
         var host = new StoreHost(store, services, options, persisted, snapshot);
         if (host.Machine is not { } machine)
         {

@@ -124,6 +124,26 @@ internal sealed partial class DirectoryTree
         }
     }
 
+    /// <summary>
+    /// Releases the files of directories that have been idle for the whole history. In a store that is defragmented, they have
+    /// become a second copy.
+    /// </summary>
+    private void ReleaseDefragmentedFiles()
+    {
+        if (_machine() is not { } machine || !machine.Options.Defragments(machine.Current.FileCount))
+        {
+            return;
+        }
+
+        foreach (var directory in _directories.All)
+        {
+            if (directory.Activation is { } activation && activation.Files?.Revision.Next < machine.History.Oldest)
+            {
+                activation.Files = null;
+            }
+        }
+    }
+
     /// <summary>Returns the next batch for a directory's grain, or null if its feed must stop.</summary>
     public ChangeBatch? NextBatch(WatchedDirectory directory)
     {

@@ -176,6 +176,7 @@ internal sealed partial class DirectoryTree : IDisposable
         {
             candidates = [.. _directories.Unwatched, .. _staleIndexes];
             _staleIndexes.Clear();
+            ReleaseDefragmentedFiles();
         }
 
         // The replica's step needs the lock too, so it is released after each directory.

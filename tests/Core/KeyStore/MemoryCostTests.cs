@@ -29,7 +29,7 @@ public sealed class MemoryCostTests
         var (machine, path) = (NewMachine(), string.Concat(Enumerable.Repeat("/a", 500)));
 
         machine.ApplyOne(Set(path));
-        Assert.InRange(machine.Current.MemoryBytes, 500_000, 700_000);
+        Assert.InRange(machine.Current.MemoryBytes, 70_000, 80_000);
 
         machine.ApplyOne(Delete(path));
         Assert.Equal(0, machine.Current.MemoryBytes);

@@ -1,12 +1,10 @@
+using System.Text;
 using CsCheck;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
 public sealed class NameMapTests
 {
-    // Keys are paths, and the names begin where the directory's path and its slash end.
-    private const string Directory = "/d/";
-
     private static readonly Gen<List<(bool, int)>> Steps =
         Gen.Select(Gen.Frequency((5, true), (4, false)), Gen.Int[0, 400]).List[0, 1500];
 
@@ -35,16 +33,19 @@ public sealed class NameMapTests
     [Fact]
     public void Map_ChangedTwiceInOneEdit_CopiesOnce()
     {
-        var before = Enumerable.Range(0, 100).Aggregate((NameMap?)null, (map, number) => Put(map, $"{number:D3}", "", edit: 1));
+        var before = Enumerable.Range(0, 100)
+            .Aggregate((NameMap?)null, (map, number) => NameMap.Put(map, $"{number:D3}", "", edit: 1));
 
-        var first = Put(before, "050", "1", edit: 2);
-        var second = Put(first, "050", "2", edit: 2);
-        var third = Put(second, "050", "3", edit: 3);
+        var first = NameMap.Put(before, "050", "1", edit: 2);
+        var second = NameMap.Put(first, "050", "2", edit: 2);
+        var third = NameMap.Put(second, "050", "3", edit: 3);
 
         Assert.NotSame(before, first);
         Assert.Same(first, second);
         Assert.NotSame(second, third);
-        Assert.Equal(("", "2", "3"), (NameMap.Find(before, "050"), NameMap.Find(second, "050"), NameMap.Find(third, "050")));
+        Assert.Equal(
+            ("", "2", "3"),
+            (NameMap.Find(before, "050").Item, NameMap.Find(second, "050").Item, NameMap.Find(third, "050").Item));
     }
 
     [Theory]
@@ -55,7 +56,7 @@ public sealed class NameMapTests
         NameMap? map = null;
         for (var i = 0; i < 10_000; i++)
         {
-            map = Put(map, $"{(upwards ? i : 10_000 - i):D6}", "", edit: 0);
+            map = NameMap.Put(map, $"{(upwards ? i : 10_000 - i):D6}", "", edit: 0);
         }
 
         Assert.Equal(10_000, map!.Count);
@@ -92,14 +93,14 @@ public sealed class NameMapTests
         NameMap? map = null;
         foreach (var number in numbers)
         {
-            map = Put(map, $"{number:D3}", "", edit: 0);
+            map = NameMap.Put(map, $"{number:D3}", "", edit: 0);
         }
 
         var cursor = new NameCursor(map, $"{from:D3}");
         var found = new List<string>();
-        while (cursor.TryNext(out var name, out _, out _))
+        while (cursor.TryNext(out var name, out _))
         {
-            found.Add(name.ToString());
+            found.Add(Encoding.ASCII.GetString(name));
         }
 
         Assert.Equal(numbers.Where(number => number >= from).Distinct().Order().Select(number => $"{number:D3}"), found);
@@ -114,7 +115,13 @@ public sealed class NameMapTests
             model[$"{i}"] = new object();
         }
 
-        var map = NameMap.Build([.. model.Select(entry => KeyValuePair.Create(Directory + entry.Key, entry.Value))], Directory.Length);
+        var builder = new NameMapBuilder(nameStart: "/d/".Length, packs: false);
+        foreach (var (name, item) in model)
+        {
+            builder.Add("/d/" + name, item);
+        }
+
+        var map = builder.Build();
         RequireSame(model, map);
         RequireShape(map);
     });
@@ -125,7 +132,7 @@ public sealed class NameMapTests
         if (step.Put)
         {
             var item = model[name] = new object();
-            return Put(map, name, item, edit);
+            return NameMap.Put(map, name, item, edit);
         }
 
         return model.Remove(name) ? NameMap.Remove(map, name, edit) : map;
@@ -137,18 +144,17 @@ public sealed class NameMapTests
         var index = 0;
         foreach (var (name, item) in model)
         {
-            Assert.Same(item, NameMap.Find(map, name));
+            Assert.Same(item, NameMap.Find(map, name).Item);
             Assert.True(NameMap.TryGetName(map, index++, out var found));
             Assert.Equal(name, found);
         }
 
         Assert.False(NameMap.TryGetName(map, index, out _));
         Assert.False(NameMap.TryGetName(map, -1, out _));
-        Assert.Null(NameMap.Find(map, "absent"));
+        Assert.Null(NameMap.Find(map, "absent").Item);
     }
 
-    private static NameMap Put(NameMap? map, string name, object item, uint edit) =>
-        NameMap.Put(map, Directory + name, Directory.Length, Directory.Length + name.Length, item, edit);
+    private static string NameOf(NameMap node, int index) => Encoding.ASCII.GetString(node.NameAt(index));
 
     /// <summary>Asserts that all leaves have the same depth, and that each node has a valid width, bounds and counts.</summary>
     private static void RequireShape(NameMap? map)
@@ -168,7 +174,7 @@ public sealed class NameMapTests
         if (node.Height == 0)
         {
             Assert.Equal(node.Width, node.Count);
-            return (node.NameAt(0).ToString(), node.NameAt(node.Width - 1).ToString());
+            return (NameOf(node, 0), NameOf(node, node.Width - 1));
         }
 
         var (first, last, count) = ("", "", 0);
@@ -184,7 +190,7 @@ public sealed class NameMapTests
             }
             else
             {
-                var bound = node.NameAt(i).ToString();
+                var bound = NameOf(node, i);
                 Assert.True(string.CompareOrdinal(last, bound) < 0 && string.CompareOrdinal(bound, names.First) <= 0, $"'{bound}' does not separate '{last}' and '{names.First}'");
             }
 

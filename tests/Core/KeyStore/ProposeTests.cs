@@ -110,7 +110,7 @@ public sealed class ProposeTests
     [Fact]
     public void Propose_PendingCommandsMayFillTheMemory_IsToBeRetried()
     {
-        _replica.FreeBytes = 200;
+        _replica.FreeBytes = 100;
 
         Propose(1, Set("/a", request: Request(1)));
         Propose(2, Set("/b", request: Request(2)));

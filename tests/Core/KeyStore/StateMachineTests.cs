@@ -60,7 +60,6 @@ public sealed class StateMachineTests
 
         var events = _machine.History.Read(new(1), 10).Events;
         Assert.Same(events[0].Path, events[1].Path);
-        Assert.Same(events[0].Path, Assert.Single(_machine.Current.Walk(Glob.Parse("/d/*"))).Path);
     }
 
     [Fact]

@@ -41,7 +41,18 @@ public sealed class MemoryBudgetTests
         budget.Track(() => machine);
         budget.Track(() => null);
 
-        Assert.InRange(budget.FileBytes - budget.FreeBytes, 2_200, 2_300);
+        Assert.InRange(budget.FileBytes - budget.FreeBytes, 2_100, 2_200);
+    }
+
+    [Theory]
+    [InlineData(512, 1, false)]
+    [InlineData(2048, 1, true)]
+    [InlineData(2048, 20, false)]
+    public void Limit_SmallShareOfFiles_DisablesDefragmentation(long heapMiB, int stores, bool mayDefragment)
+    {
+        var budget = new MemoryBudget(OptionsOf(stores), heapMiB * MiB);
+
+        Assert.Equal(mayDefragment, budget.Limit(new(), long.MaxValue).State.MayDefragment);
     }
 
     [Fact]

@@ -48,14 +48,14 @@ public class HistoryRetentionTests
     [Fact]
     public void History_BoundedBySize_IsUnchangedAfterARestartAndATransfer()
     {
-        // A command is about 150 bytes, so about 30 are retained. A snapshot is written when the log reaches the size of the
-        // 1,000 files.
+        // A command is about 150 bytes, so about 30 are retained. A snapshot is written when the log reaches half the size of
+        // the files, which grow to 1,000.
         var cluster = new DirectCluster(new() { History = 10_000, HistoryBytes = 5_000 }, snapshotBytes: 2_000);
         cluster.Write(3_000);
         var machine = cluster.Leader.Replica.Machine!;
         var oldest = machine.History.Oldest.Value;
         Assert.InRange(machine.Current.Revision.Value - oldest, 20, 40);
-        Assert.InRange(cluster.Leader.Saves, 2, 4);
+        Assert.InRange(cluster.Leader.Saves, 7, 13);
 
         RequireSame(machine, cluster.Leader.Restarted().Machine!, oldest);
 
