@@ -53,8 +53,12 @@ public sealed record Promise(
 /// </summary>
 /// <param name="Entry">The slot, the leader's ballot and the batch.</param>
 /// <param name="DecidedTo">The last decided slot. Under steady writes, this saves a separate announcement.</param>
+/// <param name="IsReported">The leader will report its own vote to this receiver (<see cref="Heartbeat.VotedTo"/>).</param>
 [GenerateSerializer, Immutable, Alias("doozer.Accept")]
-public sealed record Accept([property: Id(0)] AcceptedEntry Entry, [property: Id(1)] Slot DecidedTo) : PeerRequest;
+public sealed record Accept(
+    [property: Id(0)] AcceptedEntry Entry,
+    [property: Id(1)] Slot DecidedTo,
+    [property: Id(2)] bool IsReported = false) : PeerRequest;
 
 /// <summary>Phase 2b, sent by an acceptor once the batch is durable. The leader counts the vote.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.Accepted")]
@@ -106,6 +110,8 @@ public sealed record HighestAccepted([property: Id(0)] long Round, [property: Id
 /// where all members can read it.</param>
 /// <param name="OffersLeadership">The receiver should take over once it has applied <paramref name="DecidedTo"/>. Set only where
 /// all members can read it.</param>
+/// <param name="VotedTo">The leader's own votes for its proposals up to this slot are durable; 0 reports nothing. With its own
+/// durable vote, one of three voters then knows that those slots are decided. Set only where all members can read it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Heartbeat")]
 public sealed record Heartbeat(
     [property: Id(0)] Ballot Ballot,
@@ -116,7 +122,8 @@ public sealed record Heartbeat(
     [property: Id(5)] bool IsLast = false,
     [property: Id(6)] Slot? Confirmed = null,
     [property: Id(7)] long RestMs = 0,
-    [property: Id(8)] bool OffersLeadership = false) : PeerRequest;
+    [property: Id(8)] bool OffersLeadership = false,
+    [property: Id(9)] Slot VotedTo = default) : PeerRequest;
 
 /// <summary>
 /// A follower's reply, which reports its liveness and progress. The leader fills the slots up to the follower's highest

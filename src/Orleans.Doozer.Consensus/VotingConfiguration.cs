@@ -33,6 +33,9 @@ public sealed class VotingConfiguration : IEquatable<VotingConfiguration>
         return count >= QuorumSize;
     }
 
+    /// <summary>Determines whether two different nodes are a quorum.</summary>
+    public bool IsQuorum(NodeId one, NodeId other) => QuorumSize == 2 && one != other && Contains(one) && Contains(other);
+
     /// <inheritdoc/>
     public bool Equals(VotingConfiguration? other) => other is not null && _voters.AsSpan().SequenceEqual(other._voters);
 

@@ -69,7 +69,7 @@ public sealed class WriteRequestTests(ExclusiveOverOrleans shared)
             Service<NodeJournal>().Journal, new(), TimeProvider.System,
             NullLogger.Instance, Service<DoozerMetrics>(), seed: 1, static _ => { });
         var forwarder = new WriteForwarder(Service<StoreHosts>().GetHost("default"), services);
-        var reply = await forwarder.WriteAsync([0x08, 0x09], CancellationToken.None);
+        var reply = await forwarder.WriteAsync([0x08, 0x09], id: null, CancellationToken.None);
 
         Assert.Equal(DoozerErrorCode.UnknownVerb, reply.Error);
         Assert.Contains("cannot read this write", reply.Detail, StringComparison.Ordinal);

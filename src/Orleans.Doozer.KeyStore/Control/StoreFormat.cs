@@ -37,6 +37,12 @@ public static class StoreFormat
     /// <summary>The first format in which nodes keep the changes of versioned directories, and snapshots contain them.</summary>
     public const int Versions = VersionList.Format;
 
+    /// <summary>
+    /// The first format in which a leader reports its votes (<see cref="Heartbeat.VotedTo"/>), so that followers can be ahead of
+    /// it.
+    /// </summary>
+    public const int VoteReports = Versions;
+
     /// <summary>The newest format that this version reads.</summary>
     public const int Newest = Versions;
 

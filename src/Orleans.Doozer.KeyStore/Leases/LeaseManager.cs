@@ -11,6 +11,8 @@ namespace Orleans.Doozer.KeyStore;
 /// leader therefore starts after the request and sets a later deadline.</item>
 /// <item>A new leader restarts every lease's full TTL. Before that, it decides and applies all slots in which an earlier leader
 /// may have proposed an expiry.</item>
+/// <item>A follower may have acknowledged a grant or revocation in a slot for which this leader reported its vote. A request is
+/// answered only after the slots that were reported before it arrived are applied.</item>
 /// <item>A lease is not renewed once its expiry has been proposed.</item>
 /// <item>No client can renew while this node is paused, so only <see cref="PauseThresholdMs"/> of a pause counts. A node that is
 /// always late thus expires leases late, but does expire them.</item>
@@ -36,6 +38,8 @@ internal sealed class LeaseManager(NodeId self)
     private List<(long Token, LeaseRequest Request)> _waiting = [];
     private List<(long Token, LeaseRequest Request)> _confirming = [];
     private Slot? _recovered;       // null while this node does not lead
+    private Slot _applied;
+    private Slot _awaited;          // the current round completes only once this slot is applied
     private bool _isReady;
     private long _seenMs;
     private long _pausedMs;
@@ -63,14 +67,14 @@ internal sealed class LeaseManager(NodeId self)
         (_recovered, _isReady) = (null, false);
     }
 
-    /// <summary>Submits a request. One that only queries the TTL is answered immediately once the leader is ready.</summary>
-    public void Add(long token, LeaseRequest request, LeaseTable leases, long nowMs, Effects effects)
+    /// <summary>Submits a request. A query of the TTL is answered immediately if the leader's state is current.</summary>
+    public void Add(long token, LeaseRequest request, LeaseTable leases, Slot reported, long nowMs, Effects effects)
     {
         if (_recovered is null)
         {
             effects.Leases.Add(new(token, null));
         }
-        else if (request.Prolong || !_isReady)
+        else if (request.Prolong || !_isReady || _applied < reported)
         {
             _waiting.Add((token, request));
         }
@@ -85,6 +89,7 @@ internal sealed class LeaseManager(NodeId self)
     /// </summary>
     public void OnApplied(Slot applied, LeaseTable leases, long nowMs)
     {
+        _applied = applied;
         if (!_isReady && applied >= _recovered)
         {
             _isReady = true;
@@ -102,8 +107,9 @@ internal sealed class LeaseManager(NodeId self)
     }
 
     /// <summary>Starts a round if requests are waiting and none is in progress.</summary>
+    /// <param name="reported">The last slot for which this leader has reported its vote.</param>
     /// <returns>Whether a heartbeat must be sent now.</returns>
-    public bool TryStart()
+    public bool TryStart(Slot reported)
     {
         if (!_isReady || _waiting.Count == 0 || _confirming.Count > 0)
         {
@@ -113,6 +119,7 @@ internal sealed class LeaseManager(NodeId self)
         (_confirming, _waiting) = (_waiting, _confirming);
         _confirmed.Clear();
         _confirmed.Add(self);
+        _awaited = reported;
         Round++;
         return true;
     }
@@ -129,7 +136,12 @@ internal sealed class LeaseManager(NodeId self)
     /// <summary>Completes the round once a majority has replied.</summary>
     public void Complete(IReadOnlyList<VotingConfiguration> configurations, LeaseTable leases, long nowMs, Effects effects)
     {
-        if (_confirming.Count == 0 || !configurations.All(configuration => configuration.IsQuorum(_confirmed.Contains)))
+        if (_confirming.Count == 0 || _applied < _awaited)
+        {
+            return;
+        }
+
+        if (!configurations.All(configuration => configuration.IsQuorum(_confirmed.Contains)))
         {
             return;
         }

@@ -13,6 +13,11 @@ public sealed class Effects
     /// <summary>Gets the messages to send, including those to this node, whose acceptor replies like any other.</summary>
     public List<Outgoing> Messages { get; } = [];
 
+    /// <summary>
+    /// Gets the votes that this node must receive itself once they are durable, for <see cref="EarlyDecisions"/>.
+    /// </summary>
+    public List<Accepted> OwnVotes { get; } = [];
+
     /// <summary>Gets the commands that have completed.</summary>
     public List<CommandCompletion> Completions { get; } = [];
 
@@ -52,6 +57,7 @@ public sealed class Effects
     {
         Writes.Clear();
         Messages.Clear();
+        OwnVotes.Clear();
         Completions.Clear();
         Leases.Clear();
         Reads.Clear();

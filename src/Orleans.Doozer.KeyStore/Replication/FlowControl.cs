@@ -44,7 +44,7 @@ public sealed class FlowControl
             FetchRoundTripMs = Math.Max(sampleMs, (FetchRoundTripMs + sampleMs) / 2);
         }
 
-        window.OnReply(request, reply);
+        window.OnReply(request, reply, nowMs);
     }
 
     /// <summary>Discards a peer's window, because its process is gone and the transport has dropped its queue.</summary>
@@ -55,6 +55,11 @@ public sealed class FlowControl
             _windows.Remove(window);
         }
     }
+
+    /// <summary>
+    /// Returns the shortest recent round trip to a peer, which excludes queues and disks, or 0 if it is unknown.
+    /// </summary>
+    internal long ShortestRoundTripMs(NodeId peer) => _byPeer.GetValueOrDefault(peer)?.ShortestRoundTripMs ?? 0;
 
     /// <summary>Replaces a step's messages with those to send now, and numbers them.</summary>
     /// <param name="messages">The messages. Those to this node stay unchanged.</param>

@@ -32,9 +32,7 @@ internal static class MessageValidator
     {
         Prepare prepare => Validate(prepare.Ballot, from, known) ?? Validate(prepare.From),
         Accept accept => Validate(accept, from, known, batches),
-        Heartbeat heartbeat => Validate(heartbeat.Ballot, from, known) ?? Validate(heartbeat.DecidedTo)
-            ?? (heartbeat.Confirmed - heartbeat.DecidedTo > known.Options.Alpha
-                ? "it confirms votes for slots that cannot have been proposed yet" : null),
+        Heartbeat heartbeat => Validate(heartbeat, from, known),
         PreVote preVote => Validate(preVote.Applied),
         Fetch fetch => Validate(fetch.From),
         Promise promise => Validate(promise, known, batches),
@@ -48,6 +46,19 @@ internal static class MessageValidator
         AppliedQuery or HighestAcceptedQuery or Accepted => null,
         _ => "its type is unknown",
     };
+
+    private static string? Validate(Heartbeat heartbeat, NodeId from, KnownState known)
+    {
+        if ((Validate(heartbeat.Ballot, from, known) ?? Validate(heartbeat.DecidedTo)) is { } problem)
+        {
+            return problem;
+        }
+
+        var lastProposed = heartbeat.DecidedTo + known.Options.Alpha;
+        return heartbeat.Confirmed > lastProposed || heartbeat.VotedTo > lastProposed
+            ? "it confirms votes for slots that cannot have been proposed yet"
+            : null;
+    }
 
     private static string? Validate(Accept accept, NodeId from, KnownState known, DecodedBatchCache batches)
     {

@@ -18,6 +18,7 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     // Beyond this number, small requests are sent only at the pace of probes.
     private const int MaxSmallRequests = 256;
     private const int BatchOverheadBytes = 256;
+    private const long RoundTripLifetimeMs = 60_000;
 
     // No read uses round 0, and every version answers this request without waiting for its disk.
     private static readonly HighestAcceptedQuery Probe = new(0);
@@ -31,6 +32,10 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     private long _acknowledged;
     private SkippedBatches? _skipped;     // null unless the peer is catching up
     private RetryTimer? _probes;
+    private long _roundTripExpiresMs = long.MinValue;
+
+    /// <summary>Gets the shortest round trip of about the last minute, or 0 if none was measured.</summary>
+    public long ShortestRoundTripMs { get; private set; }
 
     /// <summary>Returns what to send for a request: the request itself, a probe, or null for nothing.</summary>
     public Message? Admit(Message request, long limitBytes, long nowMs)
@@ -109,7 +114,7 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     public long? SentAtMs(Outgoing fetch) => fetch.Sequence == _fetch.Sequence ? _fetch.SentMs : null;
 
     /// <summary>Frees a request and all earlier ones.</summary>
-    public void OnReply(Outgoing request, Message? reply)
+    public void OnReply(Outgoing request, Message? reply, long nowMs)
     {
         _acknowledged = Math.Max(_acknowledged, request.Sequence);
         _probes = null;
@@ -118,6 +123,10 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
             _unacknowledged.Dequeue();
             _batchBytes -= oldest.BatchBytes;
             _smallRequests -= oldest.BatchBytes == 0 ? 1 : 0;
+            if (oldest.Sequence == request.Sequence && reply is not null)
+            {
+                RecordRoundTrip(nowMs - oldest.SentMs, nowMs);
+            }
         }
 
         if (reply is not HeartbeatReply progress)
@@ -136,6 +145,14 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     }
 
     private static int SizeOf(AcceptedEntry entry) => entry.Batch.Length + BatchOverheadBytes;
+
+    private void RecordRoundTrip(long sampleMs, long nowMs)
+    {
+        if (sampleMs <= ShortestRoundTripMs || nowMs >= _roundTripExpiresMs)
+        {
+            (ShortestRoundTripMs, _roundTripExpiresMs) = (sampleMs, nowMs + RoundTripLifetimeMs);
+        }
+    }
 
     private Message? AdmitBatch(Accept accept, long limitBytes, long nowMs)
     {

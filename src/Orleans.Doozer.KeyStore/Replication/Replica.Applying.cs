@@ -16,8 +16,11 @@ public sealed partial class Replica
         }
 
         _snapshotRequested = snapshot.Slot;
+        RecordState();
         ReadFormat();
     }
+
+    private void RecordState() => _states.Add(new(_machine!.Applied, _machine.ChainHash, _schedule!.Latest.From));
 
     private void ReadFormat()
     {
@@ -63,13 +66,30 @@ public sealed partial class Replica
             // Empty batches bring the change into force immediately, instead of after the next alpha writes.
             _proposer.Fill(entry.Slot + _options.Alpha);
         }
+
+        RecordState();
+    }
+
+    /// <summary>
+    /// Returns the next slot's entry if its votes show that it is decided. A proposer learns only from its own count.
+    /// </summary>
+    private AcceptedEntry? DecideEarly()
+    {
+        var entry = _acceptor.Log[Applied.Next];
+        if (entry is null || _proposer.Phase != ProposerPhase.Idle || !_early.IsDecided(entry, Voters!))
+        {
+            return null;
+        }
+
+        DecidedEarly = entry.Slot;
+        return entry;
     }
 
     private void ApplyDecided(long nowMs, Effects effects)
     {
         var before = Applied;
         var scheduled = _schedule!.Latest;
-        while (_learner.Next(_acceptor.Log) is { } entry)
+        while ((_learner.Next(_acceptor.Log) ?? DecideEarly()) is { } entry)
         {
             _acceptor.Learn(entry, effects.Writes);
             Apply(entry, effects);

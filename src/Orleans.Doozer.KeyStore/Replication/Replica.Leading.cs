@@ -126,9 +126,27 @@ public sealed partial class Replica
         _self, _schedule!.Between(Applied.Next, Applied + _options.Alpha), ControlFiles.Nodes(_machine!.Current));
 
     private void SendHeartbeat(long nowMs, Effects effects, bool isLast = false) => _leadership.Send(
-        new Heartbeat(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round, isLast), _proposer,
+        CreateHeartbeat() with { IsLast = isLast }, _proposer,
         mayIdle: !isLast && _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive,
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
+
+    private Heartbeat CreateHeartbeat() =>
+        new(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round);
+
+    /// <summary>Reports this leader's votes once they are durable, which is when the proposer has counted them.</summary>
+    private void ReportVotes(Effects effects)
+    {
+        if (!IsLeading || _reporter.TakeRecipients(_proposer.ConfirmedBy(_self) ?? Slot.Zero, Applied) is not { } followers)
+        {
+            return;
+        }
+
+        var report = CreateHeartbeat() with { RestMs = _leadership.IdleHeartbeatMs, VotedTo = _reporter.ReportedTo };
+        foreach (var follower in followers)
+        {
+            effects.Messages.Add(new(follower, report with { Confirmed = _proposer.ConfirmedBy(follower) }));
+        }
+    }
 
     /// <summary>Confirms leadership with a majority for the pending lease renewals.</summary>
     private void PumpLeases(long nowMs, Effects effects)
@@ -138,7 +156,7 @@ public sealed partial class Replica
             return;
         }
 
-        if (_leases.TryStart())
+        if (_leases.TryStart(_reporter.ReportedTo))
         {
             SendHeartbeat(nowMs, effects);
         }
@@ -178,6 +196,7 @@ public sealed partial class Replica
         _proposer.Stop();
         _transfer.Reset();
         _pacer.Reset();
+        _reporter.Reset();
         _leadership.ClearLeader();
         _commands.AbandonAll(effects.Completions);
         _leases.StepDown(effects);

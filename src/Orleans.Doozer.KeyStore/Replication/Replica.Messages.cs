@@ -45,13 +45,18 @@ public sealed partial class Replica
 
         var reply = _acceptor.Receive(accept, effects.Writes);
         _proposer.Observe(accept.Entry.Ballot);
-        if (reply is Accepted && from != _self)
+        if (reply is Accepted vote && from != _self)
         {
             Follow(from, accept.Entry.Ballot, nowMs, effects);
             _learner.Announce(accept.Entry.Ballot, accept.DecidedTo);
             if (_machine is not null)
             {
                 ApplyDecided(nowMs, effects);
+            }
+
+            if (accept.IsReported && _early.CoversEarlierSlots(vote, _acceptor.Log, Applied))
+            {
+                effects.OwnVotes.Add(vote);
             }
         }
 
@@ -95,6 +100,7 @@ public sealed partial class Replica
         RequireNoLostVotes(from, heartbeat);
         Follow(from, heartbeat.Ballot, nowMs, effects, heartbeat.RestMs);
         _learner.Announce(heartbeat.Ballot, heartbeat.DecidedTo);
+        _early.OnLeaderVote(heartbeat.Ballot, heartbeat.VotedTo);
         if (_machine is not null && _schedule is not null)
         {
             ApplyDecided(nowMs, effects);
@@ -138,17 +144,17 @@ public sealed partial class Replica
     /// </summary>
     private void RequireSameState(NodeId leader, Heartbeat heartbeat)
     {
-        if (heartbeat.DecidedTo == Applied)
+        if (_states.Find(heartbeat.DecidedTo) is { } state)
         {
             Invariant.Require(
-                heartbeat.Hash == _machine!.ChainHash,
-                $"this replica differs from its leader after slot {Applied}, so one of the two is damaged. Restart this node. "
+                heartbeat.Hash == state.Hash,
+                $"this replica differs from its leader after slot {state.Slot}, so one of the two is damaged. Restart this node. "
                 + $"If it also stops under another leader, give it an empty data directory. Keep the old directory: "
                 + $"if another node was started with an old copy of its disk, it may hold the only copy of later changes. "
                 + $"If it stops only under leader {leader}, stop that node.");
             Invariant.Require(
-                heartbeat.ConfigurationFrom == _schedule!.Latest.From,
-                $"this replica and its leader have different voters after slot {Applied}");
+                heartbeat.ConfigurationFrom == state.ConfigurationFrom,
+                $"this replica and its leader have different voters after slot {state.Slot}");
         }
     }
 
@@ -209,6 +215,10 @@ public sealed partial class Replica
         {
             case Promise promise when _schedule is not null:
                 OnPromise(from, promise, nowMs, effects);
+                break;
+            case Accepted own when from == _self && own.Ballot.Node != _self && _machine is not null:
+                _early.OnOwnVote(own);
+                ApplyDecided(nowMs, effects);
                 break;
             case Accepted accepted when _proposer.Receive(from, accepted) is { } decided:
                 _learner.Decide(decided);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 
@@ -38,6 +39,9 @@ public sealed partial class Replica
     private readonly ReconfigurationBarrier _barrier;
     private readonly LeadershipTransfer _transfer;
     private readonly Learner _learner;
+    private readonly VoteReporter _reporter;
+    private readonly EarlyDecisions _early;
+    private readonly RecentStates _states;
     private readonly SnapshotPolicy _snapshots;
     private readonly DecodedBatchCache _batches;
     private StateMachine? _machine;
@@ -72,6 +76,9 @@ public sealed partial class Replica
         _transfer = new LeadershipTransfer(options.Times);
         _learner = new Learner(Slot.Zero);
         Flow = new FlowControl(self, options);
+        _reporter = new VoteReporter(self, Flow);
+        _early = new EarlyDecisions(self, options.Alpha);
+        _states = new RecentStates(options.Alpha);
         Disk = new DiskHealth(options.Times);
         _catchUp = new CatchUp(self, options.Times, _learner, Flow, Disk);
         _catchUpMeter = new CatchUpMeter(options);
@@ -120,6 +127,9 @@ public sealed partial class Replica
 
     /// <summary>Gets the last slot known to be decided, locally or on other nodes.</summary>
     public Slot Decided => _learner.KnownTo;
+
+    /// <summary>Gets the last slot that this follower decided without the leader's announcement.</summary>
+    public Slot DecidedEarly { get; private set; }
 
     /// <summary>Whether this node lacks decided slots that it knows of.</summary>
     public bool IsBehind => Decided > Applied;
@@ -198,13 +208,17 @@ public sealed partial class Replica
 
     /// <summary>
     /// Submits an encoded command. It is rejected immediately unless this node leads, all members can read it, and the queue
-    /// and the memory have room.
+    /// and the memory have room. <paramref name="origin"/> is the follower that forwarded the command, if any.
     /// </summary>
-    public void Propose(long token, byte[] command, Effects effects)
+    public void Propose(long token, byte[] command, Effects effects, NodeId origin = default)
     {
         if (Admit(token, command) is { } refusal)
         {
             effects.Completions.Add(refusal);
+        }
+        else if (!origin.IsNone && _format >= StoreFormat.VoteReports)
+        {
+            _reporter.OnForwarded(origin);
         }
     }
 
@@ -219,7 +233,7 @@ public sealed partial class Replica
             return;
         }
 
-        _leases.Add(token, request, _machine.Leases, nowMs, effects);
+        _leases.Add(token, request, _machine.Leases, _reporter.ReportedTo, nowMs, effects);
     }
 
     /// <summary>
@@ -275,6 +289,7 @@ public sealed partial class Replica
         _reads.OnApplied(Applied, _schedule, effects.Reads);
         PumpLeases(nowMs, effects);
         Announce(nowMs, effects);
+        ReportVotes(effects);
     }
 
     /// <summary>Reduces a step's messages to those that the peers have room for.</summary>
@@ -289,8 +304,10 @@ public sealed partial class Replica
             effects.WakeBy(nowMs + _options.Times.HeartbeatMs);
         }
 
-        _leadership.OnProposed(Applied, _schedule!.For(_proposer.Next), nowMs);
+        var (voters, first) = (_schedule!.For(_proposer.Next), effects.Messages.Count);
+        _leadership.OnProposed(Applied, voters, nowMs);
         _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
+        _reporter.OnProposed(CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0);
     }
 
     private void Announce(long nowMs, Effects effects)
@@ -413,8 +430,9 @@ public sealed partial class Replica
         // cannot read it.
         if (!CommandCodec.TryDecode(command, out var decoded, _format))
         {
-            // Until the earlier leaders' proposals are applied, the store's format may be newer than this node knows.
-            return Applied < _proposer.FillTo ? refusal : refusal with { Status = CommandStatus.Unreadable };
+            // Until the slots that other nodes may have applied are applied here, the store's format may be newer.
+            var mayLag = Applied < Slot.Max(_proposer.FillTo, _reporter.ReportedTo);
+            return mayLag ? refusal : refusal with { Status = CommandStatus.Unreadable };
         }
 
         // Old votes may hold such a command, but a new one would bypass the rules for /ctl.

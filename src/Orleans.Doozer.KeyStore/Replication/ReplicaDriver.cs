@@ -60,6 +60,11 @@ public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost hos
             }
         }
 
+        foreach (var vote in Effects.OwnVotes)
+        {
+            Reply(vote, self, null);
+        }
+
         replica.ApplyFlowControl(nowMs, Effects);
         host.Send(Effects.Messages);
         host.Append(Effects.Writes, _awaitingSync);

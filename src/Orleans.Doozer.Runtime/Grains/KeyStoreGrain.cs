@@ -32,7 +32,7 @@ internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKey
             bytes += command?.Length ?? throw Incomplete();
         }
 
-        return Host.PeerBacklog.RunAsync(from, bytes, () => Host.ProposeAsync(request));
+        return Host.PeerBacklog.RunAsync(from, bytes, () => Host.ProposeAsync(request, from));
     }
 
     public Task<int[]?> Leases(Envelope envelope, LeaseRequest request)

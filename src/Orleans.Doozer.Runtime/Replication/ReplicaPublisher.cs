@@ -38,6 +38,11 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
     {
         PublishLeader();
         PublishVoters();
+        if (replica.DecidedEarly > Status.Applied && replica.Machine is { } machine)
+        {
+            host.Forwarded.CompleteFrom(machine);
+        }
+
         if (Status.Applied != replica.Applied || Status.HasJoined != (replica.Machine is not null))
         {
             Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();

@@ -138,7 +138,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 _replica.FreeBytes = _services.Memory.FreeBytes;
                 for (var i = 0; i < propose.Commands.Length; i++)
                 {
-                    _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects);
+                    _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects, propose.Origin);
                 }
 
                 break;

@@ -221,7 +221,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     // The snapshot is validated before it is saved, because an unusable one on disk would keep this node from ever starting.
     private StoreSnapshot Decode(Slot slot, List<byte[]> chunks)
     {
-        var snapshot = SnapshotCodec.Decode(chunks);
+        var snapshot = SnapshotCodec.Decode(chunks, host.StateOptions);
         Invariant.Require(
             snapshot.Slot == slot && new Replica(host.Self, new(), PersistedState.Empty, snapshot, 0).Voters is not null,
             $"the copied snapshot does not match slot {slot}");

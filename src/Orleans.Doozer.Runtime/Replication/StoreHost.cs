@@ -26,6 +26,7 @@ internal sealed class StoreHost : IAsyncDisposable
         string store, StoreHostServices services, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot)
     {
         Store = store;
+        StateOptions = options.State;
         Self = services.Self;
         _services = services;
         _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
@@ -46,12 +47,16 @@ internal sealed class StoreHost : IAsyncDisposable
 
     public NodeId Self { get; }
 
+    public StateMachineOptions StateOptions { get; }
+
     /// <summary>Gets the limit on each peer's queued requests.</summary>
     public PeerQueue PeerBacklog { get; }
 
     public SnapshotTransfer Snapshots { get; }
 
     public ReadGate Reads { get; }
+
+    public ForwardedCalls Forwarded { get; } = new();
 
     /// <summary>Gets the recent protocol events, for the web UI.</summary>
     public ProtocolTap ProtocolTap { get; }
@@ -142,14 +147,14 @@ internal sealed class StoreHost : IAsyncDisposable
     }
 
     /// <summary>Proposes commands with this node as the leader. Completes when the outcome of each is known here.</summary>
-    public Task<ProposeReply> ProposeAsync(ProposeRequest request)
+    public Task<ProposeReply> ProposeAsync(ProposeRequest request, NodeId origin = default)
     {
         if (request.Commands.Length == 0)
         {
             return Task.FromResult(new ProposeReply([]));
         }
 
-        var input = new ProposeInput(request.Commands);
+        var input = new ProposeInput(request.Commands, origin);
         Post(input);
         return input.Task;
     }

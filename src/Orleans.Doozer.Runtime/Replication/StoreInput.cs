@@ -43,13 +43,16 @@ internal sealed class MessageInput(
 }
 
 /// <summary>The commands of one propose call, which completes when all their outcomes are known.</summary>
-internal sealed class ProposeInput(byte[][] commands) : StoreInput
+internal sealed class ProposeInput(byte[][] commands, NodeId origin = default) : StoreInput
 {
     private readonly TaskCompletionSource<ProposeReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CommandResult[] _results = new CommandResult[commands.Length];
     private int _remaining = commands.Length;
 
     public byte[][] Commands => commands;
+
+    /// <summary>Gets the follower that forwarded the commands, or none.</summary>
+    public NodeId Origin => origin;
 
     public Task<ProposeReply> Task => _reply.Task;
 

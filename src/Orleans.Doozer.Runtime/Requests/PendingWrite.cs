@@ -16,6 +16,9 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
 
     public byte[] Command => command;
 
+    /// <summary>Gets the command's request ID, or null for a write of the node itself.</summary>
+    public RequestId? Id { get; init; }
+
     public long DeadlineMs => deadlineMs;
 
     /// <summary>Gets or sets whether a leader may have proposed it. If so, abandoning it makes its outcome unknown.</summary>

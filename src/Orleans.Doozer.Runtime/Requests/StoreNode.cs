@@ -95,7 +95,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         var started = services.Time.GetTimestamp();
         var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
         var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
-        var reply = await _forwarder.WriteAsync(command, cancellationToken).ConfigureAwait(false);
+        var reply = await _forwarder.WriteAsync(command, request.Id, cancellationToken).ConfigureAwait(false);
         services.Metrics.RecordWrite(services.Time.GetElapsedTime(started), reply.Error);
         audit.RecordWrite(request, reply);
         return request.Read is { Length: > 0 } && reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
@@ -117,7 +117,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     /// </summary>
     internal Task<WriteReply> WriteAsNodeAsync(
         string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
-        _forwarder.WriteAsync(CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), cancellationToken);
+        _forwarder.WriteAsync(
+            CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), id: null, cancellationToken);
 
     public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
 

@@ -6,8 +6,9 @@ using Orleans.Doozer.Runtime.Replication;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>
-/// Forwards a node's writes to the leader in batches (<see cref="RequestBatcher{T}"/>). If a call times out or the leader changes, the
-/// same commands are sent again. Their request ids ensure that the store applies each once and repeats its original reply.
+/// Forwards a node's writes to the leader in batches (<see cref="RequestBatcher{T}"/>). If a call times out or the leader
+/// changes, the same commands are sent again. Their request ids ensure that the store applies each once and repeats its original
+/// reply.
 /// </summary>
 internal sealed class WriteForwarder
 {
@@ -41,8 +42,10 @@ internal sealed class WriteForwarder
 
     private long NowMs => (long)_services.Time.GetElapsedTime(_started).TotalMilliseconds;
 
-    /// <summary>Submits an encoded write, or rejects it if too many are pending.</summary>
-    public Task<WriteReply> WriteAsync(byte[] command, CancellationToken cancellationToken)
+    /// <summary>
+    /// Submits an encoded write, or rejects it if too many are pending. <paramref name="id"/> is its request ID.
+    /// </summary>
+    public Task<WriteReply> WriteAsync(byte[] command, RequestId? id, CancellationToken cancellationToken)
     {
         var options = _services.Options;
         var memory = _services.Memory.PendingWrites;
@@ -71,7 +74,7 @@ internal sealed class WriteForwarder
         }
 
         // A write counts as pending until it completes, even if its caller cancels, so that abandoned writes are bounded too.
-        var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release);
+        var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release) { Id = id };
         _batcher.Add(write);
         return write.Task.WaitAsync(cancellationToken);
     }
@@ -129,7 +132,9 @@ internal sealed class WriteForwarder
         }
 
         var request = new ProposeRequest([.. batch.Select(write => write.Command)]);
-        var call = peer is null ? _host.ProposeAsync(request) : peer.ProposeAsync(_services.Envelope, request);
+        var call = peer is null
+            ? _host.ProposeAsync(request)
+            : _host.Forwarded.Track([.. batch.Select(write => write.Id)], peer.ProposeAsync(_services.Envelope, request));
         ProposeReply reply;
         try
         {

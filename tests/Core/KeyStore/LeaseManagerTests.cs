@@ -133,7 +133,7 @@ public sealed class LeaseManagerTests
         // The recovered slot expires the lease.
         _machine.Apply(Delete(Id.Path));
         _manager.OnApplied(_machine.Applied, _machine.Leases, 510);
-        Assert.True(_manager.TryStart());
+        Assert.True(_manager.TryStart(reported: Slot.Zero));
         Confirm(_manager.Round);
 
         Assert.Equal([-1], Assert.Single(_effects.Leases).RemainingMs!);
@@ -163,10 +163,26 @@ public sealed class LeaseManagerTests
         Assert.Equal([(1L, true), (2L, true), (3L, true)], _effects.Leases.Select(answer => (answer.Token, answer.RemainingMs is null)));
     }
 
-    private void SendRequest(long token, bool renew)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Request_RevocationIsReportedButNotApplied_WaitsForIt(bool renew)
     {
-        _manager.Add(token, new LeaseRequest([Id], renew), _machine.Leases, _nowMs, _effects);
-        _manager.TryStart();
+        SendRequest(1, renew, reported: _machine.Applied.Next);
+        Confirm(_manager.Round);
+        Assert.Empty(_effects.Leases);
+
+        _machine.Apply(Delete(Id.Path));
+        _manager.OnApplied(_machine.Applied, _machine.Leases, _nowMs);
+        _manager.Complete(Voters, _machine.Leases, _nowMs, _effects);
+
+        Assert.Equal([-1], Assert.Single(_effects.Leases).RemainingMs!);
+    }
+
+    private void SendRequest(long token, bool renew, Slot reported = default)
+    {
+        _manager.Add(token, new LeaseRequest([Id], renew), _machine.Leases, reported, _nowMs, _effects);
+        _manager.TryStart(reported);
     }
 
     private void Confirm(long round)

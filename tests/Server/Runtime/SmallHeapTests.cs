@@ -37,7 +37,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         await using var host = Start(journal);
         var forwarder = new WriteForwarder(host, Services(journal));
 
-        var writes = Enumerable.Range(0, 4).Select(_ => forwarder.WriteAsync(new byte[1_000_000], default)).ToList();
+        var writes = Enumerable.Range(0, 4).Select(_ => forwarder.WriteAsync(new byte[1_000_000], id: null, default)).ToList();
 
         Assert.Equal([false, false, false, true], writes.Select(write => write.IsCompleted));
         Assert.Equal(DoozerErrorCode.LimitExceeded, (await writes[3]).Error);
@@ -48,7 +48,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = await FollowAsync(journal);
-        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], default);
+        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], id: null, default);
         Assert.Equal(1, NextProposal().Commands);
 
         var probe = NextProposal();
@@ -65,7 +65,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = await FollowAsync(journal);
-        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], default);
+        var write = new WriteForwarder(host, Services(journal)).WriteAsync(new byte[10], id: null, default);
 
         NextProposal().Reply.SetResult(new([new(CommandStatus.NotProposed, DoozerErrorCode.LimitExceeded, default, default)]));
 

@@ -216,7 +216,7 @@ public sealed class StoreHostTests : IDisposable
         Assert.Equal(DoozerErrorCode.LimitExceeded, (await WriteAsync(1_000)).Error);
         Assert.All(waiting, write => Assert.False(write.IsCompleted));
 
-        Task<WriteReply> WriteAsync(int length) => forwarder.WriteAsync(new byte[length], CancellationToken.None);
+        Task<WriteReply> WriteAsync(int length) => forwarder.WriteAsync(new byte[length], id: null, CancellationToken.None);
     }
 
     [Fact]

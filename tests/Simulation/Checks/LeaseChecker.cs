@@ -24,12 +24,25 @@ internal sealed class LeaseChecker(World world)
         RequireKept(lease.Id);
     }
 
-    /// <summary>Records that the store acknowledged a renewal that arrived at the given time.</summary>
-    public void Renewed(LeaseId lease, long arrivedUs)
+    /// <summary>Returns whether a lease exists after the slots that any node has applied.</summary>
+    public bool Exists(LeaseId lease) => _leases.ContainsKey(lease.Value);
+
+    /// <summary>Checks that a leader's reply reflects every slot that any node had applied when the request arrived.</summary>
+    public void Answered(SimNode leader, LeaseId lease, bool isRenewed, long arrivedUs, bool existed)
     {
-        if (_leases.TryGetValue(lease.Value, out var given))
+        if (!_leases.TryGetValue(lease.Value, out var given))
+        {
+            SimFailure.Require(existed || !isRenewed, "lease reply", $"node {leader.Index} renewed the revoked lease {lease}");
+        }
+        else if (isRenewed)
         {
             given.FromUs = Math.Max(given.FromUs, arrivedUs);
+        }
+        else
+        {
+            // A leader that has the lease refuses to renew it once it has proposed its expiry.
+            var isKnown = leader.Replica?.Machine?.Current.Get(lease.Path).Revision.IsFile ?? true;
+            SimFailure.Require(isKnown || !existed, "lease reply", $"node {leader.Index} did not know the granted lease {lease}");
         }
     }
 

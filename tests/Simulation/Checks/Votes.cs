@@ -28,6 +28,13 @@ internal sealed class Votes
             acceptor.Log.ReleasedTo <= node.Replica.Applied,
             "vote", $"node {node.Index} restarted with slot {acceptor.Log.ReleasedTo} released but not applied");
         var journal = persisted.Entries.ToDictionary(entry => entry.Slot);
+
+        // A durable vote counts even if the node crashed before it replied.
+        foreach (var entry in journal.Values)
+        {
+            Count(node, entry.Slot, entry.Ballot);
+        }
+
         foreach (var (slot, ballot) in voter.Accepted)
         {
             var held = slot > acceptor.Log.ReleasedTo ? acceptor.Log[slot] : journal.GetValueOrDefault(slot);
@@ -85,11 +92,7 @@ internal sealed class Votes
             Drawn(node, accepted.Ballot);
             var voter = Of(node);
             voter.Accepted[accepted.Slot] = Ballot.Max(voter.Accepted.GetValueOrDefault(accepted.Slot), accepted.Ballot);
-            var votes = Find(accepted.Slot, accepted.Ballot)?.Votes;
-            if (votes is not null && !votes.Contains(node.Id))
-            {
-                votes.Add(node.Id);
-            }
+            Count(node, accepted.Slot, accepted.Ballot);
         }
     }
 
@@ -98,6 +101,14 @@ internal sealed class Votes
         proposal => IsSame(proposal.Batch, entry.Batch) && configuration.IsQuorum(proposal.Votes.Contains));
 
     private static bool IsSame(byte[] one, byte[] other) => ReferenceEquals(one, other) || one.AsSpan().SequenceEqual(other);
+
+    private void Count(SimNode node, Slot slot, Ballot ballot)
+    {
+        if (Find(slot, ballot)?.Votes is { } votes && !votes.Contains(node.Id))
+        {
+            votes.Add(node.Id);
+        }
+    }
 
     private Voter Of(SimNode node)
     {

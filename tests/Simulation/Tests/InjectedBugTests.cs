@@ -62,6 +62,9 @@ public class InjectedBugTests
     [InlineData(nameof(InjectedBug.DiskBacklogIgnored), 100)]
     [InlineData(nameof(InjectedBug.HungDiskNotReported), 150)]
     [InlineData(nameof(InjectedBug.SnapshotOmitsVersions), 20)]
+    [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), 50)]
+    [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), 50)]
+    [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), 200)]
     public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1)
     {
         var bug = Enum.Parse<InjectedBug>(name);

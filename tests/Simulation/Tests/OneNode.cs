@@ -44,6 +44,9 @@ internal sealed class OneNode
 
     public List<Outgoing> Sent { get; } = [];
 
+    /// <summary>Gets the votes that the replica wants to receive once they are durable.</summary>
+    public List<Accepted> OwnVotes { get; } = [];
+
     public List<long> Reads { get; } = [];
 
     public IEnumerable<T> SentTo<T>(NodeId to)
@@ -75,6 +78,7 @@ internal sealed class OneNode
         input(effects);
         Reads.AddRange(effects.Reads);
         SnapshotFrom = effects.SnapshotFrom;
+        OwnVotes.AddRange(effects.OwnVotes);
         foreach (var outgoing in effects.Messages)
         {
             Sent.Add(outgoing);

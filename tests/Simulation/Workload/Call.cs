@@ -85,7 +85,14 @@ internal sealed class Call
     private void Arrive(SimNode node, int attempt)
     {
         var id = _id;
-        node.Propose(_command, completion => Complete(node, attempt, id, completion));
+        var origin = _random.Pick(_world.Nodes);
+        var isForwarded = origin != node && origin.IsUp && _plain.Request is not null;
+        if (isForwarded)
+        {
+            origin.AwaitForwarded(id, completion => Complete(origin, attempt, id, completion));
+        }
+
+        node.Propose(_command, completion => Complete(node, attempt, id, completion), isForwarded ? origin.Id : NodeId.None);
     }
 
     private void Complete(SimNode node, int attempt, RequestId id, CommandCompletion completion)

@@ -162,4 +162,13 @@ internal enum InjectedBug
 
     /// <summary>A snapshot omits the versions of the versioned directories.</summary>
     SnapshotOmitsVersions,
+
+    /// <summary>A leader reports its vote together with the Accept, before its own sync.</summary>
+    VoteReportedBeforeSync,
+
+    /// <summary>A follower counts its own vote before its sync.</summary>
+    OwnVoteCountedBeforeSync,
+
+    /// <summary>A leader answers a lease request from its state, although a follower has applied later slots.</summary>
+    LeaseReplyPrecedesReportedSlots,
 }

@@ -37,6 +37,22 @@ internal sealed class LeaseMangler(World world, SimNode node)
         _tickedMs = nowMs;
     }
 
+    /// <summary>
+    /// Returns the reply of a leader that does not wait for the slots that it reported, or null to ask the replica.
+    /// </summary>
+    public int[]? AnswersAtOnce(Replica replica, LeaseId lease)
+    {
+        if (world.InjectedBug != InjectedBug.LeaseReplyPrecedesReportedSlots || !replica.IsLeading)
+        {
+            return null;
+        }
+
+        // Only a follower of this leader shows the bug; the slots of a later leader are another matter.
+        var isBehind = world.Nodes.Exists(
+            other => other.Replica?.Ballot == replica.Ballot && other.Replica.DecidedEarly > replica.Applied);
+        return isBehind ? [replica.Machine!.Current.Get(lease.Path).Revision.IsFile ? (int)GivenMs : -1] : null;
+    }
+
     /// <summary>Returns the lease reply that the client receives.</summary>
     public int[]? Answers(Replica replica, LeaseId lease, int[]? remaining) =>
         world.InjectedBug == InjectedBug.RenewalAfterRevocation

@@ -77,6 +77,19 @@ internal sealed class Mangler(World world)
         _ => reply,
     };
 
+    /// <summary>Returns the report of a leader's vote that accompanies an Accept, although the vote is not durable yet.</summary>
+    public Heartbeat? PrematureReport(SimNode leader, Message sent)
+    {
+        if (world.InjectedBug != InjectedBug.VoteReportedBeforeSync || sent is not Accept { IsReported: true, Entry: var entry }
+            || leader.Replica is not { Machine: { } machine } replica)
+        {
+            return null;
+        }
+
+        var (_, configurations) = replica.Capture(replica.Applied);
+        return new(entry.Ballot, replica.Applied, configurations[^1].From, machine.ChainHash, Round: 0, VotedTo: entry.Slot);
+    }
+
     /// <summary>Returns whether the host forges a reply instead of sending the message.</summary>
     public bool AnsweredLocally(SimNode node, Outgoing outgoing)
     {

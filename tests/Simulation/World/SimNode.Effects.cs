@@ -31,6 +31,15 @@ internal sealed partial class SimNode : IReplicaHost
             replies.Clear();
         }
 
+        if (_world.InjectedBug == InjectedBug.OwnVoteCountedBeforeSync)
+        {
+            var votes = replies.Where(reply => reply.To == Id).Select(reply => reply.Message).OfType<Accepted>();
+            foreach (var own in votes.Where(vote => vote.Ballot.Node != Id))
+            {
+                RunLater(0, () => Take(Id, Caller.None, own));
+            }
+        }
+
         if (!Disk.Append(writes))
         {
             _world.Trace.Add("full", Index);
@@ -135,7 +144,10 @@ internal sealed partial class SimNode : IReplicaHost
         var deadlineUs = _world.Queue.NowUs + (outgoing.Message is Fetch ? 60_000_000 : 2_000_000);
         var caller = new Caller(Life, outgoing, _world.Options.HasLimitedResources ? deadlineUs : long.MaxValue);
         _world.Network.Send(Index, to.Index, outgoing.Message, () => to.Arrive(this, caller, outgoing.Message));
-        _world.DiesAt(this, "sent");
+        if (!_world.DiesAt(this, "sent") && _world.Mangler.PrematureReport(this, outgoing.Message) is { } report)
+        {
+            _world.Network.Send(Index, to.Index, report, () => to.Arrive(this, Caller.None, report));
+        }
     }
 
     /// <summary>Sends a fetch that neither the replica nor its flow control knows of.</summary>

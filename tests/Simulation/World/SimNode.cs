@@ -8,6 +8,7 @@ namespace Orleans.Doozer.Simulation;
 internal sealed partial class SimNode
 {
     private const long LateUs = 10_000;
+    private const long ForwardTimeoutUs = 3_000_000;
     private const long BusyPermille = 300;
     private readonly Action _finish;
     private readonly Action _tick;
@@ -17,6 +18,7 @@ internal sealed partial class SimNode
     private readonly SortedDictionary<long, Action<CommandCompletion>> _commands = [];
     private readonly SortedDictionary<long, Action<StoreView>> _reads = [];
     private readonly SortedDictionary<long, Action<int[]?>> _leases = [];
+    private readonly List<(RequestId Id, Action<CommandCompletion> Completed)> _forwarded = [];
     private readonly LeaseMangler _mangler;
     private readonly long _clockBaseMs;
     private readonly long _clockPermille;
@@ -139,6 +141,7 @@ internal sealed partial class SimNode
         Frozen = false;
         _backlog.Clear();
         _commands.Clear();
+        _forwarded.Clear();
         _reads.Clear();
         _leases.Clear();
         Disk.Crash();
@@ -181,11 +184,21 @@ internal sealed partial class SimNode
         _world.Queue.After(delayUs, () => RunIn(life, action));
     }
 
-    public void Propose(byte[] command, Action<CommandCompletion> completed)
+    public void Propose(byte[] command, Action<CommandCompletion> completed, NodeId origin = default)
     {
         _commands.Add(++_tokens, completed);
-        Replica!.Propose(_tokens, command, _driver!.Effects);
+        Replica!.Propose(_tokens, command, _driver!.Effects, origin);
         FinishLater();
+    }
+
+    /// <summary>
+    /// Completes a forwarded request if this node decides it before the leader, like the runtime's ForwardedCalls.
+    /// </summary>
+    public void AwaitForwarded(RequestId id, Action<CommandCompletion> completed)
+    {
+        var call = (id, completed);
+        _forwarded.Add(call);
+        RunLater(ForwardTimeoutUs, () => _forwarded.Remove(call));
     }
 
     /// <summary>Renews or queries leases. The callback receives null if this node is not the leader.</summary>
@@ -193,6 +206,12 @@ internal sealed partial class SimNode
     {
         var lease = request.Leases[0];
         ReadClock();
+        if (_mangler.AnswersAtOnce(Replica!, lease) is { } early)
+        {
+            completed(early);
+            return;
+        }
+
         _leases.Add(++_tokens, remaining => completed(_mangler.Answers(Replica!, lease, remaining)));
         Replica!.SubmitLeaseRequest(_tokens, request, NowMs, _driver!.Effects);
         FinishLater();
@@ -394,10 +413,28 @@ internal sealed partial class SimNode
             {
                 _driver!.Finish(NowMs);
                 _shown.Clear();
+                CompleteForwarded();
             }
             catch (NewerStoreException problem)
             {
                 StopOutdated(problem.Message);
+            }
+        }
+    }
+
+    private void CompleteForwarded()
+    {
+        if (_forwarded.Count == 0 || Replica?.Machine is not { } machine || Replica.DecidedEarly != machine.Applied)
+        {
+            return;
+        }
+
+        foreach (var call in _forwarded.ToArray())
+        {
+            if (machine.TryGetOutcome(call.Id, out var outcome))
+            {
+                _forwarded.Remove(call);
+                call.Completed(new(Token: 0, CommandStatus.Applied, outcome, machine.Applied));
             }
         }
     }

@@ -61,12 +61,12 @@ internal sealed class LeaseCall
 
     private void Arrive(SimNode node, int attempt)
     {
-        var arrivedUs = _world.Queue.NowUs;
+        var (arrivedUs, existed) = (_world.Queue.NowUs, _world.Holders.Exists(_lease));
         node.AskLeases(new LeaseRequest([_lease], Prolong: true), remaining =>
         {
-            if (remaining is [>= 0])
+            if (remaining is [var remainingMs])
             {
-                _world.Holders.Renewed(_lease, arrivedUs);
+                _world.Holders.Answered(node, _lease, isRenewed: remainingMs >= 0, arrivedUs, existed);
             }
 
             if (!IsLost())

@@ -36,6 +36,7 @@ internal sealed class Tenant
                 return;
             }
 
+            RenewOnce(lease.Id);
             Bind(lease);
             _process.After(_random.Between(0, _world.Options.HoldUs), () => Leave(lease));
         });
@@ -62,7 +63,11 @@ internal sealed class Tenant
         }
         else if (_random.Chance(500))
         {
-            lease.End(() => _process.After(_random.Between(0, 1_000_000), Begin));
+            lease.End(() =>
+            {
+                RenewOnce(lease.Id);
+                _process.After(_random.Between(0, 1_000_000), Begin);
+            });
         }
         else
         {
@@ -72,6 +77,9 @@ internal sealed class Tenant
         }
     }
 
+    /// <summary>Sends one renewal. Right after a grant or revocation, it can reach a leader that has not applied it.</summary>
+    private void RenewOnce(LeaseId lease) => _ = new LeaseCall(_world, _process, _random, lease, 250_000, _ => { });
+
     /// <summary>Renews the lease at random times, often just as it expires.</summary>
     private void RenewAtRandom(LeaseId lease, int times)
     {
@@ -79,7 +87,7 @@ internal sealed class Tenant
         {
             _process.After(_random.Between(300_000, 1_300_000), () =>
             {
-                _ = new LeaseCall(_world, _process, _random, lease, 250_000, _ => { });
+                RenewOnce(lease);
                 RenewAtRandom(lease, times - 1);
             });
         }
