@@ -28,13 +28,7 @@ internal sealed class Votes
             acceptor.Log.ReleasedTo <= node.Replica.Applied,
             "vote", $"node {node.Index} restarted with slot {acceptor.Log.ReleasedTo} released but not applied");
         var journal = persisted.Entries.ToDictionary(entry => entry.Slot);
-
-        // A durable vote counts even if the node crashed before it replied.
-        foreach (var entry in journal.Values)
-        {
-            Count(node, entry.Slot, entry.Ballot);
-        }
-
+        voter.Restored = [.. journal.Values];
         foreach (var (slot, ballot) in voter.Accepted)
         {
             var held = slot > acceptor.Log.ReleasedTo ? acceptor.Log[slot] : journal.GetValueOrDefault(slot);
@@ -93,6 +87,11 @@ internal sealed class Votes
             var voter = Of(node);
             voter.Accepted[accepted.Slot] = Ballot.Max(voter.Accepted.GetValueOrDefault(accepted.Slot), accepted.Ballot);
             Count(node, accepted.Slot, accepted.Ballot);
+
+            // A follower's vote covers its earlier ones of that ballot, even if it crashed before it had sent them.
+            Predicate<AcceptedEntry> isCovered = entry => entry.Ballot == accepted.Ballot && entry.Slot < accepted.Slot;
+            voter.Restored.FindAll(isCovered).ForEach(entry => Count(node, entry.Slot, entry.Ballot));
+            voter.Restored.RemoveAll(entry => entry.Ballot < accepted.Ballot || isCovered(entry));
         }
     }
 
@@ -152,6 +151,9 @@ internal sealed class Votes
 
         /// <summary>Gets the highest acknowledged ballot for each slot that may still be in the log.</summary>
         public SortedList<Slot, Ballot> Accepted { get; } = [];
+
+        /// <summary>Gets or sets the entries that the node found on its disk, and that no later vote has covered yet.</summary>
+        public List<AcceptedEntry> Restored { get; set; } = [];
     }
 
     private sealed record Proposal(Ballot Ballot, byte[] Batch)
