@@ -48,8 +48,8 @@ internal sealed class ForwardedCalls
         call.TrySetFromTask(reply);
     }
 
-    private sealed class Call(RequestId?[] requests)
-        : TaskCompletionSource<ProposeReply>(TaskCreationOptions.RunContinuationsAsynchronously)
+    // The leader's reply runs the continuations inline, because a hop through the thread pool would delay every forwarded write.
+    private sealed class Call(RequestId?[] requests) : TaskCompletionSource<ProposeReply>, IThreadPoolWorkItem
     {
         private readonly List<CommandResult> _results = [];
 
@@ -65,8 +65,11 @@ internal sealed class ForwardedCalls
                 _results.Add(new(CommandStatus.Applied, outcome.Error, outcome.Revision, machine.Applied, outcome.TimeMs));
             }
 
-            TrySetResult(new([.. _results]));
+            // The callers must not run in the step.
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             return true;
         }
+
+        void IThreadPoolWorkItem.Execute() => TrySetResult(new([.. _results]));
     }
 }

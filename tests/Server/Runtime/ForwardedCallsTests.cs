@@ -22,7 +22,6 @@ public sealed class ForwardedCallsTests
         Assert.False(call.IsCompleted);
         Apply(First, "/a/below-a-file");
 
-        Assert.True(call.IsCompleted);
         Assert.Equal([DoozerErrorCode.NotDirectory, DoozerErrorCode.None], (await call).Results.Select(result => result.Error));
     }
 
