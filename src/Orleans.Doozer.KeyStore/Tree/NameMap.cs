@@ -16,8 +16,8 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed partial class NameMap
 {
     /// <summary>
-    /// The maximum width of a node. Every node but the root has at least a quarter of it. With 16, a large store uses 5% less
-    /// memory, and writes are no faster.
+    /// The maximum width of a node. Every node but the root has at least a quarter of it. It must not exceed the bits of
+    /// <see cref="_hasItem"/>.
     /// </summary>
     public const int MaxWidth = 32;
 

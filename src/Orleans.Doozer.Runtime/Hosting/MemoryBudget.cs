@@ -22,7 +22,7 @@ internal sealed class MemoryBudget
     // The approximate size of an encoded file in a snapshot, apart from its path and value.
     private const long EncodedFileBytes = 24;
 
-    // With a smaller share, a store needs the memory for its files, and a compaction of the heap is short.
+    // With a smaller share, a store needs the memory for its files, so it accepts the pauses of a compaction.
     private const long DefragmentedFileBytes = 512 * MiB;
     private readonly DoozerOptions _options;
     private readonly DoozerOptions _defaults = new();
