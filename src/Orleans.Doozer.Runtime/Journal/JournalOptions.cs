@@ -13,8 +13,14 @@ internal sealed record JournalOptions
     /// <summary>The size of the unwritten data in memory above which the journal is backlogged.</summary>
     public long MaxBacklogBytes { get; init; } = 64L << 20;
 
-    /// <summary>The number of truncated log rows that one commit deletes. It takes about 1 ms, so votes barely wait.</summary>
+    /// <summary>The maximum number of truncated log rows that one commit deletes. Votes wait for that commit.</summary>
     public int TruncateRows { get; init; } = 1_000;
+
+    /// <summary>
+    /// The size of the batches after which such a commit stops. SQLite reads every page of a row to delete it, one at a time,
+    /// and old pages are seldom in the page cache.
+    /// </summary>
+    public long TruncateBytes { get; init; } = 256 << 10;
 
     /// <summary>The number of WAL pages that triggers a checkpoint. Tests that copy the files use 0 for never.</summary>
     public int CheckpointPages { get; init; } = 1_000;

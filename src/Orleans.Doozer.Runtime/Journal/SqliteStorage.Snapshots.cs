@@ -17,6 +17,9 @@ internal sealed partial class SqliteStorage
     private SqliteStatement _deleteLog;
     private SqliteStatement _deleteChunks;
 
+    // The size of the batches that were written while truncated rows waited for their removal.
+    private long _bytesSinceClean;
+
     public bool HasObsoleteData =>
         _truncated.Count > 0 || (_replaced.Count > 0 && _replaced.Exists(old => _pins.IsFree(old.Store.Name, old.Generation)));
 
@@ -50,17 +53,10 @@ internal sealed partial class SqliteStorage
 
     public void Clean()
     {
-        // Each call deletes a bounded number of rows, and the next call continues.
+        // Each call deletes a bounded amount, and the next call continues.
         if (_truncated.FirstOrDefault() is { Number: { } number } store)
         {
-            _deleteLog.Bind(1, LogKey.Of(number, Slot.Zero))
-                .Bind(2, LogKey.Of(number, store.Marks.TruncatedTo))
-                .Bind(3, _options.TruncateRows);
-            if (Run(_deleteLog) < _options.TruncateRows)
-            {
-                _truncated.Remove(store);
-            }
-
+            CleanLog(store, number);
             return;
         }
 
@@ -77,6 +73,40 @@ internal sealed partial class SqliteStorage
         }
     }
 
+    private void CleanLog(Store store, int number)
+    {
+        var first = LogKey.Of(number, Slot.Zero);
+        var truncated = LogKey.Of(number, store.Marks.TruncatedTo);
+
+        // The removal must outpace the writes, or the log would grow without bound.
+        var last = FindLastToDelete(first, truncated, _options.TruncateBytes + (2 * _bytesSinceClean));
+        _bytesSinceClean = 0;
+        Run(_deleteLog.Bind(1, first).Bind(2, last));
+        if (last == truncated)
+        {
+            _truncated.Remove(store);
+        }
+    }
+
+    private long FindLastToDelete(long first, long truncated, long maxBytes)
+    {
+        // SQLite finds the length of a batch without reading it.
+        using var sizes = new SqliteStatement(
+            _connection, "SELECT id, length(batch) FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id");
+        sizes.Bind(1, first).Bind(2, truncated);
+        var bytes = 0L;
+        for (var rows = 1; sizes.Step(); rows++)
+        {
+            bytes += sizes.Long(1);
+            if (rows == _options.TruncateRows || bytes >= maxBytes)
+            {
+                return sizes.Long(0);
+            }
+        }
+
+        return truncated;
+    }
+
     [MemberNotNull(nameof(_chunk), nameof(_head), nameof(_deleteLog), nameof(_deleteChunks))]
     private void PrepareSnapshots(SqliteConnection connection)
     {
@@ -86,8 +116,7 @@ internal sealed partial class SqliteStorage
         _head = new SqliteStatement(
             connection,
             "INSERT OR REPLACE INTO snapshot_head(store, generation, slot, chunks, checksum) VALUES (?1, ?2, ?3, ?4, ?5)");
-        _deleteLog = new SqliteStatement(
-            connection, "DELETE FROM log WHERE id IN (SELECT id FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id LIMIT ?3)");
+        _deleteLog = new SqliteStatement(connection, "DELETE FROM log WHERE id BETWEEN ?1 AND ?2");
         _deleteChunks = new SqliteStatement(
             connection,
             "DELETE FROM snapshot WHERE rowid IN "

@@ -153,6 +153,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         var node = Encoding.UTF8.GetBytes(entry.Ballot.Node.Value);
         Run(_log.Bind(1, key).Bind(2, round).BindText(3, node).Bind(4, decided.Value)
             .Bind(5, _hash.Log(store.Utf8, key, round, node, decided.Value, entry.Batch)).BindBlob(6, entry.Batch));
+        _bytesSinceClean += _truncated.Count > 0 ? entry.Batch.Length : 0;
         if (entry.Slot >= store.Highest)
         {
             store.Highest = entry.Slot;

@@ -174,6 +174,44 @@ public sealed class SqliteJournalTests : IDisposable
         Assert.Equal([25, 15, 7], left);
     }
 
+    [Theory]
+    [InlineData(0, new long[] { 7, 4, 1 })]
+    [InlineData(2_000, new long[] { 7, 2 })]
+    public async Task Truncate_LargeRows_RemovesFewBytesInEachStepButMoreThanWereWritten(int writtenBytes, long[] expected)
+    {
+        var left = new List<long>();
+        var cleaned = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        OpenJournal? open = null;
+        void Probe(JournalStep step)
+        {
+            if (step != JournalStep.AfterClean)
+            {
+                return;
+            }
+
+            left.Add(Sql(_scratch.Path, "SELECT count(*) FROM log"));
+            if (left.Count == 1 && writtenBytes > 0)
+            {
+                open!.Journal.Append("a", [Accept(11, batch: new byte[writtenBytes])], completed: null);
+            }
+
+            if (Sql(_scratch.Path, "SELECT min(slot) FROM entry") == 10)
+            {
+                cleaned.TrySetResult();
+            }
+        }
+
+        await using (open = new OpenJournal(_scratch.Path, new JournalOptions { TruncateBytes = 3_000, Probe = Probe }))
+        {
+            var batch = new byte[1_000];
+            await open.Journal.AppendAsync("a", [.. Enumerable.Range(1, 10).Select(slot => Accept(slot, batch: batch))]);
+            await open.Journal.AppendAsync("a", Truncate(9));
+            await cleaned.Task.WaitAsync(TestTimeout);
+        }
+
+        Assert.Equal(expected, left.Take(expected.Length));
+    }
+
     [Fact]
     public async Task Truncate_CrashBeforeTheRowsAreRemoved_IsFinishedByTheNextStart()
     {
