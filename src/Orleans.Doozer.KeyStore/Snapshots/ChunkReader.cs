@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Orleans.Doozer.Consensus;
 
@@ -39,11 +41,22 @@ internal sealed class ChunkReader(IEnumerator<byte[]> chunks)
         Require(!chunks.MoveNext(), "there are chunks after the last one");
     }
 
-    public static void Require([System.Diagnostics.CodeAnalysis.DoesNotReturnIf(false)] bool condition, string problem)
+    public static void Require([DoesNotReturnIf(false)] bool condition, string problem)
     {
         if (!condition)
         {
             throw Corrupt(problem);
+        }
+    }
+
+    /// <summary>Formats the problem only if the condition is false, because most checks run for each of many records.</summary>
+    public static void Require(
+        [DoesNotReturnIf(false)] bool condition,
+        [InterpolatedStringHandlerArgument(nameof(condition))] ref InvariantReason problem)
+    {
+        if (!condition)
+        {
+            throw Corrupt(problem.ToStringAndClear());
         }
     }
 
