@@ -51,7 +51,10 @@ public sealed class History
     /// </summary>
     internal StoreView Current => Volatile.Read(ref _current);
 
-    /// <summary>Gets the total size of all commands so far, including rejected ones.</summary>
+    /// <summary>
+    /// Gets the total size of all commands so far, including rejected ones. A long path counts twice, because each of its
+    /// revisions holds it in UTF-16.
+    /// </summary>
     internal long LogBytes { get; private set; }
 
     /// <summary>
@@ -109,6 +112,7 @@ public sealed class History
     internal bool Add(HistoryRecord record, StoreView view)
     {
         _written++;
+        CountBytes(RecentPaths.IsLong(record.Path) ? record.Path.Length : 0);
         var keepsState = _written % _stride == 0;
         _ring.Put(record with
         {

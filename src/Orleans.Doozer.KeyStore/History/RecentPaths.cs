@@ -12,23 +12,28 @@ internal sealed class RecentPaths(int revisions)
 
     // A longer path is not kept, so that this cache needs no share of the memory budget.
     private const int MaxPathLength = 128;
-    private readonly string?[] _paths = new string?[Math.Clamp(revisions / RevisionsPerPath, 1, MaxPaths)];
+    private readonly (ulong Hash, string? Path)[] _paths =
+        new (ulong, string?)[Math.Clamp(revisions / RevisionsPerPath, 1, MaxPaths)];
+
+    /// <summary>Determines whether a path is too long to be shared.</summary>
+    public static bool IsLong(string path) => path.Length > MaxPathLength;
 
     /// <summary>Returns an equal string that was seen recently, or else the path itself.</summary>
     public string Share(string path)
     {
-        if (path.Length > MaxPathLength)
+        if (IsLong(path))
         {
             return path;
         }
 
+        // The hashes are compared first, because another path is seldom in the CPU's cache.
         var hash = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(path.AsSpan()));
         ref var known = ref _paths[hash % (ulong)_paths.Length];
-        if (known != path)
+        if (known.Hash != hash || known.Path != path)
         {
-            known = path;
+            known = (hash, path);
         }
 
-        return known;
+        return known.Path!;
     }
 }

@@ -48,4 +48,20 @@ public sealed class MemoryCostTests
         Assert.Equal(new(91), machine.History.Oldest);
         Assert.Equal(new(90), machine.SnapshotCandidate);
     }
+
+    [Fact]
+    public void History_LongPath_CountsTwoBytesForEachCharacter()
+    {
+        const int Revisions = 10;
+        var path = "/" + new string('p', 999);
+        var memoryBytes = Revisions * (MemoryCost.RevisionBytes + (2 * path.Length));
+        var machine = new StateMachine(new() { HistoryMemoryBytes = memoryBytes });
+
+        for (var i = 0; i < 100; i++)
+        {
+            machine.ApplyOne(Set(path));
+        }
+
+        Assert.Equal(Revisions, machine.History.Head.Value - machine.History.Oldest.Value + 1);
+    }
 }
