@@ -36,12 +36,15 @@ internal sealed partial class NameMap
     {
         var (hasItem, kept) = (0u, 0);
         var count = height == 0 ? items.Length : 0;
-        for (var i = 0; i < items.Length; i++)
+
+        // A span checks the array's element type once, instead of at each assignment.
+        var slots = items.AsSpan();
+        for (var i = 0; i < slots.Length; i++)
         {
-            if (items[i] is { } item)
+            if (slots[i] is { } item)
             {
                 hasItem |= 1u << i;
-                items[kept++] = item;
+                slots[kept++] = item;
                 count += height == 0 ? 0 : ((NameMap)item).Count;
             }
         }
@@ -54,10 +57,14 @@ internal sealed partial class NameMap
     private object?[] CopyItems()
     {
         var items = new object?[Width];
+        var slots = items.AsSpan();
         var next = 0;
-        for (var i = 0; i < items.Length; i++)
+        for (var i = 0; i < slots.Length; i++)
         {
-            items[i] = HasItem(i) ? _items[next++] : null;
+            if (HasItem(i))
+            {
+                slots[i] = _items[next++];
+            }
         }
 
         return items;
