@@ -80,9 +80,9 @@ public sealed record ReplicaOptions
 
     /// <summary>
     /// Gets how many bytes of applied batches stay in memory for slightly lagging nodes. Older batches are read from the
-    /// journal when fetched. It may differ between nodes. The default is 16 MiB.
+    /// journal when fetched. It may differ between nodes. The default is 4 MiB.
     /// </summary>
-    public long LogMemoryBytes { get; init; } = 16L << 20;
+    public long LogMemoryBytes { get; init; } = 4L << 20;
 
     /// <summary>
     /// Gets how many bytes of unacknowledged batches a leader may have sent to all other voters together. Each voter gets an

@@ -42,7 +42,7 @@ internal sealed class MemoryBudget
         WatchBytes = Math.Min(heap / 16, 1024 * MiB);
         BacklogBytes = BacklogOf(heap);
         WindowBytes = Math.Clamp(heap / 128, MiB, _stores * 32 * MiB);
-        LogBytes = Math.Clamp(heap / 64, 2 * MiB, _stores * 16 * MiB);
+        LogBytes = Math.Clamp(heap / 64, 2 * MiB, _stores * 4 * MiB);
         LagBytes = Math.Clamp(heap / 64, 2 * MiB, _stores * 256 * MiB);
         DecodedBytes = Math.Min(heap / 64, _stores * 64 * MiB);
 

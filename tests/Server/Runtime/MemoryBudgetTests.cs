@@ -27,7 +27,7 @@ public sealed class MemoryBudgetTests
     /// <summary>These are the figures of docs/limits.md.</summary>
     [Theory]
     [InlineData(128, 33)]
-    [InlineData(1024, 488)]
+    [InlineData(1024, 500)]
     public void FileBytes_OneStore_IsWhatTheOtherSharesLeave(long heapMiB, long filesMiB) =>
         Assert.Equal(filesMiB, new MemoryBudget(OptionsOf(1), heapMiB * MiB).FileBytes / MiB);
 
