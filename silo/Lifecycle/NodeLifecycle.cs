@@ -61,7 +61,7 @@ internal sealed class NodeLifecycle(
         }
     }
 
-    /// <summary>Reports in the log and the web UI that the node serves clients, and starts sizing the thread pool.</summary>
+    /// <summary>Reports in the log and the web UI that the node serves clients, and tunes the process for that.</summary>
     public void Serve(IServiceProvider silo, RegisterNode register)
     {
         Console.Error.WriteLine(
@@ -75,6 +75,7 @@ internal sealed class NodeLifecycle(
 
         viewer.Serve(silo);
         threads.Start();
+        StartupGarbage.Release();
     }
 
     /// <summary>Reports in the web UI why the node no longer serves, and whether it will again.</summary>

@@ -1,0 +1,18 @@
+namespace Doozer.Silo;
+
+/// <summary>
+/// Returns the memory that starting a silo used to the operating system. The garbage collector would keep it.
+/// </summary>
+internal static class StartupGarbage
+{
+    // The collection stops the process for about a millisecond per megabyte, and a larger store gains little from it.
+    private const long MaxHeapBytes = 24 << 20;
+
+    public static void Release()
+    {
+        if (GC.GetTotalMemory(forceFullCollection: false) <= MaxHeapBytes)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
+}
