@@ -88,6 +88,12 @@ internal sealed class CatchUp(NodeId self, ConsensusTimes times, Learner learner
             _sourceMs = nowMs;
         }
 
+        // The source may itself be behind. Once this node has all of its log, only other nodes can help.
+        if (first is null && from == _source && !IsCopying && fetched.DecidedTo <= learner.Applied)
+        {
+            _source = NodeId.None;
+        }
+
         if (first is null || first != _outstanding?.From)
         {
             // Flow control allows one fetch for each peer, so no further reply will come from this one.

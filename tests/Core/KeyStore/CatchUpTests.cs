@@ -75,6 +75,20 @@ public sealed class CatchUpTests
         Assert.Null(_effects.SnapshotFrom);
     }
 
+    [Theory]
+    [InlineData(100, false)]
+    [InlineData(101, true)]
+    public void Install_SourceSendsNoEntries_KeepsItOnlyIfItHasMore(int sourceApplied, bool keepsSource)
+    {
+        CopyFrom(Other, slot: 100);
+        Beat();
+
+        Receive(Other, new Fetched([], new(sourceApplied), SnapshotNeeded: false, Leader, Ballot));
+
+        Receive(Leader, Truncated());
+        Assert.Equal(keepsSource ? null : Leader, _effects.SnapshotFrom);
+    }
+
     [Fact]
     public void Progress_SourceTruncatedTheLogAfterItsSnapshot_CannotFinish()
     {
