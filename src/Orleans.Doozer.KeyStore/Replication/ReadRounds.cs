@@ -61,9 +61,10 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
             _awaitingQuorum[index].Answers.TryAdd(from, answer.Slot);
             CompleteIfQuorum(index, nowMs);
         }
-        else
+        else if (_awaitingApply.Find(round => round.Number == answer.Round) is { } answered)
         {
-            _awaitingApply.Find(round => round.Number == answer.Round)?.Answers.TryAdd(from, answer.Slot);
+            answered.Answers.TryAdd(from, answer.Slot);
+            answered.UpdateAwaited();
         }
     }
 
@@ -75,7 +76,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
     {
         for (var i = _awaitingApply.Count - 1; i >= 0; i--)
         {
-            if (_awaitingApply[i] is { } answered && !answered.MayMissWrites(applied))
+            if (_awaitingApply[i] is { } answered && applied >= answered.Awaited)
             {
                 (answered.Scheduled == schedule.Latest.From ? ready : _waiting).AddRange(answered.Tokens);
                 _awaitingApply.RemoveAt(i);
@@ -139,6 +140,7 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
 
         _awaitingQuorum.RemoveRange(0, index + 1);
         round.DeadlineMs = nowMs + (2 * times.ElectionMaxMs);
+        round.UpdateAwaited();
         _awaitingApply.Add(round);
     }
 
@@ -154,11 +156,29 @@ internal sealed class ReadRounds(NodeId self, ConsensusTimes times)
         /// <summary>Gets or sets when the round stops waiting for the slots that the voters reported.</summary>
         public long DeadlineMs { get; set; }
 
+        /// <summary>
+        /// Gets the lowest slot at which the readers miss no write. It is stored, because a lagging node compares it for many
+        /// rounds in every step.
+        /// </summary>
+        public Slot Awaited { get; private set; } = new(long.MaxValue);
+
+        /// <summary>Lowers <see cref="Awaited"/> as far as the answers allow.</summary>
+        public void UpdateAwaited()
+        {
+            foreach (var voted in Answers.Values)
+            {
+                if (voted < Awaited && !MayMissWrites(voted))
+                {
+                    Awaited = voted;
+                }
+            }
+        }
+
         public bool AsksVotersOf(ConfigurationSchedule schedule, Slot applied) =>
             ReferenceEquals(Asked[0], schedule.For(applied.Next)) && Scheduled == schedule.Latest.From;
 
         /// <summary>Whether a majority may have voted for a later slot before it was asked.</summary>
-        public bool MayMissWrites(Slot applied)
+        private bool MayMissWrites(Slot applied)
         {
             foreach (var configuration in Asked)
             {
