@@ -30,6 +30,20 @@ public sealed class HostingTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
+    public async Task Store_RequestedAfterItsNodeClosedIt_IsUnavailableRatherThanUnknown()
+    {
+        StoreHosts stores;
+        await using (var cluster = await TestCluster.StartAsync(1))
+        {
+            stores = cluster.GetService<StoreHosts>(0);
+        }
+
+        Assert.Throws<DoozerUnavailableException>(() => stores.GetHost("default"));
+        Assert.Equal(DoozerErrorCode.Other, Assert.Throws<DoozerException>(() => stores.GetHost("other")).Code);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task AddDoozer_InvalidOption_NamesItAndDoesNotStart()
     {
         var error = await Assert.ThrowsAnyAsync<Exception>(

@@ -280,8 +280,16 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private static ulong NewSeed() => BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8));
 
-    private DoozerException NoSuchStore(string store) => new(
-        DoozerErrorCode.Other,
-        $"there is no store '{(store.Length <= 64 ? store : store[..64])}' on node {Self}; "
-        + $"it has: {string.Join(", ", _options.Stores)}");
+    private DoozerException NoSuchStore(string store)
+    {
+        if (_options.Stores.Contains(store, StringComparer.Ordinal))
+        {
+            return new DoozerUnavailableException($"node {Self} is starting or stopping; try another node");
+        }
+
+        return new(
+            DoozerErrorCode.Other,
+            $"there is no store '{(store.Length <= 64 ? store : store[..64])}' on node {Self}; "
+            + $"it has: {string.Join(", ", _options.Stores)}");
+    }
 }
