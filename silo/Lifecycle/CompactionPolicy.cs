@@ -4,9 +4,9 @@ namespace Doozer.Silo;
 
 /// <summary>Postpones the compaction of a large heap, which stops the process for longer than an election timeout.</summary>
 /// <remarks>
-/// The runtime compacts when about two thirds of the old generation are holes. A large store under random overwrites keeps that
-/// share near one half by itself, but exceeds it briefly while it grows and after a restart. The postponement has a limit,
-/// because a store does not move its large files. The runtime also still compacts when memory is short.
+/// The runtime compacts the old generation at about 65% fragmentation. Under random overwrites, the defragmenter keeps a large
+/// store near 50%, but the store exceeds the threshold briefly while it grows and after a restart. The postponement has a limit,
+/// because the defragmenter does not move large files. The runtime also compacts when memory is short.
 /// </remarks>
 internal static class CompactionPolicy
 {

@@ -1,7 +1,7 @@
 namespace Doozer.Silo;
 
 /// <summary>
-/// Returns the memory that starting a silo used to the operating system. The garbage collector would keep it.
+/// Collects the garbage of a silo's startup, and returns its memory to the operating system.
 /// </summary>
 internal static class StartupGarbage
 {

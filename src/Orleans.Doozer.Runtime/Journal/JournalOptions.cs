@@ -18,7 +18,7 @@ internal sealed record JournalOptions
 
     /// <summary>
     /// The size of the batches after which such a commit stops. SQLite reads every page of a row to delete it, one at a time,
-    /// and old pages are seldom in the page cache.
+    /// and old pages may have left the page cache.
     /// </summary>
     public long TruncateBytes { get; init; } = 256 << 10;
 
