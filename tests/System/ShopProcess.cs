@@ -6,6 +6,7 @@ namespace Orleans.Doozer.SystemTests;
 /// <summary>One instance of the sample application.</summary>
 internal sealed class ShopProcess : IDisposable
 {
+    private readonly string _cluster;
     private readonly HttpClient _client;
     private readonly Process _process;
     private readonly ConcurrentQueue<string?> _errors = new();
@@ -13,6 +14,7 @@ internal sealed class ShopProcess : IDisposable
 
     public ShopProcess(string cluster, string? program = null)
     {
+        _cluster = cluster;
         _client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{TestPorts.Take()}") };
         _process = Programs.Start(program ?? Programs.Shop, [$"--urls={_client.BaseAddress}", $"--cluster={cluster}"], Path.GetTempPath());
         _process.OutputDataReceived += (_, line) => _writes |= line.Data?.Contains("writes the nightly report", StringComparison.Ordinal) == true;
@@ -26,20 +28,19 @@ internal sealed class ShopProcess : IDisposable
 
     public bool IsRunning => !_process.HasExited;
 
-    public Task WaitAsync(CancellationToken stop) => Wait.UntilAsync(
-        async () =>
-        {
-            try
-            {
-                return (await _client.GetAsync(new Uri("health", UriKind.Relative), stop)).IsSuccessStatusCode;
-            }
-            catch (HttpRequestException)
-            {
-                return _process.HasExited ? throw new InvalidOperationException($"the shop exited with {_process.ExitCode}: {string.Join('\n', _errors)}") : false;
-            }
-        },
-        "the shop is healthy",
-        stop: stop);
+    /// <summary>Waits until the shop is healthy and can call itself by its service name.</summary>
+    public async Task WaitAsync(CancellationToken stop)
+    {
+        await Wait.UntilAsync(() => SucceedsAsync("health", stop), "the shop is healthy", stop: stop);
+
+        // Until the announcement, a call would look up the service name in DNS.
+        await using var doozer = DoozerClient.Connect(_cluster);
+        await Wait.UntilAsync(
+            () => doozer.WalkAsync("/service/shop/**").AnyAsync(stop).AsTask(), "the shop is announced", stop: stop);
+
+        // The shop's own resolver learns of the announcement through a watch, and so later than a read does.
+        await Wait.UntilAsync(() => SucceedsAsync("price/elsewhere", stop), "the shop discovers itself", stop: stop);
+    }
 
     public Task<string> GetAsync(string path, CancellationToken stop) => _client.GetStringAsync(new Uri(path, UriKind.Relative), stop);
 
@@ -61,5 +62,24 @@ internal sealed class ShopProcess : IDisposable
 
         _process.Dispose();
         _client.Dispose();
+    }
+
+    private async Task<bool> SucceedsAsync(string path, CancellationToken stop)
+    {
+        if (_process.HasExited)
+        {
+            throw new InvalidOperationException($"the shop exited with {_process.ExitCode}: {string.Join('\n', _errors)}");
+        }
+
+        try
+        {
+            using var response = await _client.GetAsync(new Uri(path, UriKind.Relative), stop);
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            // The shop does not listen yet.
+            return false;
+        }
     }
 }

@@ -54,7 +54,7 @@ internal sealed class Tour(LocalCluster cluster, ShopInstance[] shops, IDoozer d
         await ShowPriceAsync("9.90");
 
         Heading("Service discovery: shop 1 calls http://shop, which resolves to one of the instances.");
-        Line($"GET http://shop/price returned {await shops[0].GetAsync("price/elsewhere", stop)}");
+        await ShowDiscoveryAsync();
 
         Heading("Compare-and-set: two shops try to sell the last book at the same time.");
         await doozer.SetAsync("/shop/stock/book", "1", Revision.Clobber, stop);
@@ -107,6 +107,20 @@ internal sealed class Tour(LocalCluster cluster, ShopInstance[] shops, IDoozer d
         {
             await Poll.UntilAsync($"{shop.Name} to show {price}", async () => await shop.GetAsync("price", stop) == price, stop);
             Line($"{shop.Name} shows {price}");
+        }
+    }
+
+    /// <summary>Polls, because an instance announces itself in the background after it has become healthy.</summary>
+    private async Task ShowDiscoveryAsync()
+    {
+        var price = "";
+        await Poll.UntilAsync($"{shops[0].Name} to discover an instance", CallAsync, stop);
+        Line($"GET http://shop/price returned {price}");
+
+        async Task<bool> CallAsync()
+        {
+            price = await shops[0].GetAsync("price/elsewhere", stop);
+            return true;
         }
     }
 

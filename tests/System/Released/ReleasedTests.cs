@@ -93,9 +93,6 @@ public sealed class ReleasedTests : IAsyncLifetime
         {
             await shop.WaitAsync(default);
             answers.Add(await shop.GetAsync("price", default));
-
-            // The shop announces its endpoint in the background, so it can be healthy before it is discoverable.
-            await Wait.UntilAsync(() => doozer.WalkAsync("/service/shop/**").AnyAsync().AsTask(), "the shop is announced");
             answers.Add(await shop.GetAsync("price/elsewhere", default));
             answers.Add(await shop.PostAsync("sell/tea", default));
             answers.Add(await shop.PostAsync("sell/tea", default));
