@@ -50,4 +50,11 @@ public interface IReplicaHost
 /// <param name="Message">The reply.</param>
 /// <param name="To">The destination.</param>
 /// <param name="Caller">The context that the host supplied with the request.</param>
-public readonly record struct PendingReply(Message Message, NodeId To, object? Caller);
+public readonly record struct PendingReply(Message Message, NodeId To, object? Caller)
+{
+    /// <summary>
+    /// Gets the size of the batches in the reply, which the host adds to the disk's backlog while the reply waits for a sync.
+    /// Otherwise a hung disk would collect a promise for every retry of a candidate, and release them all at once.
+    /// </summary>
+    public long BacklogBytes => Message is Promise promise ? promise.Entries.Sum(entry => (long)entry.Batch.Length) : 0;
+}

@@ -46,6 +46,12 @@ public interface IJournal : IAsyncDisposable
     /// stopped the journal. It must return quickly. Without a callback, the writes do not trigger a sync of their own.</param>
     void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed);
 
+    /// <summary>Queues writes like <see cref="Append"/>. Until they are durable, the backlog includes
+    /// <paramref name="replyBytes"/>, the size of the replies that <paramref name="completed"/> will send.</summary>
+    void AppendWithReplies(
+        string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed, long replyBytes) =>
+        Append(store, writes, completed);
+
     /// <summary>Returns the slot and the chunks of a store's base snapshot, or null if it has none. The chunks are read lazily,
     /// in order.</summary>
     /// <exception cref="JournalException">A chunk is damaged.</exception>

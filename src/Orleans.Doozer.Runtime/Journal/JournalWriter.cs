@@ -15,7 +15,7 @@ internal sealed class JournalWriter(
     // A full disk is logged again after this many pauses, which is every 30 seconds.
     private const int PausesPerFullLog = 60;
 
-    // The approximate memory of a queued write apart from its payload, including the replies that wait for it.
+    // The approximate memory of a queued write apart from its payload, including the small replies that wait for it.
     private const long WorkBytes = 1024;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

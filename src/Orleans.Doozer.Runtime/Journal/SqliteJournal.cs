@@ -92,10 +92,15 @@ public sealed class SqliteJournal : IJournal
     /// <summary>Queues writes. The list must not change until they are durable.</summary>
     /// <inheritdoc/>
     public void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed) =>
+        AppendWithReplies(store, writes, completed, replyBytes: 0);
+
+    /// <inheritdoc/>
+    public void AppendWithReplies(
+        string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed, long replyBytes) =>
         _writer.Append(
             storage => storage.Write(store, writes),
             completed,
-            writes.OfType<AcceptWrite>().Sum(write => (long)write.Entry.Batch.Length));
+            replyBytes + writes.OfType<AcceptWrite>().Sum(write => (long)write.Entry.Batch.Length));
 
     /// <inheritdoc/>
     /// <remarks>The chunks stay readable during an enumeration, even if the snapshot is replaced. If it was replaced before the

@@ -64,7 +64,8 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
     {
         if (replies.Count > 0 || writes.Count > 0)
         {
-            services.Journal.Append(host.Store, writes.ToArray(), replies.Count > 0 ? ReplyWhenDurable([.. replies]) : null);
+            var completed = replies.Count > 0 ? ReplyWhenDurable([.. replies]) : null;
+            services.Journal.AppendWithReplies(host.Store, writes.ToArray(), completed, replies.Sum(reply => reply.BacklogBytes));
         }
     }
 

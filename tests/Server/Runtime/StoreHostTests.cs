@@ -94,6 +94,32 @@ public sealed class StoreHostTests : IDisposable
         }
     }
 
+    /// <summary>A candidate repeats its request while it waits, and all the promises would be sent at once.</summary>
+    [Fact]
+    public async Task Receive_PromisesWaitForAHungDisk_RefusesMoreOnceTheyFillTheBacklog()
+    {
+        using var scratch = new Journal.ScratchDirectory();
+        using var disk = new ManualResetEventSlim();
+        var options = new JournalOptions { MaxBacklogBytes = 1 << 16, Probe = _ => disk.Wait(Journal.JournalTesting.TestTimeout) };
+        await using var open = new Journal.OpenJournal(scratch.Path, options);
+        var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
+        await using var host = Start(open.Journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
+
+        // The entry and one promise that reports it fill the backlog. The entry alone does not.
+        var batch = BatchCodec.Encode([CommandCodec.Encode(new(null, WriteKind.Set, "/a", new byte[1 << 15], Revision.Clobber))]);
+        var prepare = new Prepare(new(2, Other), new(1));
+        _ = host.ReceiveAsync(Other, new Accept(new(new(1), new(1, Other), batch), Slot.Zero));
+        var promise = host.ReceiveAsync(Other, prepare);
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent >= 100, Journal.JournalTesting.TestTimeout));
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.ReceiveAsync(Other, prepare));
+
+        disk.Set();
+        Assert.Single(Assert.IsType<Promise>(await promise).Entries);
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.BacklogPercent < 50, Journal.JournalTesting.TestTimeout));
+        Assert.IsType<Promise>(await host.ReceiveAsync(Other, prepare));
+    }
+
     /// <summary>The last nodes of a cluster that is shutting down have no peer to transfer to.</summary>
     [Fact]
     public async Task LeaveAsync_NoLeader_DoesNotWait()

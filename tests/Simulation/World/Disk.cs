@@ -12,7 +12,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 {
     private readonly List<JournalWrite> _writes = [];       // since the start; _durable of them are synced
     private readonly List<int> _ends = [];                  // the write count after each append
-    private readonly Queue<(int Index, Action Release)> _gates = new();
+    private readonly Queue<(int Index, long HeldBytes, Action Release)> _gates = new();
     private DiskContent _settled = new();                   // the content at the last start
     private int _durable;
     private bool _syncing;
@@ -36,7 +36,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 
     public long UnsyncedWrites => _writes.Count - _durable;
 
-    /// <summary>Gets the size of the batches that wait for a sync.</summary>
+    /// <summary>Gets the size of the batches that wait for a sync, in writes and in replies.</summary>
     public long UnsyncedBytes { get; private set; }
 
     /// <summary>Gets for how long the current sync has been running, or 0 if there is none.</summary>
@@ -83,7 +83,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
     }
 
     /// <summary>Calls back when everything appended so far is durable.</summary>
-    public void WhenDurable(Action release)
+    public void WhenDurable(long heldBytes, Action release)
     {
         if (_writes.Count == _durable || world.InjectedBug == InjectedBug.ReplyBeforeSync)
         {
@@ -91,7 +91,8 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
             return;
         }
 
-        _gates.Enqueue((_writes.Count, release));
+        UnsyncedBytes += heldBytes;
+        _gates.Enqueue((_writes.Count, heldBytes, release));
         StartSync();
     }
 
@@ -222,6 +223,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         while (_gates.TryPeek(out var gate) && gate.Index <= _durable)
         {
             _gates.Dequeue();
+            UnsyncedBytes -= gate.HeldBytes;
             var life = _life;
             gate.Release();
             if (life != _life)

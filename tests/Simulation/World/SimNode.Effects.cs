@@ -164,7 +164,7 @@ internal sealed partial class SimNode : IReplicaHost
         var life = Life;
         if (IsUp)
         {
-            Disk.WhenDurable(() =>
+            Disk.WhenDurable(reply.BacklogBytes, () =>
             {
                 if (life == Life)
                 {
