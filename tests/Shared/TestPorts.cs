@@ -6,10 +6,11 @@ namespace Orleans.Doozer.Testing;
 /// <summary>Ports on loopback for programs under test that cannot be given port 0.</summary>
 internal static class TestPorts
 {
-    // The range stays below the ephemeral ports (32768 on Linux, higher elsewhere) even with the offset of 20,000 at which
-    // doozerd derives its other ports, and above the programs' default ports.
-    private const int First = 10_000;
-    private const int Count = 2_768;
+    // The range starts above the programs' default ports and above 10080, the highest port that browsers refuse to connect to.
+    private const int First = 10_081;
+
+    // It ends below the ephemeral ports (32768 on Linux, higher elsewhere), even with the offset of doozerd's gateway port.
+    private const int Count = 32_768 - 20_000 - First;
 
     // Binding the UDP port of the same number reserves the number against other test processes until this one exits.
     private static readonly List<Socket> Locks = [];
