@@ -62,7 +62,8 @@ internal static class SiloCommand
             {
                 var directory = SiloCommandLine.ReadData(result, external);
                 await StoppedNodeData.PrintAsync(
-                    directory, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
+                    directory, RecoveryCommandLine.StoreOf(result), RecoveryCommandLine.AcceptsPrefix(result),
+                    Console.OpenStandardOutput(), stop);
                 return 0;
             }
 
@@ -88,6 +89,10 @@ internal static class SiloCommand
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
             return Fail(Orleans.Doozer.ProcessLimits.OutOfMemoryMessage, FatalError);
+        }
+        catch (JournalException exception) when (exception.Cause != JournalFailure.Other)
+        {
+            return Fail(exception.Message, FatalError);
         }
         catch (Microsoft.AspNetCore.Connections.AddressInUseException)
         {

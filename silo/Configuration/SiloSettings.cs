@@ -80,6 +80,9 @@ internal sealed record SiloSettings(
     /// <summary>Gets whether the operator has confirmed that all nodes are stopped (--all-stopped).</summary>
     public bool AreAllStopped { get; init; }
 
+    /// <summary>Gets whether a recovery may use the intact prefix of a damaged journal.</summary>
+    public bool AcceptsPrefix { get; init; }
+
     /// <summary>Gets the membership of the embedded silo whose directory is restored or recovered, or null for doozerd.</summary>
     public NodeMembership? Embedded { get; init; }
 

@@ -5,7 +5,6 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
 
@@ -24,33 +23,41 @@ internal static class Recovery
         SiloSettings settings, TextReader? input, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
-        if (!JournalFile.Exists(directory))
+        if (!JournalFile.HasAnyPart(directory))
         {
             throw new SettingsException($"cannot recover: no node has stored anything in '{directory}'; "
                 + "give the data directory of the node with -d. To add it as a new node, start it normally");
         }
 
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
+        using var data = DataDirectory.OpenForReading(directory);
 
         // A service passes the same options at every start. A second recovery therefore needs a terminal or this node's id.
-        var cluster = ClusterIncarnation.Parse(identity.ClusterId ?? "");
+        var cluster = ClusterIncarnation.Parse(data.ClusterId ?? "");
         if (!settings.IsOffline
-            && IdentityRules.IsLeftoverRecover(cluster, identity.Self, settings.Yes, canAsk: input is not null))
+            && IdentityRules.IsLeftoverRecover(cluster, data.Node, settings.Yes, canAsk: input is not null))
         {
-            return DescribeDone(identity.Self);
+            return DescribeDone(data.Node);
         }
 
-        var data = await StoppedNodeData.ReadAsync(identity, loggers);
-        if (identity.ClusterId is null || data.Stores.Count == 0)
+        var journal = new StoppedJournal(data);
+        var surviving = journal.ListStores().ConvertAll(store => StoppedNodeData.Read(journal, store, settings.AcceptsPrefix));
+        var isDamaged = journal.Damage is not null;
+        if (data.ClusterId is null || surviving.Count == 0)
         {
             throw new SettingsException(NoDataMessage);
         }
 
-        var register = FindRegister(settings, data);
-        var (decision, others) = await DecideAsync(data.Stores, cluster, identity.Self, settings, cancellationToken);
+        var register = FindRegister(settings, journal, surviving[0].View);
+        var (decision, others) = await DecideAsync(surviving, cluster, data.Node, isDamaged, settings, cancellationToken);
         if (decision.Reason == IdentityReason.AlreadyRecovered && !settings.IsOffline)
         {
-            return DescribeDone(identity.Self);
+            return DescribeDone(data.Node);
+        }
+
+        if (isDamaged && decision is { Reason: IdentityReason.ClusterIsRunning or IdentityReason.AlreadyRecovered })
+        {
+            throw new SettingsException("cannot recover: other nodes are running. If 'doozer status' shows a quorum, nothing is "
+                + "lost: start this node with an empty data directory. Otherwise stop all nodes first");
         }
 
         if (decision.Outcome != IdentityOutcome.Continue)
@@ -58,12 +65,15 @@ internal static class Recovery
             throw new SettingsException($"cannot recover: {DescribeRefusal(decision, settings)}");
         }
 
-        var file = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
-        await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, data.Stores, others, Path.Combine(directory, file)));
-        await RequireYesAsync(identity.Self, settings.Yes, input, cancellationToken);
-        var successor = new SuccessorCluster(settings, new(cluster.Text, register, file), loggers);
+        // A rollback must not start a node from a damaged journal, so that gets another name.
+        var prefix = isDamaged ? "damaged" : "before-recovery";
+        var file = string.Create(CultureInfo.InvariantCulture, $"{prefix}-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
+        await Console.Error.WriteAsync(
+            RecoveryPlan.Describe(settings, surviving, others, Path.Combine(directory, file), isDamaged));
+        await RequireYesAsync(data.Node, settings.Yes, input, cancellationToken);
+        var successor = new SuccessorCluster(settings, new(cluster.Text, register, file, isDamaged), loggers);
         var stores = await successor.CreateAsync(
-            data.Stores.ToDictionary(store => store.Name, store => store.View), cancellationToken);
+            surviving.ToDictionary(store => store.Name, store => store.View), cancellationToken);
         var result = SuccessorCluster.Describe(
             stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
         var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";
@@ -77,18 +87,19 @@ internal static class Recovery
         + $"If a majority of the disks is lost again, use --recover at a terminal, or --recover --yes {self} in a script";
 
     /// <summary>Finds the node's votes in the membership register, and checks that the options fit the directory.</summary>
-    private static RegisterVotes? FindRegister(SiloSettings settings, StoppedNodeData data)
+    private static RegisterVotes? FindRegister(SiloSettings settings, StoppedJournal journal, StoreView view)
     {
         if (settings.Embedded is { Address: not null } embedded)
         {
-            var votes = embedded.Directory is { } directory ? SuccessorRegister.ReadSeparate(directory) : data.Register;
+            var votes = embedded.Directory is { } directory
+                ? SuccessorRegister.ReadSeparate(directory)
+                : RecordedVotes.Load(journal.GetRecord);
             return votes is { ClusterId.Length: > 0 } ? votes : throw new SettingsException(
                 "cannot recover: this silo's membership data was not found. If it passes a directory to UseDoozerClustering, "
                 + "name that with --membership-data. With another membership provider, use --external-membership");
         }
 
         // Every doozerd node publishes the address of its register.
-        var view = data.Stores[0].View;
         var nodes = ControlFiles.Nodes(view);
         var isEmbedded = nodes.Count > 1 && nodes.All(node => RegisterOf(view, node) is null);
         if (isEmbedded && settings is { IsOffline: true, Embedded: null })
@@ -102,7 +113,7 @@ internal static class Recovery
 
     /// <summary>Asks the nodes on the list and those that the data names, and applies the recovery rule.</summary>
     private static async Task<(IdentityDecision Decision, List<OtherNode> Others)> DecideAsync(
-        IReadOnlyList<SurvivingStore> stores, ClusterIncarnation cluster, NodeId self, SiloSettings settings,
+        IReadOnlyList<SurvivingStore> stores, ClusterIncarnation cluster, NodeId self, bool isDamaged, SiloSettings settings,
         CancellationToken cancellationToken)
     {
         var members = stores
@@ -112,7 +123,10 @@ internal static class Recovery
         using var probe = new PeerProbe(settings);
         var peers = await probe.ProbeAllAsync(members.Select(member => member.Register).OfType<string>(), cancellationToken);
         var facts = stores.Select(store =>
-            new SurvivorFacts(cluster, self, [.. members.Select(member => member.Node)], [.. ControlFiles.Voters(store.View)]));
+            new SurvivorFacts(cluster, self, [.. members.Select(member => member.Node)], [.. ControlFiles.Voters(store.View)])
+            {
+                IsDamaged = isDamaged,
+            });
         var decision = IdentityRules.RecoverStores([.. facts], peers, mustAllBeStopped: settings.Embedded is not null);
         if (decision.Reason != IdentityReason.OtherCluster && stores.All(store => ControlFiles.Voters(store.View).Count == 0))
         {

@@ -39,6 +39,11 @@ internal static class RecoveryCommandLine
         HelpName = "name",
     };
 
+    private static readonly Option<bool> IntactPrefix = new("--intact-prefix")
+    {
+        Description = "With --dump or 'doozerd recover': read a damaged journal up to the damage. Later writes are lost.",
+    };
+
     private static readonly Argument<string> Backup = new("file") { Description = "The backup." };
 
     private static readonly Option<string> Silo = new("--silo")
@@ -70,7 +75,7 @@ internal static class RecoveryCommandLine
         Description = "Confirm without a prompt that all nodes are stopped, where there is no list of nodes to check.",
     };
 
-    public static IEnumerable<Option> All => [Recover, Yes, Restore, Dump, Store];
+    public static IEnumerable<Option> All => [Recover, Yes, Restore, Dump, Store, IntactPrefix];
 
     public static IEnumerable<Command> CreateCommands() =>
     [
@@ -81,7 +86,7 @@ internal static class RecoveryCommandLine
         new(RecoverCommand, "After the permanent loss of a majority, create a new cluster from all stores of a stopped node, "
             + $"and exit. It first shows what is kept and what may be missing, and asks for confirmation. {Usage}")
         {
-            Yes, Silo, Silos, MembershipData, ExternalMembership,
+            Yes, IntactPrefix, Silo, Silos, MembershipData, ExternalMembership,
         },
     ];
 
@@ -90,6 +95,8 @@ internal static class RecoveryCommandLine
     public static bool WantsDump(ParseResult result) => result.GetValue(Dump) && !IsOffline(result);
 
     public static string? StoreOf(ParseResult result) => result.GetValue(Store);
+
+    public static bool AcceptsPrefix(ParseResult result) => result.GetValue(IntactPrefix);
 
     /// <summary>Adds the recovery options to the settings.</summary>
     /// <exception cref="SettingsException">The options conflict.</exception>
@@ -102,6 +109,11 @@ internal static class RecoveryCommandLine
         if (result.GetValue(Store) is not null)
         {
             throw new SettingsException("--store works only with --dump");
+        }
+
+        if (AcceptsPrefix(result) && command != RecoverCommand)
+        {
+            throw new SettingsException("--intact-prefix works only with --dump and 'doozerd recover'");
         }
 
         if (yes is not null && !recover)
@@ -130,6 +142,7 @@ internal static class RecoveryCommandLine
         return command is null ? settings : settings with
         {
             IsOffline = true,
+            AcceptsPrefix = AcceptsPrefix(result),
             AreAllStopped = result.GetValue(AllStopped),
             Embedded = ReadEmbedded(result),
         };

@@ -11,7 +11,7 @@ internal sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
 internal static class RecoveryPlan
 {
     public static string Describe(
-        SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file)
+        SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file, bool isDamaged)
     {
         var text = new StringBuilder("Recovery creates a new cluster from this node's data.\n");
         foreach (var store in stores)
@@ -30,6 +30,11 @@ internal static class RecoveryPlan
         text.Append("Kept:     the access tokens ('doozer access').\n");
         text.Append("Missing:  writes that only the lost nodes acknowledged. All locks and leases; "
             + "their holders must acquire them again.\n");
+        if (isDamaged)
+        {
+            text.Append("          The journal is damaged: all later writes are lost, even acknowledged ones.\n");
+        }
+
         if (settings.Embedded is not null)
         {
             text.Append("          A store that is not listed above has no copy on this node, and starts empty.\n");

@@ -1,12 +1,8 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Dump;
-using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo;
 
@@ -22,31 +18,27 @@ internal sealed record SurvivingStore(string Name, StoreView View, Revision Deci
 }
 
 /// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
-/// <param name="Stores">The stores of which the node has a copy.</param>
-/// <param name="Register">The votes of the membership register, if the journal has them.</param>
-internal sealed record StoppedNodeData(IReadOnlyList<SurvivingStore> Stores, RegisterVotes? Register)
+internal static class StoppedNodeData
 {
-    /// <summary>Reads all stores of a node's journal.</summary>
-    public static async Task<StoppedNodeData> ReadAsync(NodeIdentity identity, ILoggerFactory loggers)
+    /// <summary>Reads a store.</summary>
+    /// <exception cref="JournalException">The journal is damaged, and no intact prefix is wanted or found.</exception>
+    public static SurvivingStore Read(StoppedJournal journal, string store, bool acceptsPrefix)
     {
-        using var metrics = DoozerMetrics.CreateUnpublished();
-        await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, loggers);
-        var stores = new List<SurvivingStore>();
-        foreach (var name in JournalFile.ListStores(identity.Directory!.Path))
+        var (view, decided) = journal.Replay(store);
+        if (journal.Damage is { } damage && !acceptsPrefix)
         {
-            var snapshot = SnapshotCodec.Decode(journal.Journal.LoadSnapshot(name)!.Value.Chunks);
-            var (view, decided) = SurvivingReplica.Replay(snapshot, journal.Journal.Load(name));
-            stores.Add(new(name, view, decided));
+            throw damage;
         }
 
-        return new(stores, new RecordedVotes(journal).Load());
+        return new(store, view, decided);
     }
 
     /// <summary>Prints the files in the format that 'doozer load' reads.</summary>
     /// <exception cref="SettingsException">The directory has no data, or a running node uses it.</exception>
-    public static async Task PrintAsync(string? directory, string? store, Stream output, CancellationToken cancellationToken)
+    public static async Task PrintAsync(
+        string? directory, string? store, bool acceptsPrefix, Stream output, CancellationToken cancellationToken)
     {
-        if (directory is null || !JournalFile.Exists(directory))
+        if (directory is null || !JournalFile.HasAnyPart(directory))
         {
             throw new SettingsException($"--dump: no node has stored anything in '{Path.GetFullPath(directory ?? ".")}'; "
                 + "give the data directory of the node with -d");
@@ -61,18 +53,25 @@ internal sealed record StoppedNodeData(IReadOnlyList<SurvivingStore> Stores, Reg
             throw new SettingsException($"--dump: {exception.Message} While a node runs, 'doozer dump' prints its files.");
         }
 
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
-        var stores = (await ReadAsync(identity, NullLoggerFactory.Instance)).Stores;
+        using var data = DataDirectory.OpenForReading(directory);
+        var journal = new StoppedJournal(data);
+        var stores = journal.ListStores();
         if (stores.Count == 0)
         {
             throw new SettingsException(
                 $"--dump: the node in '{Path.GetFullPath(directory)}' has not received any data from its cluster yet");
         }
 
-        var choice = $"this directory has the stores {string.Join(", ", stores.Select(found => found.Name))}; "
-            + "choose one with --store";
-        var chosen = stores.FirstOrDefault(found => found.Name == (store ?? "default"))
+        var choice = $"this directory has the stores {string.Join(", ", stores)}; choose one with --store";
+        var name = stores.Find(found => found == (store ?? "default"))
             ?? throw new SettingsException($"--dump: there is no such store: {choice}");
+        var chosen = Read(journal, name, acceptsPrefix);
+        if (journal.Damage is not null)
+        {
+            await Console.Error.WriteLineAsync($"doozerd: warning: the journal is damaged; printing the files as of revision "
+                + $"{chosen.View.Revision}. Later writes are missing, even acknowledged ones");
+        }
+
         if (store is null && stores.Count > 1)
         {
             await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{chosen.Name}': {choice}");

@@ -15,7 +15,8 @@ namespace Doozer.Silo;
 /// <param name="ClusterId">The cluster of its stores.</param>
 /// <param name="Register">The survivor's votes in the membership register, if it has any.</param>
 /// <param name="File">The file name under which the survivor's journal is kept.</param>
-internal sealed record ReplacedCluster(string ClusterId, RegisterVotes? Register, string File);
+/// <param name="IsDamaged">Whether that journal is damaged.</param>
+internal sealed record ReplacedCluster(string ClusterId, RegisterVotes? Register, string File, bool IsDamaged);
 
 /// <summary>One store of a new cluster.</summary>
 /// <param name="Name">The store's name.</param>
@@ -54,6 +55,11 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
 
         DataDirectory.EnsureCreated(settings.DataDirectory!);
         var written = await WriteAsync(staging, stores, cancellationToken);
+        if (replaced is { IsDamaged: true })
+        {
+            JournalFile.SetWalAside(settings.DataDirectory!, replaced.File);
+        }
+
         JournalFile.Move(staging, settings.DataDirectory!, replaced?.File);
         return written;
     }

@@ -44,8 +44,14 @@ public sealed class AcceptedLog
     /// <summary>Removes the slots up to <paramref name="slot"/>.</summary>
     public void Truncate(Slot slot)
     {
-        Release(slot, 0);
+        ReleaseAll(slot);
         TruncatedTo = Slot.Max(TruncatedTo, slot);
+    }
+
+    /// <summary>Releases the slots up to <paramref name="slot"/>, which are decided, whether or not they hold entries.</summary>
+    public void ReleaseAll(Slot slot)
+    {
+        Release(slot, 0);
         ReleasedTo = Slot.Max(ReleasedTo, slot);
         Highest = Slot.Max(Highest, slot);
     }

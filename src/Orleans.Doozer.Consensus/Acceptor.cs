@@ -30,7 +30,7 @@ public sealed class Acceptor
     /// <summary>Adds the next entry of the journal's log. All entries must be restored before the first message.</summary>
     public void Restore(AcceptedEntry entry)
     {
-        if (entry.Slot > _log.TruncatedTo)
+        if (entry.Slot > _log.ReleasedTo)
         {
             _log.Put(entry);
             _voted = _log.Highest.Value;

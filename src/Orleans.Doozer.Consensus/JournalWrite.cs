@@ -34,10 +34,13 @@ public sealed record AcceptedEntry([property: Id(0)] Slot Slot, [property: Id(1)
 /// <param name="Promised">No ballot below it may be accepted.</param>
 /// <param name="TruncatedTo">The slots up to here are gone from the log; the base snapshot covers them.</param>
 /// <param name="DecidedTo">The entries up to here are decided.</param>
-/// <param name="Entries">The log above <paramref name="TruncatedTo"/>, in order of slots. It may have holes, and it
-/// may be larger than the memory, so a journal reads it lazily.</param>
+/// <param name="Entries">The log above <paramref name="TruncatedTo"/>, in order of slots. It may be larger than the
+/// memory, so a journal reads it lazily. A hole is damage only between the base snapshot and the decided mark.</param>
 public sealed record PersistedState(Ballot Promised, Slot TruncatedTo, Slot DecidedTo, IEnumerable<AcceptedEntry> Entries)
 {
     /// <summary>A store that was never written.</summary>
     public static PersistedState Empty { get; } = new(Ballot.Zero, Slot.Zero, Slot.Zero, []);
+
+    /// <summary>Gets the slot of the base snapshot if that is damaged, or null.</summary>
+    public Slot? DamagedSnapshot { get; init; }
 }

@@ -173,6 +173,12 @@ public sealed class StateMachine
         return new(state.View, state.TimeMs, state.Authors, state.ChainHash, state.Requests, _requests.Limit);
     }
 
+    /// <summary>
+    /// Returns the first slot from <paramref name="lowest"/> on that can become <see cref="BaseSlot"/>. If it is after
+    /// <see cref="SnapshotCandidate"/>, a restart from its snapshot recovers only a part of the history.
+    /// </summary>
+    internal Slot RetainStateFrom(Slot lowest) => _slots.RetainFrom(Slot.Max(lowest, SnapshotCandidate));
+
     /// <summary>How many revisions of the log a base snapshot of <see cref="SnapshotCandidate"/> would free.</summary>
     public long RevisionsToFree =>
         _slots[SnapshotCandidate].View.Revision.Value - _slots.FirstRevision.Value;

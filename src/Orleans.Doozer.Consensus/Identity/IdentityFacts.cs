@@ -53,4 +53,8 @@ internal sealed record PeerFacts(string Address, NodeId Node, ClusterFacts Clust
 /// <param name="Members">The nodes that had joined. The list may be arbitrarily stale.</param>
 /// <param name="Voters">Those of them that voted.</param>
 internal sealed record SurvivorFacts(
-    ClusterIncarnation Cluster, NodeId Self, IReadOnlyCollection<NodeId> Members, IReadOnlyCollection<NodeId> Voters);
+    ClusterIncarnation Cluster, NodeId Self, IReadOnlyCollection<NodeId> Members, IReadOnlyCollection<NodeId> Voters)
+{
+    /// <summary>Gets whether the node's data is damaged, so that it cannot vote.</summary>
+    public bool IsDamaged { get; init; }
+}

@@ -216,7 +216,7 @@ internal static class IdentityRules
         }
 
         // The data may predate every running node, so the peers' own view counts as much as the voters that the data lists.
-        var votes = self.Voters.Count(voter => voter == self.Self || peers.Any(peer => peer.Node == voter));
+        var votes = self.Voters.Count(voter => (voter == self.Self && !self.IsDamaged) || peers.Any(peer => peer.Node == voter));
         var running = peers.FirstOrDefault(peer => peer.Cluster.HasQuorum);
         if (running is not null || votes > self.Voters.Count / 2)
         {

@@ -88,6 +88,14 @@ internal sealed class SlotLog
         return found;
     }
 
+    /// <summary>Retains the first state at or after an applied slot, and returns that state's slot.</summary>
+    public Slot RetainFrom(Slot slot)
+    {
+        var first = _states.First(state => state.Slot >= slot).Slot;
+        _newestIsKept |= first == Last;
+        return first;
+    }
+
     /// <summary>Moves the base to the newest state up to <paramref name="slot"/>.</summary>
     public void ForgetBefore(Slot slot)
     {

@@ -20,6 +20,9 @@ public sealed class DiskHealth
     /// <summary>Gets or sets whether the disk has space only for the writes in flight.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Gets or sets whether the journal has damage that cannot be repaired, and has suspended its writes.</summary>
+    public bool IsSuspended { get; set; }
+
     /// <summary>Gets or sets for how long the current commit has been running, or 0 if there is none.</summary>
     public long CommitMs { get; set; }
 
@@ -33,7 +36,7 @@ public sealed class DiskHealth
     internal bool MayFetch => BacklogPercent < FetchPercent;
 
     /// <summary>Gets whether another voter should lead.</summary>
-    internal bool PreventsLeading => IsFull || CommitMs >= HungMs || _isOverloaded;
+    internal bool PreventsLeading => IsFull || IsSuspended || CommitMs >= HungMs || _isOverloaded;
 
     /// <summary>Advances time. A leader waits for its backlog only for as long as an election could take.</summary>
     internal void Tick(long nowMs)

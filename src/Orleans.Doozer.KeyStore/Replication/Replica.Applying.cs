@@ -31,13 +31,34 @@ public sealed partial class Replica
     /// <summary>Restores the votes and applies the decided ones, with no more memory than a running node needs.</summary>
     private void Replay(PersistedState persisted)
     {
+        var last = _acceptor.Log.TruncatedTo;
+        var decidedTo = Slot.Max(persisted.DecidedTo, last);
+        if (persisted.DamagedSnapshot is { } snapshotSlot)
+        {
+            BeginRebuild(new(snapshotSlot, IsSnapshot: true), decidedTo);
+        }
+
         foreach (var entry in persisted.Entries)
         {
+            CheckForHoleBefore(entry.Slot);
+            last = Slot.Max(last, entry.Slot);
             _acceptor.Restore(entry);
-            if (_machine is not null && entry.Slot == Applied.Next && entry.Slot <= persisted.DecidedTo)
+            if (_machine is not null && entry.Slot == Applied.Next && entry.Slot <= decidedTo)
             {
                 Apply(entry);
                 ReleaseMemory();
+            }
+        }
+
+        CheckForHoleBefore(decidedTo.Next);
+
+        // A promise would report a missing decided slot as empty, and a new leader could then decide it again.
+        void CheckForHoleBefore(Slot next)
+        {
+            var required = Slot.Min(new(next.Value - 1), decidedTo);
+            if (required > last)
+            {
+                BeginRebuild(new(required, IsSnapshot: false), decidedTo);
             }
         }
     }
@@ -110,13 +131,9 @@ public sealed partial class Replica
         }
 
         // Start a snapshot only after the previous one is saved and has become BaseSlot, because IsDue measures from BaseSlot.
-        if (_snapshotRequested <= _machine!.BaseSlot && _snapshots.IsDue(_machine))
+        if (!IsSavingSnapshot && _snapshots.IsDue(_machine))
         {
-            _snapshotRequested = _machine.SnapshotCandidate;
-
-            // Capture now: a later input of the same step may install another state that does not have this slot.
-            effects.SnapshotDue = Capture(_snapshotRequested);
-            _snapshots.Begin();
+            RequestSnapshot(_machine.SnapshotCandidate, effects);
         }
 
         ReleaseMemory();
@@ -127,6 +144,6 @@ public sealed partial class Replica
         _acceptor.Release(Applied, _options.LogMemoryBytes);
 
         // While a snapshot is being saved, keep its state even if SnapshotCandidate has moved past it: it is the next BaseSlot.
-        _machine!.ReleaseOldStates(except: _snapshotRequested > _machine.BaseSlot ? _snapshotRequested : null);
+        _machine!.ReleaseOldStates(except: IsSavingSnapshot ? _snapshotRequested : null);
     }
 }

@@ -5,6 +5,8 @@ namespace Orleans.Doozer.KeyStore;
 /// <content>The replica's part in saving, serving and installing snapshots. The host moves the bytes.</content>
 public sealed partial class Replica
 {
+    private bool IsSavingSnapshot => _snapshotRequested > _machine!.BaseSlot;
+
     /// <summary>The state as of a slot with the configurations that belong to it, to be written as the base snapshot.</summary>
     public (CapturedState State, IReadOnlyList<ConfigurationChange> Configurations) Capture(Slot slot) =>
         (_machine!.CaptureAt(slot), _schedule!.WindowAt(slot, _options.Alpha));
@@ -12,6 +14,7 @@ public sealed partial class Replica
     /// <summary>Reports that a base snapshot is durable. The log that it covers is truncated once no peer needs it.</summary>
     public void SnapshotSaved(Slot slot, long nowMs, Effects effects)
     {
+        CompleteRepair(slot, nowMs, effects);
         if (_machine is null)
         {
             return;
@@ -27,7 +30,11 @@ public sealed partial class Replica
     /// <summary>
     /// Reports that the snapshot in <see cref="Effects.SnapshotDue"/> could not be saved. It is requested again later.
     /// </summary>
-    public void SnapshotFailed() => _snapshotRequested = Slot.Zero;
+    public void SnapshotFailed()
+    {
+        _snapshotRequested = Slot.Zero;
+        _repair.OnSnapshotFailed();
+    }
 
     /// <summary>
     /// Retains the log for a node that copies the base snapshot. The host calls it with slot 0 before it opens the snapshot, so
@@ -51,9 +58,23 @@ public sealed partial class Replica
     }
 
     /// <summary>Installs a fetched snapshot that is already durable, unless the log has overtaken it.</summary>
+    /// <remarks>While <see cref="IsRebuilding"/>, the host does not save the copy, which may be older than the journal's
+    /// truncation mark. The replica saves its own snapshot once it has reached its decided mark.</remarks>
     public void Install(StoreSnapshot snapshot, long nowMs, Effects effects)
     {
         var isUsable = snapshot.Slot > Applied || (snapshot.Slot == Applied && _machine is null);
+        if (_rebuild is { } rebuild)
+        {
+            rebuild.IsCopying = false;
+            if (isUsable)
+            {
+                Restore(snapshot);
+            }
+
+            return;
+        }
+
+        CompleteRepair(snapshot.Slot, nowMs, effects);
         _catchUp.OnSnapshotDone(isUsable, nowMs);
         if (isUsable)
         {
@@ -65,7 +86,20 @@ public sealed partial class Replica
     }
 
     /// <summary>Reports that a snapshot could not be fetched. The replica retries with another node.</summary>
-    public void InstallFailed(long nowMs) => _catchUp.OnSnapshotDone(isInstalled: false, nowMs);
+    public void InstallFailed(long nowMs)
+    {
+        _rebuild?.IsCopying = false;
+        _catchUp.OnSnapshotDone(isInstalled: false, nowMs);
+    }
+
+    private void RequestSnapshot(Slot slot, Effects effects)
+    {
+        _snapshotRequested = slot;
+
+        // Capture now: a later input of the same step may install another state that does not have this slot.
+        effects.SnapshotDue = Capture(slot);
+        _snapshots.Begin();
+    }
 
     private void TruncateLog(long nowMs, Effects effects)
     {

@@ -12,11 +12,12 @@ namespace Orleans.Doozer.KeyStore;
 /// call it.
 /// </summary>
 /// <remarks>
-/// The path of a write: <see cref="Propose"/> queues it on the leader. <c>Pump</c> puts the waiting commands into the next slot
-/// and sends Accept to the voters, including the local acceptor. Their Accepted replies arrive at <see cref="Receive"/>, and a
+/// The path of a write: <see cref="Propose"/> queues it on the leader. <c>ProcessPending</c> puts the commands into the next
+/// slot and sends Accept to the voters, including the local acceptor. Their votes arrive at <see cref="Receive"/>, and a
 /// majority decides the slot. <c>ApplyDecided</c> applies it and completes the command. Followers apply the same slots when the
 /// leader's next Accept or Heartbeat arrives. <c>Replica.Messages.cs</c> handles peer messages, <c>Replica.Leading.cs</c> handles
-/// leadership, <c>Replica.Applying.cs</c> applies decided slots, and <c>Replica.Snapshots.cs</c> saves and installs snapshots.
+/// leadership, <c>Replica.Applying.cs</c> applies decided slots, <c>Replica.Snapshots.cs</c> saves and installs snapshots, and
+/// <c>Replica.Repair.cs</c> replaces damaged data.
 /// </remarks>
 public sealed partial class Replica
 {
@@ -54,7 +55,7 @@ public sealed partial class Replica
     /// <param name="self">This node.</param>
     /// <param name="options">Settings.</param>
     /// <param name="persisted">The acceptor's durable state.</param>
-    /// <param name="snapshot">The base snapshot; null for a node that has yet to join.</param>
+    /// <param name="snapshot">The base snapshot; null if it is damaged, or the node has yet to join.</param>
     /// <param name="seed">The seed for election timeouts and snapshot timing.</param>
     public Replica(NodeId self, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot, ulong seed)
     {
@@ -63,7 +64,8 @@ public sealed partial class Replica
 
         // If the node crashed after installing a fetched snapshot but before truncating its log, the log may have losing
         // entries and holes below the snapshot. Peers must not fetch those as decided.
-        var truncatedTo = Slot.Max(persisted.TruncatedTo, snapshot?.Slot ?? Slot.Zero);
+        var snapshotSlot = snapshot?.Slot ?? persisted.DamagedSnapshot ?? Slot.Zero;
+        var truncatedTo = Slot.Max(persisted.TruncatedTo, snapshotSlot);
         _acceptor = new Acceptor(persisted with { TruncatedTo = truncatedTo, Entries = [] });
         _proposer = new Proposer(self, options.Times, options.Alpha);
         _election = new Election(options.Times, new DeterministicRandom(seed));
@@ -86,10 +88,10 @@ public sealed partial class Replica
         _areVotesVerified = persisted.Promised == Ballot.Zero;
         _batches = new DecodedBatchCache(options.State.Format, options.DecodedBytes);
         _snapshots = new SnapshotPolicy(options, new DeterministicRandom(~seed));
+        _repair = new DiskRepair(snapshotSlot);
         Invariant.Require(
-            persisted.TruncatedTo <= (snapshot?.Slot ?? Slot.Zero),
-            $"the log is truncated at slot {persisted.TruncatedTo}, but the base snapshot covers only slot "
-                + $"{snapshot?.Slot ?? Slot.Zero}");
+            persisted.TruncatedTo <= snapshotSlot,
+            $"the log is truncated at slot {persisted.TruncatedTo}, but the base snapshot covers only slot {snapshotSlot}");
         if (snapshot is not null)
         {
             Restore(snapshot);
@@ -98,8 +100,8 @@ public sealed partial class Replica
         Replay(persisted);
     }
 
-    /// <summary>The applied state; null until this node has joined.</summary>
-    public StateMachine? Machine => _machine;
+    /// <summary>The applied state; null until this node has joined, and while <see cref="IsRebuilding"/>.</summary>
+    public StateMachine? Machine => IsRebuilding ? null : _machine;
 
     /// <summary>The last applied slot.</summary>
     public Slot Applied => _learner.Applied;
@@ -119,8 +121,8 @@ public sealed partial class Replica
     /// <summary>Gets the local acceptor, for inspection.</summary>
     public Acceptor Acceptor => _acceptor;
 
-    /// <summary>The voters of the next slot; null until this node has joined.</summary>
-    public VotingConfiguration? Voters => _schedule?.For(Applied.Next);
+    /// <summary>The voters of the next slot; null without a <see cref="Machine"/>.</summary>
+    public VotingConfiguration? Voters => IsRebuilding ? null : _schedule?.For(Applied.Next);
 
     /// <summary>Whether this node votes on the next slot.</summary>
     public bool IsVoter => Voters is { } voters && voters.Contains(_self);
@@ -191,6 +193,11 @@ public sealed partial class Replica
             }
         }
 
+        if (_rebuild is { } rebuild)
+        {
+            return ReceiveWhileRebuilding(rebuild, from, message, nowMs, effects);
+        }
+
         var reply = message switch
         {
             Prepare prepare => OnPrepare(from, prepare, nowMs, effects),
@@ -247,7 +254,7 @@ public sealed partial class Replica
     /// <summary>Sends the messages required by the preceding calls to <see cref="Propose"/> and <see cref="Read"/>.</summary>
     public void ProcessPending(long nowMs, Effects effects)
     {
-        if (_schedule is null)
+        if (_schedule is null || IsRebuilding)
         {
             return;
         }
@@ -375,8 +382,13 @@ public sealed partial class Replica
     {
         Disk.Tick(nowMs);
         TruncateLog(nowMs, effects);
-        if (_schedule is not null && _machine is not null)
+        if (_rebuild is { } rebuild)
         {
+            TickRebuild(rebuild, nowMs, effects);
+        }
+        else if (_schedule is not null && _machine is not null)
+        {
+            RepairIfDue(nowMs, effects);
             _catchUpMeter.Tick(Decided - Applied, _catchUp, nowMs);
             _proposer.Tick(nowMs, effects.Messages);
             _reads.Tick(nowMs, effects);
@@ -411,6 +423,12 @@ public sealed partial class Replica
         if (_machine is null)
         {
             effects.Messages.Add(new(node, new Fetch(Slot.Zero)));
+            return;
+        }
+
+        if (_rebuild is { } rebuild)
+        {
+            rebuild.Suggest(node, nowMs, effects.Messages);
             return;
         }
 

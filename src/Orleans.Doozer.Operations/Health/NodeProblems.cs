@@ -100,6 +100,18 @@ internal static class NodeProblems
         Remedy = nodes => $"Free space on {nodes}; {nodes.Choose("it resumes", "they resume")} without a restart.",
     });
 
+    public static readonly NodeProblem DiskDamaged = Add(new()
+    {
+        Affects = node => node.Report is { DiskDamaged: true },
+        Health = NodeHealth.DiskFailing,
+        Fails = [Ready("disk")],
+        PreventsVoting = true,
+        Column = _ => "disk damaged: does not vote",
+        Description = nodes => $"the {nodes.Choose("journal", "journals")} of {nodes} {nodes.Are} damaged or unreadable",
+        Remedy = nodes => $"{nodes.Names[0]}: {nodes.Reason}",
+        RemedyQuotesReason = true,
+    });
+
     public static readonly NodeProblem DiskFailing = Add(new()
     {
         Affects = node => node.Report is { DiskProblem.Length: > 0 },

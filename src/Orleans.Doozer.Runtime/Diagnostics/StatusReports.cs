@@ -34,6 +34,7 @@ internal static class StatusReports
             StoreFull = status.IsStoreFull,
             MaxBytes = status.MaxBytes,
             DiskProblem = status.DiskProblem ?? "",
+            DiskDamaged = status.IsDiskDamaged,
             Broken = status.Broken ?? "",
             Stopping = status.IsLeaving,
             VotersWanted = status.VotersWanted,
@@ -42,6 +43,16 @@ internal static class StatusReports
         if (status.CatchUp is { } catchUp)
         {
             report.Notice.Add(catchUp);
+        }
+
+        if (status is { IsRepairing: true, IsDiskDamaged: false })
+        {
+            report.Notice.Add($"{status.Address} found damaged data on its disk, and is replacing it from memory.");
+        }
+        else if (status.Repairs > 0)
+        {
+            report.Notice.Add(
+                $"{status.Address} has repaired damaged data (repairs since its start: {status.Repairs}). Check its disk.");
         }
 
         report.Notice.AddRange(status.Notices ?? []);

@@ -18,12 +18,16 @@ public sealed class DataDirectory : IDisposable
     private Task<string>? _adoption;
     private bool _disposed;
 
-    private DataDirectory(string path, DirectoryLock @lock, NodeId node, string? cluster)
+    private DataDirectory(string path, DirectoryLock @lock, SqliteConnection connection)
     {
         Path = path;
         _lock = @lock;
-        Node = node;
-        _adoption = cluster is null ? null : Task.FromResult(cluster);
+        var reader = new SqliteReader(connection, path);
+        Node = ReadNode(reader, path);
+        if (reader.Record(JournalRecords.Cluster) is { } cluster)
+        {
+            _adoption = Task.FromResult(Encoding.UTF8.GetString(cluster));
+        }
     }
 
     /// <summary>Gets the full path.</summary>
@@ -39,9 +43,17 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Whether opening the directory migrated its journal from format 3.</summary>
     internal bool WasMigrated { get; private init; }
 
-    /// <summary>Opens a data directory, or creates it with a new identity. Migrates a journal of format 3.</summary>
+    /// <summary>Gets the damage that <see cref="OpenForReading"/> found, or null.</summary>
+    internal JournalException? Damage { get; private init; }
+
+    /// <summary>Opens and verifies a data directory, or creates it with a new identity. Migrates a journal of format 3.</summary>
     /// <exception cref="JournalException">The directory cannot be used. The message gives the cause and the remedy.</exception>
-    public static DataDirectory Open(string path)
+    public static DataDirectory Open(string path) => Open(path, allowsDamage: false);
+
+    /// <summary>Opens a data directory for a <see cref="StoppedJournal"/>, even if it is damaged.</summary>
+    internal static DataDirectory OpenForReading(string path) => Open(path, allowsDamage: true);
+
+    private static DataDirectory Open(string path, bool allowsDamage)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         path = System.IO.Path.GetFullPath(path);
@@ -55,16 +67,17 @@ public sealed class DataDirectory : IDisposable
         {
             EnsureCreated(path);
             directoryLock = DirectoryLock.Acquire(path);
-            var wasMigrated = Format3Migration.Run(path);
-            using var connection = JournalDatabase.OpenWriter(path, out var isNew);
-            if (isNew)
+            bool isTorn;
+            try
             {
-                JournalDatabase.Create(connection, NodeId.FromRandom(RandomNumberGenerator.GetBytes(10)).Value);
+                isTorn = JournalVerifier.VerifyClosed(path);
+            }
+            catch (JournalException damage) when (allowsDamage && damage.Cause == JournalFailure.Damage)
+            {
+                return OpenDamaged(path, directoryLock, damage);
             }
 
-            var reader = new SqliteReader(connection, path);
-            var cluster = reader.Record(JournalRecords.Cluster) is { } value ? Encoding.UTF8.GetString(value) : null;
-            return new DataDirectory(path, directoryLock, ReadNode(reader, path), cluster) { WasMigrated = wasMigrated };
+            return OpenIntact(path, directoryLock, isTorn);
         }
         catch (Exception error)
         {
@@ -175,6 +188,43 @@ public sealed class DataDirectory : IDisposable
         return NodeId.TryParse(Encoding.UTF8.GetString(value), out var node)
             ? node
             : throw JournalErrors.Damaged(path, $"record(name '{JournalRecords.Node}')");
+    }
+
+    private static DataDirectory OpenIntact(string path, DirectoryLock directoryLock, bool isTorn)
+    {
+        var wasMigrated = Format3Migration.Run(path);
+        using var connection = JournalDatabase.OpenWriter(path, out var isNew);
+        if (isNew)
+        {
+            JournalDatabase.Create(connection, NodeId.FromRandom(RandomNumberGenerator.GetBytes(10)).Value);
+        }
+
+        if (isTorn)
+        {
+            // Behind a later torn commit, the frames of this one would look like damage.
+            JournalDatabase.Pragma(connection, "wal_checkpoint(TRUNCATE)");
+        }
+
+        return new(path, directoryLock, connection) { WasMigrated = wasMigrated };
+    }
+
+    private static DataDirectory OpenDamaged(string path, DirectoryLock directoryLock, JournalException damage)
+    {
+        // SQLite would delete the WAL of an empty database.
+        if (JournalFile.IsEmpty(path, JournalDatabase.FileName))
+        {
+            throw JournalErrors.NoIntactPrefix(path, damage);
+        }
+
+        try
+        {
+            using var connection = JournalDatabase.OpenReader(path, isDamaged: true);
+            return new(path, directoryLock, connection) { Damage = damage };
+        }
+        catch (Exception error) when (error is SqliteException or JournalException)
+        {
+            throw JournalErrors.NoIntactPrefix(path, error);
+        }
     }
 
     private static async Task<string> WriteClusterAsync(JournalWriter writer, string clusterId)

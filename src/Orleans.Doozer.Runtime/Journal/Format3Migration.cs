@@ -58,7 +58,7 @@ internal sealed class Format3Migration
         var work = Path.Combine(directory, WorkName);
         using (var old = JournalDatabase.OpenWriter(directory, out _, alsoAccepted: Format))
         {
-            var isOld = long.Parse(JournalDatabase.Pragma(old, "user_version"), CultureInfo.InvariantCulture) == Format;
+            var isOld = JournalDatabase.FormatOf(old) == Format;
             if (Directory.Exists(work) && (isOld || File.Exists(Path.Combine(directory, BackupName))))
             {
                 // An interrupted migration left it.
@@ -90,21 +90,17 @@ internal sealed class Format3Migration
 
         using var target = new SqliteStorage(connection, work, JournalOptions.Default, new SnapshotPins());
         var migration = new Format3Migration(directory, reader, target, stepDone);
-        migration.CopyRecords(old);
+        migration.CopyRecords();
         migration.CopyMarks();
         migration.CopySnapshots();
         migration.CopyVotes();
     }
 
-    private void CopyRecords(SqliteConnection old)
+    private void CopyRecords()
     {
-        using var names = new SqliteStatement(old, "SELECT name FROM record");
-        while (names.Step())
+        foreach (var name in _old.RecordNames().Where(name => name != VoteFilesRecord))
         {
-            if (names.Text(0) is var name and not VoteFilesRecord)
-            {
-                _new.PutRecord(name, _old.Record(name)!);
-            }
+            _new.PutRecord(name, _old.Record(name)!);
         }
 
         Commit();

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -23,10 +24,18 @@ public interface IJournal : IAsyncDisposable
     /// <summary>Gets a description of a disk problem that does not yet prevent writes, or null if none is known.</summary>
     string? Problem => null;
 
+    /// <summary>Gets why the node could not restart from this journal, or null. Meanwhile writes wait, as on a full disk, and
+    /// <see cref="Problem"/> has the same text.</summary>
+    string? Suspension => null;
+
+    /// <summary>Sets the callback for a store's damaged decided data, which a newer snapshot repairs.</summary>
+    void OnDamaged(string store, Action<DamagedData> repair)
+    {
+    }
+
     /// <summary>Loads a store's persisted state, which is empty if the store was never written. The entries are read lazily,
-    /// and must be enumerated before the next <see cref="Append"/> to the store.</summary>
-    /// <exception cref="JournalException">A record is damaged; the message names it and the remedy. The enumeration throws it for
-    /// an entry.</exception>
+    /// and must be enumerated before the next <see cref="Append"/> to the store. They omit damaged decided entries.</summary>
+    /// <exception cref="JournalException">Another record is damaged; the message names it and the remedy.</exception>
     PersistedState Load(string store);
 
     /// <summary>Reads consecutive decided entries of a store's log from disk, as of one point in time. An entry is returned only
@@ -35,8 +44,8 @@ public interface IJournal : IAsyncDisposable
     /// <param name="from">The first slot to read.</param>
     /// <param name="to">The highest slot to read.</param>
     /// <param name="maxBytes">The approximate size limit. The first entry is returned even if it is larger.</param>
-    /// <returns>An empty list if slot <paramref name="from"/> is truncated or not yet known to be decided.</returns>
-    /// <exception cref="JournalException">A record is damaged.</exception>
+    /// <returns>An empty list if slot <paramref name="from"/> is truncated, damaged or not yet known to be decided.</returns>
+    /// <exception cref="JournalException">The journal cannot be read.</exception>
     IReadOnlyList<AcceptedEntry> ReadDecided(string store, Slot from, Slot to, int maxBytes);
 
     /// <summary>Queues writes. Never blocks on the disk.</summary>
@@ -68,7 +77,20 @@ public interface IJournal : IAsyncDisposable
     Task PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken);
 }
 
-/// <summary>The journal cannot read or write, so the node must stop. The message gives the cause and the remedy.</summary>
+/// <summary>Why a journal failed.</summary>
+internal enum JournalFailure
+{
+    /// <summary>The setup is wrong, the disk is full, or the journal is closed.</summary>
+    Other,
+
+    /// <summary>A read or write failed. The data may be intact.</summary>
+    Disk,
+
+    /// <summary>Data was read, and is wrong or incomplete.</summary>
+    Damage,
+}
+
+/// <summary>The journal cannot read or write. The message gives the cause and the remedy.</summary>
 public sealed class JournalException : Exception
 {
     /// <summary>Initializes the exception with a message and an optional cause.</summary>
@@ -76,4 +98,6 @@ public sealed class JournalException : Exception
         : base(message, inner)
     {
     }
+
+    internal JournalFailure Cause { get; init; }
 }

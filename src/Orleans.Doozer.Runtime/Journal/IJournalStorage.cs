@@ -12,6 +12,10 @@ internal interface IJournalStorage : IDisposable
     /// <summary>Gets a problem that does not yet prevent writes, or null if none is known. Any thread may read it.</summary>
     string? Problem { get; }
 
+    /// <summary>Verifies that writes still reach the files in the data directory.</summary>
+    /// <returns>Why they do not, or null.</returns>
+    string? CheckFiles() => null;
+
     /// <summary>Writes to a store's log and marks.</summary>
     void Write(string store, IReadOnlyList<JournalWrite> writes);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
+using SQLitePCL;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -10,14 +11,15 @@ internal static class JournalDatabase
 {
     public const string FileName = "journal.db";
 
+    public const string WalName = FileName + "-wal";
+
     /// <summary>The format that this version writes. Newer formats are rejected, because it could miss their promises.</summary>
     public const long Format = 5;
 
     // "Dooz" in ASCII. It distinguishes a journal from other SQLite databases, also for file(1).
     private const long ApplicationId = 0x446F6F7A;
 
-    // A WAL frame is a page and its header.
-    private const int WalFrameBytes = 4096 + 24;
+    private const int NoCheckpointOnClose = 1006;
 
     // Keys are never NULL. Small rows are clustered by key (WITHOUT ROWID). Batches and chunks are not, because in such a table
     // SQLite reads a row's overflow pages to compare its key, which cost 100 reads per append. The batch is the last column, so
@@ -47,13 +49,8 @@ internal static class JournalDatabase
     /// <param name="alsoAccepted">An earlier format that the caller can read.</param>
     public static SqliteConnection OpenWriter(string directory, out bool isNew, long alsoAccepted = Format)
     {
-        var file = Path.Combine(directory, FileName);
-        PrivateFile.EnsureCreated(file);
-        foreach (var sidecar in new[] { file + "-wal", file + "-shm", file + "-journal" })
-        {
-            PrivateFile.RestrictIfExists(sidecar);
-        }
-
+        RestrictFiles(directory);
+        PrivateFile.EnsureCreated(Path.Combine(directory, FileName));
         var connection = Connect(directory, SqliteOpenMode.ReadWriteCreate);
         try
         {
@@ -81,12 +78,51 @@ internal static class JournalDatabase
         }
     }
 
-    /// <summary>Opens a read-only connection, which never delays the writer.</summary>
-    public static SqliteConnection OpenReader(string directory)
+    /// <summary>Opens a read-only connection, which never delays the writer, and leaves the files as it found them.</summary>
+    /// <param name="directory">The data directory.</param>
+    /// <param name="isDamaged">Whether to read a database that is truncated or has errors in its schema.</param>
+    public static SqliteConnection OpenReader(string directory, bool isDamaged = false)
     {
-        var connection = Connect(directory, SqliteOpenMode.ReadWrite);
+        var connection = Connect(directory, SqliteOpenMode.ReadWrite, keepsWal: File.Exists(Path.Combine(directory, WalName)));
         Pragma(connection, "query_only=1");
+        if (isDamaged)
+        {
+            Pragma(connection, "writable_schema=1");
+        }
+
         return connection;
+    }
+
+    /// <summary>Prevents the checkpoint with which the last connection would close, and the deletion of the WAL.</summary>
+    public static void KeepWalOnClose(SqliteConnection connection) =>
+        _ = raw.sqlite3_db_config(connection.Handle!, NoCheckpointOnClose, 1, out _);
+
+    /// <summary>Makes the journal's existing files private, and rejects links.</summary>
+    public static void RestrictFiles(string directory)
+    {
+        foreach (var name in new[] { FileName, WalName, FileName + "-shm", FileName + "-journal", BoundFile.Name })
+        {
+            PrivateFile.RestrictIfExists(Path.Combine(directory, name));
+        }
+    }
+
+    public static long FormatOf(SqliteConnection connection) =>
+        long.Parse(Pragma(connection, "user_version"), CultureInfo.InvariantCulture);
+
+    /// <summary>Determines whether the tables have their definitions, which SQLite stores as text without a checksum.</summary>
+    public static bool HasSchema(SqliteConnection connection)
+    {
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        using var tables = new SqliteStatement(connection, "SELECT sql FROM sqlite_master WHERE type = 'table'");
+        while (tables.Step())
+        {
+            found.Add(WithoutSpaces(tables.Text(0)));
+        }
+
+        var expected = Schema.Split(';').Where(sql => sql.Contains("CREATE TABLE", StringComparison.Ordinal));
+        return found.IsSupersetOf(expected.Select(WithoutSpaces));
+
+        static string WithoutSpaces(string sql) => string.Concat(sql.Split(' ', '\r', '\n'));
     }
 
     /// <summary>Creates the tables and the node id record of a new database in one transaction.</summary>
@@ -118,8 +154,8 @@ internal static class JournalDatabase
     public static void PreallocateWal(string directory, int pages)
     {
         using var log = OpenWal(directory);
-        var zeros = new byte[WalFrameBytes * 64];
-        for (var (at, end) = (RandomAccess.GetLength(log), (long)WalFrameBytes * pages); at < end; at += zeros.Length)
+        var zeros = new byte[WalScan.FrameBytes * 64];
+        for (var (at, end) = (RandomAccess.GetLength(log), (long)WalScan.FrameBytes * pages); at < end; at += zeros.Length)
         {
             RandomAccess.Write(log, zeros, at);
         }
@@ -127,7 +163,7 @@ internal static class JournalDatabase
 
     /// <summary>Opens the WAL file of an open database for writing.</summary>
     public static SafeFileHandle OpenWal(string directory) =>
-        File.OpenHandle(Path.Combine(directory, FileName + "-wal"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        File.OpenHandle(Path.Combine(directory, WalName), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
 
     /// <summary>Sets or queries a pragma, and returns its first value as text.</summary>
     public static string Pragma(SqliteConnection connection, string pragma)
@@ -137,7 +173,7 @@ internal static class JournalDatabase
         return Convert.ToString(command.ExecuteScalar(), CultureInfo.InvariantCulture) ?? "";
     }
 
-    private static SqliteConnection Connect(string directory, SqliteOpenMode mode)
+    private static SqliteConnection Connect(string directory, SqliteOpenMode mode, bool keepsWal = false)
     {
         // Pooling is off so that a closed journal leaves no file open, and its directory can be moved or locked again.
         var text = new SqliteConnectionStringBuilder
@@ -151,6 +187,11 @@ internal static class JournalDatabase
         try
         {
             connection.Open();
+            if (keepsWal)
+            {
+                KeepWalOnClose(connection);
+            }
+
             Pragma(connection, "busy_timeout=10000");
             return connection;
         }
@@ -161,10 +202,11 @@ internal static class JournalDatabase
         }
     }
 
-    private static bool CheckFormat(SqliteConnection connection, string directory, long alsoAccepted)
+    /// <summary>Rejects a database that this version cannot use, and returns whether the database has no tables yet.</summary>
+    public static bool CheckFormat(SqliteConnection connection, string directory, long alsoAccepted)
     {
         var application = long.Parse(Pragma(connection, "application_id"), CultureInfo.InvariantCulture);
-        var format = long.Parse(Pragma(connection, "user_version"), CultureInfo.InvariantCulture);
+        var format = FormatOf(connection);
         using var tables = new SqliteStatement(connection, "SELECT count(*) FROM sqlite_master");
         tables.Step();
         var isEmpty = tables.Long(0) == 0;
@@ -202,8 +244,7 @@ internal static class JournalDatabase
 
         if (isEmpty || format != Format)
         {
-            throw new JournalException(
-                $"The database of the journal in '{directory}' is missing its tables. {JournalErrors.ReplaceNodeAdvice}");
+            throw JournalErrors.Unrepairable(directory, "its database is missing its tables");
         }
 
         return false;

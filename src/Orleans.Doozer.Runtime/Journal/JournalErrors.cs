@@ -6,9 +6,15 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <summary>Creates the journal's exceptions. Each message states the failure and the remedy.</summary>
 internal static class JournalErrors
 {
-    public const string ReplaceNodeAdvice = "Move the data directory away and join again as a new node; never edit it.";
+    public const string SalvageAdvice =
+        "restore a backup, or run 'doozerd recover' or 'doozerd --dump' with --intact-prefix, which loses the later writes.";
+
+    public const string ReplaceNodeAdvice =
+        "If 'doozer status' shows a quorum without this node, move the data directory away and join again as a new node; never "
+        + "edit it. Otherwise keep the directory, and start the other voters. If no node has intact data, " + SalvageAdvice;
 
     private const long MinFreeBytes = 64 << 10;
+    private const int SqliteError = 1;
     private const int SqliteReadOnly = 8;
     private const int SqliteIoError = 10;
     private const int SqliteCorrupt = 11;
@@ -17,11 +23,25 @@ internal static class JournalErrors
     private const int SqliteBusy = 5;
     private const int SqliteNotADatabase = 26;
 
+    public static JournalException Unrepairable(string path, string cause) =>
+        new($"The journal in '{path}' is damaged: {cause}. {ReplaceNodeAdvice}") { Cause = JournalFailure.Damage };
+
     public static JournalException Damaged(string path, string record) =>
-        new($"The record {record} of the journal in '{path}' is damaged: its checksum does not match. {ReplaceNodeAdvice}");
+        Unrepairable(path, $"the checksum of the record {record} does not match");
 
     public static JournalException Missing(string path, string record) =>
-        new($"The record {record} of the journal in '{path}' is missing, but other records depend on it. {ReplaceNodeAdvice}");
+        Unrepairable(path, $"the record {record} is missing, but other records depend on it");
+
+    public static JournalException MissingSnapshot(string path, string store) => Missing(path, $"snapshot_head(store '{store}')");
+
+    public static JournalException NoIntactPrefix(string path, Exception cause) =>
+        new($"The journal in '{path}' is damaged, and has no intact prefix: its identity, its membership data or a snapshot "
+            + "cannot be read. Use another node's data directory, or restore a backup.", cause)
+        { Cause = JournalFailure.Damage };
+
+    /// <summary>Determines whether damage can cause an error. A failed read causes some of these too.</summary>
+    public static bool MayBeCorruption(SqliteException error) =>
+        error.SqliteErrorCode is SqliteError or SqliteCorrupt or SqliteNotADatabase;
 
     public static JournalException Closed(string path) =>
         new($"The journal in '{path}' is closed. The node is stopping; use another node.");
@@ -30,7 +50,9 @@ internal static class JournalErrors
     public static JournalException From(Exception cause, string path) => cause switch
     {
         JournalException known => known,
-        SqliteException sqlite => new(Describe(sqlite, path), sqlite),
+        SqliteException sqlite => new(Describe(sqlite, path), sqlite) { Cause = CauseOf(sqlite, path) },
+        IOException when IsFull(path) => new(DescribeFullDisk(path), cause),
+        IOException => new(DescribeIoError(path, cause.Message), cause) { Cause = JournalFailure.Disk },
         _ => new(
             $"The journal in '{path}' failed unexpectedly: {cause.Message} Restart the node, and report the error if it recurs.",
             cause),
@@ -40,15 +62,24 @@ internal static class JournalErrors
     /// files, and reports a lack of it as an I/O error.</summary>
     public static bool IsFull(string path) => DiskSpace.FreeBytes(path) < MinFreeBytes;
 
+    private static JournalFailure CauseOf(SqliteException error, string path) =>
+        error.SqliteErrorCode is SqliteIoError or SqliteCorrupt && !IsFull(path) ? JournalFailure.Disk : JournalFailure.Other;
+
+    private static string DescribeFullDisk(string path) =>
+        $"The journal in '{path}' cannot write: its disk is full. Free space there and restart the node.";
+
+    private static string DescribeIoError(string path, string detail) =>
+        $"The journal in '{path}' cannot read or write: the disk reports an I/O error ({detail}). "
+        + "Check the disk and restart the node; if the error recurs, replace the disk and join again as a new node.";
+
     private static string Describe(SqliteException error, string path) => error.SqliteErrorCode switch
     {
         SqliteFull or SqliteIoError or SqliteCannotOpen when error.SqliteErrorCode == SqliteFull || IsFull(path) =>
-            $"The journal in '{path}' cannot write: its disk is full. Free space there and restart the node.",
-        SqliteIoError =>
-            $"The journal in '{path}' cannot read or write: "
-            + $"the disk reports an I/O error (SQLite {error.SqliteExtendedErrorCode}). "
-            + "Check the disk and restart the node; if the error recurs, replace the disk and join again as a new node.",
-        SqliteCorrupt or SqliteNotADatabase => $"The database of the journal in '{path}' is damaged: {error.Message}. {ReplaceNodeAdvice}",
+            DescribeFullDisk(path),
+        SqliteIoError => DescribeIoError(path, $"SQLite {error.SqliteExtendedErrorCode}"),
+        SqliteCorrupt or SqliteNotADatabase =>
+            $"The journal in '{path}' cannot read a page ({error.Message}); the error may be temporary. Check the disk, take a "
+            + "backup, and restart the node, which then verifies its files.",
         SqliteReadOnly or SqliteCannotOpen =>
             $"The database of the journal in '{path}' cannot be opened for writing: {error.Message}. "
             + "Give the node's user write permission on a writable disk.",

@@ -6,6 +6,14 @@ public static class JournalFile
     /// <summary>Determines whether a directory contains a journal.</summary>
     public static bool Exists(string directory) => File.Exists(PathIn(directory));
 
+    /// <summary>Determines whether a directory contains a journal, or what remains of one whose database is missing.</summary>
+    internal static bool HasAnyPart(string directory) =>
+        Exists(directory) || !IsEmpty(directory, JournalDatabase.WalName) || !IsEmpty(directory, BoundFile.Name);
+
+    /// <summary>Determines whether a file is missing or empty. SQLite reports a length of one byte as empty too.</summary>
+    internal static bool IsEmpty(string directory, string name) =>
+        new FileInfo(Path.Combine(directory, name)) is not { Exists: true, Length: > 1 };
+
     /// <summary>
     /// Moves a journal to another directory atomically: after a crash, the target has either its old journal or the new one.
     /// </summary>
@@ -32,7 +40,18 @@ public static class JournalFile
             File.Replace(next, file, Path.Combine(to, backupName));
         }
 
+        File.Move(Path.Combine(from, BoundFile.Name), Path.Combine(to, BoundFile.Name), overwrite: true);
         Directory.Delete(from, recursive: true);
+    }
+
+    /// <summary>Keeps a damaged journal's WAL, which is never checkpointed, beside the backup of <see cref="Move"/>.</summary>
+    internal static void SetWalAside(string directory, string backupName)
+    {
+        var wal = Path.Combine(directory, JournalDatabase.WalName);
+        if (File.Exists(wal))
+        {
+            File.Move(wal, Path.Combine(directory, backupName + "-wal"));
+        }
     }
 
     /// <summary>Deletes the journal of a node that joined a cluster but has not received a snapshot yet. Such a node stores
@@ -50,7 +69,7 @@ public static class JournalFile
             }
         }
 
-        foreach (var part in new[] { "-wal", "-shm", "" })
+        foreach (var part in new[] { "-bound", "-wal", "-shm", "" })
         {
             File.Delete(PathIn(directory) + part);
         }
@@ -58,12 +77,8 @@ public static class JournalFile
         return true;
     }
 
-    /// <summary>Lists the stores of which a journal has a snapshot. The caller must have the journal open.</summary>
-    internal static List<string> ListStores(string directory)
-    {
-        using var connection = JournalDatabase.OpenReader(directory);
-        return [.. new SqliteReader(connection, directory).Heads().Select(head => head.Store).Order(StringComparer.Ordinal)];
-    }
+    /// <summary>Opens a file for reading, although another handle may write it.</summary>
+    internal static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
 
     private static string PathIn(string directory) => Path.Combine(directory, JournalDatabase.FileName);
 }

@@ -34,6 +34,15 @@ internal sealed record JournalOptions
     /// <summary>How often a journal with a full disk checks for free space.</summary>
     public TimeSpan SpacePollInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The pause before each pass of the scrubber.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>How fast the scrubber reads.</summary>
+    public long ScrubBytesPerSecond { get; init; } = 4 << 20;
+
+    /// <summary>The shortest pause between two checks of the files, and between two verifications of the database.</summary>
+    public TimeSpan VerifyDelay { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>Replaces <c>fdatasync</c> on Linux, and returns its error number or 0. Tests simulate a bad disk with it.</summary>
     public Func<SafeFileHandle, int>? SyncData { get; init; }
 

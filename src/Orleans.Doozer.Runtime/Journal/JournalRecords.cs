@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace Orleans.Doozer.Runtime.Journal;
@@ -12,6 +13,9 @@ internal static class JournalRecords
 
     public const string Cluster = Reserved + "cluster";
 
+    /// <summary>Counts the writes of the other records. Their values are opaque, so only this reveals a lost write.</summary>
+    public const string Writes = Reserved + "record-writes";
+
     /// <summary>The statement that writes a record. <see cref="Bind"/> sets its parameters.</summary>
     public const string Put = "INSERT OR REPLACE INTO record(name, value, checksum) VALUES (?1, ?2, ?3)";
 
@@ -24,6 +28,10 @@ internal static class JournalRecords
             throw new ArgumentException($"Records below '{Reserved}' are reserved for the data directory.", nameof(name));
         }
     }
+
+    public static byte[] EncodeWrites(long count) => Encoding.UTF8.GetBytes(count.ToString(CultureInfo.InvariantCulture));
+
+    public static long DecodeWrites(byte[] value) => long.Parse(value, CultureInfo.InvariantCulture);
 
     public static SqliteStatement Bind(SqliteStatement put, RecordHash hash, string name, byte[] value) =>
         put.BindText(1, Encoding.UTF8.GetBytes(name)).BindBlob(2, value).Bind(3, hash.Record(name, value));

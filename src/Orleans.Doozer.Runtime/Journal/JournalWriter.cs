@@ -31,6 +31,8 @@ internal sealed class JournalWriter(
     private bool _isAwaited;
     private bool _stopping;
     private bool _isFull;
+    private long _filesCheckedMs;
+    private volatile string? _lostFile;
     private JournalException? _fault;
 
     // After an error, the disk's contents are unknown. A node that is stopping leaves the cleanup to its next start.
@@ -46,7 +48,13 @@ internal sealed class JournalWriter(
     public TimeSpan CommitTime => _latency.CommitTime;
 
     /// <summary>See <see cref="IJournal.Problem"/>.</summary>
-    public string? Problem => storage.Problem ?? _latency.Problem;
+    public string? Problem => Suspension ?? storage.Problem ?? _latency.Problem;
+
+    /// <summary>See <see cref="IJournal.Suspension"/>.</summary>
+    public string? Suspension => _lostFile ?? Scrubber?.Failure;
+
+    /// <summary>Gets the scrubber whose findings suspend the writes, or null for a journal without files.</summary>
+    public JournalScrubber? Scrubber { get; init; }
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-journal" }.Start();
 
@@ -129,6 +137,7 @@ internal sealed class JournalWriter(
     {
         while (WaitForWork(out var piece))
         {
+            CheckFiles();
             if (_batch.Count == 0)
             {
                 // A full disk should be logged even while there are no writes.
@@ -150,6 +159,11 @@ internal sealed class JournalWriter(
 
         try
         {
+            if (Suspension is not null)
+            {
+                storage.Abandon();
+            }
+
             storage.Dispose();
         }
         catch (Exception error)
@@ -190,6 +204,7 @@ internal sealed class JournalWriter(
         {
             try
             {
+                WaitWhileSuspended();
                 WaitForSpace();
 
                 // A large batch reaches the disk before its commit, so a hung disk may already block these writes.
@@ -216,6 +231,42 @@ internal sealed class JournalWriter(
         // After a fault, the outcome of this batch is unknown, so every completion receives the fault.
         var outcome = _fault;
         batch.ForEach(work => Complete(work, outcome));
+    }
+
+    private void CheckFiles()
+    {
+        var nowMs = Environment.TickCount64;
+        if (_fault is not null || _lostFile is not null || nowMs - _filesCheckedMs < options.VerifyDelay.TotalMilliseconds)
+        {
+            return;
+        }
+
+        _filesCheckedMs = nowMs;
+        try
+        {
+            _lostFile = storage.CheckFiles();
+        }
+        catch (Exception error)
+        {
+            Stop(error);
+        }
+    }
+
+    // The node keeps running, because its memory may be the only intact copy and can still be backed up.
+    private void WaitWhileSuspended()
+    {
+        while (Suspension is { } reason)
+        {
+            lock (_gate)
+            {
+                if (_stopping)
+                {
+                    throw new JournalException(reason) { Cause = JournalFailure.Disk };
+                }
+
+                Monitor.Wait(_gate, options.SpacePollInterval);
+            }
+        }
     }
 
     // No completion runs during the wait, because a vote counts only once it is durable.

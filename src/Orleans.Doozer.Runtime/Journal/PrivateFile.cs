@@ -8,16 +8,16 @@ internal static class PrivateFile
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
-    /// <summary>Opens or creates a file for exclusive use.</summary>
+    /// <summary>Opens or creates a file for writing, by default exclusively.</summary>
     /// <exception cref="JournalException">The path is a symbolic link. Nothing was written.</exception>
-    public static FileStream Open(string path)
+    public static FileStream Open(string path, FileShare share = FileShare.None)
     {
         RequireNoLink(path);
         var options = new FileStreamOptions
         {
             Mode = FileMode.OpenOrCreate,
             Access = FileAccess.ReadWrite,
-            Share = FileShare.None,
+            Share = share,
             BufferSize = 0,
         };
         if (!OperatingSystem.IsWindows())

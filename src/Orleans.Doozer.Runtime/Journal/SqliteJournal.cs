@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -15,6 +17,8 @@ public sealed class SqliteJournal : IJournal
     private readonly JournalWriter _writer;
     private readonly SnapshotSaver _saver;
     private readonly SnapshotPins _pins = new();
+    private readonly JournalScrubber _scrubber;
+    private readonly ConcurrentDictionary<string, Action<DamagedData>> _repairs = new(StringComparer.Ordinal);
 
     /// <summary>Opens the journal of a data directory; the directory must outlive it.</summary>
     /// <param name="directory">The open directory, which allows one journal at a time.</param>
@@ -38,7 +42,10 @@ public sealed class SqliteJournal : IJournal
             connection = JournalDatabase.OpenWriter(directory.Path, out _);
             storage = new SqliteStorage(connection, directory.Path, options, _pins);
             storage.SyncEarlierCommits();
-            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted);
+            _scrubber = new JournalScrubber(
+                directory.Path, options, storage.EvictCache,
+                (store, damage) => _repairs.GetValueOrDefault(store)?.Invoke(damage));
+            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted) { Scrubber = _scrubber };
             if (options.GetSpaceLevel() == SpaceLevel.Enough)
             {
                 JournalDatabase.PreallocateWal(directory.Path, options.CheckpointPages);
@@ -47,6 +54,7 @@ public sealed class SqliteJournal : IJournal
             _saver = new SnapshotSaver(_writer);
             directory.Attach(_writer);
             _writer.Start();
+            _scrubber.Start();
             if (directory.WasMigrated)
             {
                 JournalLog.Migrated(logger, directory.Path, Format3Migration.BackupName);
@@ -81,6 +89,12 @@ public sealed class SqliteJournal : IJournal
     public string? Problem => _writer.Problem;
 
     /// <inheritdoc/>
+    public string? Suspension => _writer.Suspension;
+
+    /// <inheritdoc/>
+    public void OnDamaged(string store, Action<DamagedData> repair) => _repairs[store] = repair;
+
+    /// <inheritdoc/>
     public PersistedState Load(string store) => Read(reader => reader.Marks(store)) is { Marks: var marks } acceptor
         ? new(marks.Promised, marks.TruncatedTo, marks.DecidedTo, ReadEntries(acceptor))
         : PersistedState.Empty;
@@ -107,7 +121,7 @@ public sealed class SqliteJournal : IJournal
     /// enumeration begins, that may throw <see cref="InvalidOperationException"/>, and the caller must load it again.</remarks>
     public (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store)
     {
-        var head = Read(reader => reader.Heads().FirstOrDefault(visible => visible.Store == store));
+        var head = Read(reader => reader.Head(store));
         return head is null ? null : (head.Slot, ReadChunks(head));
     }
 
@@ -132,6 +146,7 @@ public sealed class SqliteJournal : IJournal
     /// <summary>Commits the queued writes and closes the journal. Unfinished snapshots are abandoned.</summary>
     public async ValueTask DisposeAsync()
     {
+        await _scrubber.DisposeAsync();
         await _writer.StopAsync();
         _directory.Detach(_writer);
     }
@@ -142,10 +157,11 @@ public sealed class SqliteJournal : IJournal
         try
         {
             using var connection = JournalDatabase.OpenReader(_directory.Path);
-            return read(new SqliteReader(connection, _directory.Path));
+            return read(new SqliteReader(connection, _directory.Path, _scrubber.Suspect));
         }
-        catch (SqliteException error)
+        catch (Exception error) when (error is SqliteException or JournalException)
         {
+            _scrubber.RequestVerification();
             throw JournalErrors.From(error, _directory.Path);
         }
     }

@@ -1,11 +1,15 @@
 using System.Text;
 using Microsoft.Data.Sqlite;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>The reading half of <see cref="SqliteJournal"/>. It verifies each record's checksum before returning it.</summary>
-internal sealed class SqliteReader(SqliteConnection connection, string path)
+/// <param name="connection">The open database.</param>
+/// <param name="path">The data directory, for error messages.</param>
+/// <param name="damaged">Receives the store and the decided data that a read found damaged or missing.</param>
+internal sealed class SqliteReader(SqliteConnection connection, string path, Action<string, DamagedData>? damaged = null)
 {
     private readonly RecordHash _hash = new();
 
@@ -16,11 +20,31 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
         return Acceptor(store);
     }
 
+    /// <summary>Returns the last slot that an intact mark or snapshot head shows to be decided.</summary>
+    public Slot LastDecided(AcceptorRow store) =>
+        Slot.Max(Slot.Max(store.Marks.DecidedTo, store.Marks.TruncatedTo), Head(store.Store)?.Slot ?? Slot.Zero);
+
+    /// <summary>Reads the entries from a slot on. A damaged one is omitted if it is decided, and throws otherwise.</summary>
+    public IEnumerable<AcceptedEntry> Entries(AcceptorRow store, Slot from)
+    {
+        foreach (var row in Log(store, from, LogKey.LastSlot))
+        {
+            if (row.Entry is not null)
+            {
+                yield return row.Entry;
+            }
+            else if (row.Slot > LastDecided(store))
+            {
+                throw JournalErrors.Damaged(path, $"log(store '{store.Store}', slot {row.Slot})");
+            }
+        }
+    }
+
     /// <summary>Reads the entries from a slot on, until they reach <paramref name="maxBytes"/>.</summary>
     public List<AcceptedEntry> Entries(AcceptorRow store, Slot from, int maxBytes)
     {
         var (page, bytes) = (new List<AcceptedEntry>(), 0L);
-        foreach (var (entry, _) in Log(store, from, LogKey.LastSlot))
+        foreach (var entry in Entries(store, from))
         {
             page.Add(entry);
             bytes += entry.Batch.Length;
@@ -38,16 +62,24 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
     {
         // The decided mark and the entries must come from one transaction, or a superseded entry could be returned as decided.
         using var transaction = connection.BeginTransaction(deferred: true);
-        var page = new DecidedPage(from, maxBytes);
-        if (Acceptor(store) is { } acceptor && from > acceptor.Marks.TruncatedTo)
+        if (Acceptor(store) is not { } acceptor || from <= acceptor.Marks.TruncatedTo)
         {
-            foreach (var (entry, _) in Log(acceptor, from, Slot.Min(to, acceptor.Marks.DecidedTo)))
+            return [];
+        }
+
+        var page = new DecidedPage(from, maxBytes);
+        var last = Slot.Min(to, acceptor.Marks.DecidedTo);
+        foreach (var row in Log(acceptor, from, last))
+        {
+            if (row.Entry is null || !page.TryAdd(row.Entry))
             {
-                if (!page.TryAdd(entry))
-                {
-                    break;
-                }
+                break;
             }
+        }
+
+        if (page.Entries.Count == 0 && from <= last)
+        {
+            damaged?.Invoke(store, new(from, IsSnapshot: false));
         }
 
         return page.Entries;
@@ -87,6 +119,9 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
         }
     }
 
+    /// <summary>Returns a store's visible snapshot, or null if it has none.</summary>
+    public SnapshotHead? Head(string store) => Heads().FirstOrDefault(head => head.Store == store);
+
     /// <summary>Lists every snapshot generation that has at least one chunk.</summary>
     public IEnumerable<(string Store, long Generation)> Generations()
     {
@@ -97,21 +132,25 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
         }
     }
 
-    public byte[] Chunk(SnapshotHead head, long chunk)
+    public byte[] Chunk(SnapshotHead head, long chunk) => FindChunk(head, chunk) ?? throw JournalErrors.Damaged(
+        path, $"snapshot(store '{head.Store}', generation {head.Generation}, chunk {chunk}, slot {head.Slot})");
+
+    /// <summary>Reads a chunk, or returns null if it is damaged or missing.</summary>
+    public byte[]? FindChunk(SnapshotHead head, long chunk)
     {
         using var chunks = Prepare(
             "SELECT slot, bytes, checksum FROM snapshot WHERE store = ?1 AND generation = ?2 AND chunk = ?3");
         var store = Encoding.UTF8.GetBytes(head.Store);
-        var record = $"snapshot(store '{head.Store}', generation {head.Generation}, chunk {chunk}, slot {head.Slot})";
-        if (!chunks.BindText(1, store).Bind(2, head.Generation).Bind(3, chunk).Step())
+        var isIntact = chunks.BindText(1, store).Bind(2, head.Generation).Bind(3, chunk).Step()
+            && chunks.Long(0) == head.Slot.Value
+            && _hash.Chunk(store, head.Generation, chunk, head.Slot.Value, chunks.Bytes(1)) == chunks.Long(2);
+        if (isIntact)
         {
-            throw JournalErrors.Missing(path, record);
+            return chunks.Bytes(1).ToArray();
         }
 
-        var bytes = chunks.Bytes(1).ToArray();
-        var isIntact = chunks.Long(0) == head.Slot.Value
-            && _hash.Chunk(store, head.Generation, chunk, head.Slot.Value, bytes) == chunks.Long(2);
-        return isIntact ? bytes : throw JournalErrors.Damaged(path, record);
+        damaged?.Invoke(head.Store, new(head.Slot, IsSnapshot: true));
+        return null;
     }
 
     /// <summary>Reads a named record, or returns null if it does not exist.</summary>
@@ -129,7 +168,20 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
             : throw JournalErrors.Damaged(path, $"record(name '{name}')");
     }
 
-    private static NodeId Node(string text) => text.Length == 0 ? NodeId.None : NodeId.Parse(text);
+    public List<string> RecordNames()
+    {
+        var names = new List<string>();
+        using var rows = Prepare("SELECT name FROM record");
+        while (rows.Step())
+        {
+            names.Add(rows.Text(0));
+        }
+
+        return names;
+    }
+
+    /// <summary>Parses the owner of a stored ballot, which is empty for the zero ballot.</summary>
+    public static NodeId Node(string text) => text.Length == 0 ? NodeId.None : NodeId.Parse(text);
 
     private AcceptorRow? Acceptor(string store) =>
         AcceptorRows().FirstOrDefault(row => row.Store == store) is { } found ? WithNewest(found) : null;
@@ -155,11 +207,11 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
     // The newest log row may carry a higher decided mark than the acceptor row.
     private AcceptorRow WithNewest(AcceptorRow row)
     {
-        var (entry, decided) = Log(row, Slot.Zero, LogKey.LastSlot, "DESC LIMIT 1").FirstOrDefault();
-        return entry is null ? row : row with { Highest = entry.Slot, Marks = row.Marks.With(new DecidedWrite(decided)) };
+        var newest = Log(row, Slot.Zero, LogKey.LastSlot, "DESC LIMIT 1").FirstOrDefault();
+        return row with { Highest = newest.Slot, Marks = row.Marks.With(new DecidedWrite(newest.Decided)) };
     }
 
-    private IEnumerable<(AcceptedEntry Entry, Slot Decided)> Log(AcceptorRow store, Slot from, Slot to, string order = "")
+    private IEnumerable<LogRow> Log(AcceptorRow store, Slot from, Slot to, string order = "")
     {
         using var log = Prepare(
             "SELECT id, round, node, decided, checksum, batch FROM log WHERE id BETWEEN ?1 AND ?2 ORDER BY id " + order);
@@ -169,18 +221,23 @@ internal sealed class SqliteReader(SqliteConnection connection, string path)
         while (log.Step())
         {
             var (key, round, name, decided, batch) = (log.Long(0), log.Long(1), log.Text(2), log.Long(3), log.Bytes(5).ToArray());
+            var slot = LogKey.SlotOf(key);
             if (_hash.Log(utf8, key, round, log.Bytes(2), decided, batch) != log.Long(4))
             {
-                throw JournalErrors.Damaged(path, $"log(store '{store.Store}', slot {LogKey.SlotOf(key)})");
+                yield return new(slot, Entry: null, Decided: Slot.Zero);
+                continue;
             }
 
             // Consecutive entries nearly always have the same leader, so they share one instance of its id.
             node = name == node.Value ? node : Node(name);
-            yield return (new AcceptedEntry(LogKey.SlotOf(key), new Ballot(round, node), batch), new Slot(decided));
+            yield return new(slot, new AcceptedEntry(slot, new Ballot(round, node), batch), new Slot(decided));
         }
     }
 
     private SqliteStatement Prepare(string sql) => new(connection, sql);
+
+    /// <summary>A row of the log, with the decided mark that it carries. A damaged row has no entry.</summary>
+    private readonly record struct LogRow(Slot Slot, AcceptedEntry? Entry, Slot Decided);
 }
 
 /// <summary>Identifies the visible snapshot of a store.</summary>

@@ -47,6 +47,7 @@ internal sealed partial class SqliteStorage
         }
 
         target.Head = (generation, slot);
+        _bound.Store(store).Decide(slot);
     }
 
     public void DropSnapshot(string store, long generation) => _replaced.Add((Get(store), generation));

@@ -8,12 +8,14 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <summary>The writing half of <see cref="SqliteJournal"/>. Only the journal's thread calls its methods.</summary>
 internal sealed partial class SqliteStorage : IJournalStorage
 {
-    private const int NoCheckpointOnClose = 1006;
-
+    private readonly string _path;
     private readonly SqliteConnection _connection;
     private readonly JournalOptions _options;
     private readonly WalCheckpointer _checkpointer;
     private readonly WalSyncer? _syncer;
+    private readonly JournalBound _bound;
+    private readonly BoundFile _boundFile;
+    private readonly OpenJournalFiles _files;
     private readonly SnapshotPins _pins;
     private readonly RecordHash _hash = new();
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
@@ -28,6 +30,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     public SqliteStorage(SqliteConnection connection, string path, JournalOptions options, SnapshotPins pins)
     {
+        _path = path;
         _connection = connection;
         _options = options;
         _pins = pins;
@@ -48,20 +51,46 @@ internal sealed partial class SqliteStorage : IJournalStorage
             + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
         _record = new SqliteStatement(connection, JournalRecords.Put);
         PrepareSnapshots(connection);
-        ReadStores(new SqliteReader(connection, path));
+        var reader = new SqliteReader(connection, path);
+        ReadStores(reader);
+        _bound = JournalBound.Of(reader, path);
+        _boundFile = new BoundFile(path);
+        _files = new OpenJournalFiles(path);
         _syncer = WalSyncer.TakeOver(connection, path, options);
     }
 
     public string? Problem => _checkpointer.Problem;
 
     /// <summary>Syncs the commits that a killed process left in the page cache, before any reply depends on them.</summary>
-    public void SyncEarlierCommits() => _syncer?.Sync();
+    public void SyncEarlierCommits() => Sync();
+
+    /// <inheritdoc cref="OpenJournalFiles.EvictDatabase"/>
+    public void EvictCache() => _files.EvictDatabase();
+
+    public string? CheckFiles()
+    {
+        if (_files.FindUnlinked() is not { } name)
+        {
+            return null;
+        }
+
+        if (name == JournalDatabase.WalName)
+        {
+            // The open handle still reaches the acknowledged commits. If this fails, the next start finds them missing.
+            _ = raw.sqlite3_wal_checkpoint_v2(_connection.Handle!, null, raw.SQLITE_CHECKPOINT_FULL, out _, out _);
+        }
+
+        return $"The journal in '{_path}' cannot write: {name} was deleted, moved or replaced while the node was running. "
+            + "Take a backup with 'doozer backup', and then restart the node, which verifies its files.";
+    }
 
     public void Write(string store, IReadOnlyList<JournalWrite> writes)
     {
         var target = Get(store);
+        var bound = _bound.Store(store);
         foreach (var write in writes)
         {
+            bound.Add(write);
             if (write is AcceptWrite accept)
             {
                 target.Accepted.Add(accept.Entry);
@@ -75,7 +104,13 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _touched.Add(target);
     }
 
-    public void PutRecord(string name, byte[] value) => Run(JournalRecords.Bind(_record, _hash, name, value));
+    public void PutRecord(string name, byte[] value)
+    {
+        _bound.Records.Add(name);
+        _bound.RecordWrites++;
+        Run(JournalRecords.Bind(_record, _hash, name, value));
+        Run(JournalRecords.Bind(_record, _hash, JournalRecords.Writes, JournalRecords.EncodeWrites(_bound.RecordWrites)));
+    }
 
     public void Commit()
     {
@@ -89,16 +124,15 @@ internal sealed partial class SqliteStorage : IJournalStorage
         {
             _commit.Execute();
             _inTransaction = false;
-            _syncer?.Sync();
+            Sync();
             _checkpointer.CheckpointIfDue();
         }
     }
 
     public void Abandon()
     {
-        var handle = _connection.Handle!;
-        _ = raw.sqlite3_db_config(handle, NoCheckpointOnClose, 1, out _);
-        _ = raw.sqlite3_exec(handle, "ROLLBACK");
+        JournalDatabase.KeepWalOnClose(_connection);
+        _ = raw.sqlite3_exec(_connection.Handle!, "ROLLBACK");
     }
 
     public void Dispose()
@@ -109,7 +143,17 @@ internal sealed partial class SqliteStorage : IJournalStorage
         }
 
         _syncer?.Dispose();
+        _boundFile.Dispose();
         _connection.Dispose();
+        _files.Dispose();
+    }
+
+    // The bound follows the sync, so a power failure cannot leave it ahead of the journal. It precedes the completions, so it
+    // includes everything that a killed process acknowledged.
+    private void Sync()
+    {
+        _syncer?.Sync();
+        _boundFile.Write(_bound);
     }
 
     // The first change begins the transaction, so a commit without changes costs nothing.

@@ -205,7 +205,7 @@ internal sealed class StoreBootstrap(
         {
             var grain = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
             var status = await grain.Status(new Envelope(identity.ClusterId, identity.Self));
-            return status.HasJoined ? Answer.HasStore : Answer.HasNone;
+            return status.HasJoined || status.IsDiskDamaged ? Answer.HasStore : Answer.HasNone;
         }
         catch (Exception exception) when (exception is TimeoutException or DoozerUnavailableException or SiloUnavailableException)
         {

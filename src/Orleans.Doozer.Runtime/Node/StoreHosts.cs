@@ -178,31 +178,25 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         string store, StoreHostServices services, bool isBootstrapNode, CancellationToken cancellationToken)
     {
         var options = CreateReplicaOptions(store);
-        var saved = _journal.Journal.LoadSnapshot(store);
-        if (saved is { } kept)
-        {
-            var (files, bytes) = SnapshotCodec.ReadSize(kept.Chunks);
-            if (ProcessLimits.DescribeShortage(files, bytes) is { } shortage)
-            {
-                throw new OrleansConfigurationException(shortage);
-            }
-        }
-
-        var persisted = _journal.Journal.Load(store);
-        var entry = await _bootstrap.DecideAsync(store, saved is not null, isBootstrapNode, cancellationToken);
+        var hasState = StoreLoader.HasState(_journal.Journal, store, _identity.Directory?.Path ?? "memory");
+        var entry = await _bootstrap.DecideAsync(store, hasState, isBootstrapNode, cancellationToken);
         var bootstraps = entry is not null && entry.BootstrapNode == Self;
-        var isNew = saved is null && bootstraps;
+        var isNew = !hasState && bootstraps;
         if (isNew)
         {
             await _journal.RecordBootstrapAsync(entry!.ClusterId, cancellationToken);
             await _journal.SaveFirstStateAsync(store, new StateMachine(options.State).CaptureAt(Slot.Zero), cancellationToken);
-            saved = _journal.Journal.LoadSnapshot(store);
             StoreLogMessages.Bootstrapped(_logger, store, ClusterId, Self);
             _bootstrap.WarnIfAlone(store, _silos);
         }
 
-        var snapshot = saved is { } found ? SnapshotCodec.Decode(found.Chunks, options.State) : null;
+        var (persisted, snapshot) = StoreLoader.Load(_journal.Journal, store, options.State);
         var host = new StoreHost(store, services, options, persisted, snapshot);
+        if (host.Repair.IsRebuilding)
+        {
+            return (host, Bootstraps: false);
+        }
+
         if (host.Machine is not { } machine)
         {
             StoreLogMessages.Joining(_logger, store, Self);

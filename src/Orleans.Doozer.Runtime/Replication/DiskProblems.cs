@@ -8,6 +8,11 @@ internal static class DiskProblems
     /// <summary>Describes the disks that may keep the store from deciding, or returns null if none is known.</summary>
     public static string? Describe(StoreHost host, StoreHostServices services)
     {
+        if (services.Journal.Suspension is not null)
+        {
+            return $"the journal of node {services.Self} is damaged or unreadable; see 'doozer status'";
+        }
+
         if (services.Journal.IsFull)
         {
             return $"the disk of node {services.Self} is full, and other disks may be too";

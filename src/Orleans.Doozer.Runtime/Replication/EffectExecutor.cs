@@ -159,9 +159,14 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         {
             Reply(reply with { Message = await _journalReads.ReadAsync(wanted) });
         }
+        catch (JournalException error)
+        {
+            // The journal verifies itself after a failed read, and reports an error that lasts.
+            StoreLogMessages.ReadFailed(services.Logger, host.Store, reply.To, error.Message);
+            Reply(reply with { Message = wanted.Answer });
+        }
         catch (Exception error)
         {
-            // A record is damaged, and this node's votes are on the same disk.
             Fail(reply, error);
         }
     }

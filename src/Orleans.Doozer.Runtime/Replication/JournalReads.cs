@@ -14,7 +14,7 @@ internal sealed class JournalReads(string store, IJournal journal) : IAsyncDispo
     private bool _stopped;
 
     /// <summary>Reads the requested entries and returns the reply that contains them.</summary>
-    /// <exception cref="JournalException">A record is damaged.</exception>
+    /// <exception cref="JournalException">The journal cannot be read.</exception>
     public async Task<Fetched> ReadAsync(JournalRead wanted)
     {
         await _reading.WaitAsync();

@@ -31,11 +31,14 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
     public ReplicaStatus Status { get; private set; } = ReplicaStatus.Empty;
 
+    public RepairStatus Repair { get; private set; } = RepairStatus.None;
+
     public Task NextApplied => _applied.Task;
 
     /// <summary>Publishes the replica's state. Only a step may call it.</summary>
     public void Publish()
     {
+        PublishRepair();
         PublishLeader();
         PublishVoters();
         if (replica.DecidedEarly > Status.Applied && replica.Machine is { } machine)
@@ -63,6 +66,27 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
     public void ForgetLeader() => SetLeader(NodeId.None, _leader.Ballot);
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void PublishRepair()
+    {
+        var previous = Repair;
+        if (previous.Damage == replica.Damage && previous.Count == replica.Repairs)
+        {
+            return;
+        }
+
+        Repair = new(replica.Damage, replica.IsRebuilding, replica.Repairs);
+        if (Repair.Count > previous.Count)
+        {
+            StoreLogMessages.Repaired(services.Logger, host.Store);
+        }
+
+        if (Repair.Damage is { } damage)
+        {
+            var problem = Repair.Problem ?? $"{damage} is damaged; replacing it with a snapshot from memory";
+            StoreLogMessages.Damaged(services.Logger, host.Store, problem);
+        }
+    }
 
     private void PublishLeader()
     {

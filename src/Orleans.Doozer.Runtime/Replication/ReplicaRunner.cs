@@ -159,6 +159,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 _host.ProtocolTap.Expire();
                 _replica.MayLead = !_host.IsLeaving;
                 _replica.Disk.IsFull = _services.Journal.IsFull;
+                _replica.Disk.IsSuspended = _services.Journal.Suspension is not null;
                 _replica.Disk.CommitMs = (long)_services.Journal.CommitTime.TotalMilliseconds;
                 _replica.Disk.BacklogPercent = _services.Journal.BacklogPercent;
                 _replica.Tick(nowMs, effects);

@@ -85,11 +85,12 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
             var format = host.Machine is { } machine ? StoreFormat.Of(machine.Current) : StoreFormat.First;
             return new SnapshotChunk(services.ClusterId!, _slot, bytes, format);
         }
-        catch (JournalException exception) when (!_stop.IsCancellationRequested)
+        catch (JournalException) when (!_stop.IsCancellationRequested)
         {
-            // This node could not restart from an unreadable snapshot.
-            host.Fault(exception);
-            throw;
+            // The journal verifies itself after a failed read, and has a damaged snapshot replaced.
+            _chunks?.Dispose();
+            _chunks = null;
+            throw new DoozerUnavailableException($"node {host.Self} cannot read its snapshot; try again shortly");
         }
         finally
         {
@@ -177,14 +178,22 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         var (slot, clusterId, chunks) = await CopyAsync(source, grain, storeBytes);
         var bytes = chunks.Sum(chunk => (long)chunk.Length);
         var (files, fileBytes) = SnapshotCodec.ReadSize(chunks);
-        if (host.Machine is not null && bytes + MemoryCost.OfFiles(files, fileBytes) > services.Memory.FreeBytes)
+
+        // The partial state of a rebuilding replica serves no request, and is not part of the memory budget.
+        var isRebuilding = host.Repair.IsRebuilding;
+        var lacksMemory = bytes + MemoryCost.OfFiles(files, fileBytes) > services.Memory.FreeBytes;
+        if (isRebuilding || (host.Machine is not null && lacksMemory))
         {
             await UnloadAsync(slot);
         }
 
         var snapshot = await Task.Run(() => Decode(slot, chunks), _stop.Token);
         await services.Identity.AdoptClusterAsync(clusterId, _stop.Token);
-        await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
+        if (!isRebuilding)
+        {
+            await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
+        }
+
         StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, bytes, slot);
         host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }

@@ -41,6 +41,7 @@ internal sealed class StoreHost : IAsyncDisposable
         Observers = new ObserverSubscriptions(this, services);
         WatchStreams = new WatchStreams(this, services);
         _publisher.Publish();
+        services.Journal.OnDamaged(store, damage => Schedule(new ActionInput((replica, _, _) => replica.OnDamaged(damage))));
     }
 
     public string Store { get; }
@@ -78,9 +79,12 @@ internal sealed class StoreHost : IAsyncDisposable
     public StateMachine RequiredMachine => Machine ?? throw new DoozerUnavailableException(UnavailableReason);
 
     /// <summary>Gets the error message for requests while <see cref="Machine"/> is null.</summary>
-    public string UnavailableReason => _fault is null
-        ? $"node {Self} has not joined store '{Store}' yet; use another node"
-        : $"node {Self} has faulted and no longer serves requests; use another node";
+    public string UnavailableReason => this switch
+    {
+        { Failure: not null } => $"node {Self} has faulted and no longer serves requests; use another node",
+        { Repair.Problem: { } problem } => $"node {Self} cannot serve store '{Store}': {problem}",
+        _ => $"node {Self} has not joined store '{Store}' yet; use another node",
+    };
 
     /// <summary>Gets the reason why this node no longer votes or serves, or null while it does.</summary>
     public Exception? Failure => _fault;
@@ -102,6 +106,9 @@ internal sealed class StoreHost : IAsyncDisposable
 
     /// <summary>Gets the replica's progress and role as of the last step.</summary>
     public ReplicaStatus Status => _publisher.Status;
+
+    /// <summary>Gets the store's damaged data and repairs as of the last step.</summary>
+    public RepairStatus Repair => _publisher.Repair;
 
     /// <summary>Gets the <see cref="StoreFormat"/> that all members can read.</summary>
     public int Format => _replica.Format;

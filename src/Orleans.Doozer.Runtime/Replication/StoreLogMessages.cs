@@ -74,6 +74,15 @@ internal static partial class StoreLogMessages
     [LoggerMessage(18, LogLevel.Information, "Store {Store}: the disk has recovered")]
     public static partial void DiskRecovered(ILogger logger, string store);
 
+    [LoggerMessage(40, LogLevel.Error, "Store {Store}: {Problem}")]
+    public static partial void Damaged(ILogger logger, string store, string problem);
+
+    [LoggerMessage(41, LogLevel.Warning, "Store {Store}: the damaged data is repaired, and nothing was lost. Check the disk")]
+    public static partial void Repaired(ILogger logger, string store);
+
+    [LoggerMessage(42, LogLevel.Debug, "Store {Store}: could not read the log for node {Node}, which retries: {Reason}")]
+    public static partial void ReadFailed(ILogger logger, string store, NodeId node, string reason);
+
     [LoggerMessage(13, LogLevel.Warning,
         "Store {Store}: rejected an invalid message from node {Node}: {Reason}. Check whether that node is faulty or "
         + "compromised. Similar warnings are suppressed for one minute")]

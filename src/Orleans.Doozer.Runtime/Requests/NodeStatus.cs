@@ -125,7 +125,7 @@ public sealed record NodeStatus
     [Id(28)]
     public bool IsLeaving { get; init; }
 
-    /// <summary>Gets a disk problem that does not prevent writes yet, or null if none is known.</summary>
+    /// <summary>Gets a disk problem, or null. It prevents writes only if <see cref="IsDiskDamaged"/>.</summary>
     [Id(29)]
     public string? DiskProblem { get; init; }
 
@@ -156,9 +156,21 @@ public sealed record NodeStatus
     [Id(35)]
     public string? CatchUp { get; init; }
 
+    /// <summary>Gets whether the node does not vote because its journal is damaged or unreadable.</summary>
+    [Id(36)]
+    public bool IsDiskDamaged { get; init; }
+
+    /// <summary>Gets whether damaged decided data awaits its repair.</summary>
+    [Id(37)]
+    public bool IsRepairing { get; init; }
+
+    /// <summary>Gets the number of repairs since the silo started.</summary>
+    [Id(38)]
+    public int Repairs { get; init; }
+
     /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>, or the memory cannot hold more files.</summary>
     public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
 
     /// <summary>Gets whether the node can persist its votes.</summary>
-    public bool CanWrite => !IsDiskFull && Broken is null;
+    public bool CanWrite => !IsDiskFull && !IsDiskDamaged && Broken is null;
 }

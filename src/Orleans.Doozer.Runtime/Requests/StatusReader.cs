@@ -16,6 +16,8 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         // never older than the status.
         var leader = host.Leader;
         var replica = host.Status;
+        var repair = host.Repair;
+        var damage = services.Journal.Suspension ?? repair.Problem;
         var machine = host.Machine;
         var view = machine?.Current;
         return new NodeStatus
@@ -47,7 +49,10 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             IsDiskFull = services.Journal.IsFull,
             Broken = host.Failure?.Message,
             IsLeaving = host.IsLeaving,
-            DiskProblem = services.Journal.Problem,
+            DiskProblem = damage ?? services.Journal.Problem,
+            IsDiskDamaged = damage is not null,
+            IsRepairing = repair.Damage is not null,
+            Repairs = repair.Count,
             VotersWanted = services.Options.Voters,
             MaxBytes = services.Options.MaxStoreBytes,
             IsMemoryFull = services.Memory.FreeBytes < SmallFileBytes,

@@ -289,6 +289,7 @@ public sealed class StoreHostTests : IDisposable
             "get_CurrentSnapshot" => new ClusterMembershipSnapshot(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, MembershipVersion.MinValue),
             nameof(IGrainFactory.GetGrain) => Create(targetMethod.GetGenericArguments()[0], typeof(Slow)),
             nameof(IKeyStoreGrain.FetchSnapshot) => new TaskCompletionSource<SnapshotChunk>().Task,
+            nameof(IJournal.OnDamaged) => null,
             nameof(IJournal.SaveSnapshotAsync) => Call = Task.Delay(Timeout.Infinite, (CancellationToken)args![^1]!),
             var other => throw new NotSupportedException(other),
         };

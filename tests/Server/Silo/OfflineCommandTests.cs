@@ -5,6 +5,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 
 namespace Doozer.Silo.Tests;
@@ -35,7 +36,7 @@ public sealed class OfflineCommandTests : IDisposable
         var message = await RunAsync(["restore", BackupFile, .. SiloOptions]);
 
         Assert.Contains("store prices: restored 1 files", message, StringComparison.Ordinal);
-        var data = await AssertHasBothStoresAsync();
+        var data = AssertHasBothStores();
         Assert.Equal(["doozer:default", "doozer:prices"], data.Register!.Accepted!.Rows.Values.Select(row => row.SiloName));
         Assert.Null(PeerRules.Validate(new ReadReply(data.Register.Accepted)));
         Assert.Contains("needs an empty", await RefusalAsync(["restore", BackupFile, .. SiloOptions]), StringComparison.Ordinal);
@@ -69,7 +70,7 @@ public sealed class OfflineCommandTests : IDisposable
         Assert.Contains("--all-stopped", await RefusalAsync(["restore", BackupFile], "no"), StringComparison.Ordinal);
         Assert.False(Directory.Exists(Data));
         Assert.Contains("start this silo alone", await RunAsync(external, "yes"), StringComparison.Ordinal);
-        Assert.Null((await AssertHasBothStoresAsync()).Register);
+        Assert.Null(AssertHasBothStores().Register);
     }
 
     [Theory]
@@ -81,7 +82,7 @@ public sealed class OfflineCommandTests : IDisposable
         string[] options = restores ? ["--restore", BackupFile] : ["--recover", "--yes", $"{await MakeSurvivorAsync()}"];
 
         Assert.Contains("The other stores (prices) are kept", await RunAsync(options), StringComparison.Ordinal);
-        await AssertHasBothStoresAsync();
+        AssertHasBothStores();
     }
 
     [Theory]
@@ -95,7 +96,7 @@ public sealed class OfflineCommandTests : IDisposable
 
         await RunAsync(command, "yes");
 
-        var data = await AssertHasBothStoresAsync();
+        var data = AssertHasBothStores();
         var register = directory is null ? data.Register! : SuccessorRegister.ReadSeparate(directory)!;
         Assert.True(ClusterIncarnation.Succeeds(register.ClusterId, "register"));
         Assert.Equal("shop", register.ClusterName);
@@ -130,11 +131,11 @@ public sealed class OfflineCommandTests : IDisposable
         await MakeSurvivorAsync();
         using var output = new MemoryStream();
 
-        await StoppedNodeData.PrintAsync(Data, "prices", output, default);
+        await StoppedNodeData.PrintAsync(Data, "prices", acceptsPrefix: false, output, default);
 
         Assert.Equal("/kept in prices\n", Encoding.UTF8.GetString(output.ToArray()));
         var unknown = await Assert.ThrowsAsync<SettingsException>(
-            () => StoppedNodeData.PrintAsync(Data, "other", output, default));
+            () => StoppedNodeData.PrintAsync(Data, "other", acceptsPrefix: false, output, default));
         Assert.Contains("has the stores default, prices", unknown.Message, StringComparison.Ordinal);
     }
 
@@ -178,13 +179,14 @@ public sealed class OfflineCommandTests : IDisposable
         return identity.Self;
     }
 
-    private async Task<StoppedNodeData> AssertHasBothStoresAsync()
+    private (List<SurvivingStore> Stores, RegisterVotes? Register) AssertHasBothStores()
     {
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = Data });
-        var data = await StoppedNodeData.ReadAsync(identity, NullLoggerFactory.Instance);
-        Assert.Equal(["in default", "in prices"], data.Stores.Select(store => Assert.Single(store.Files).Text));
-        Assert.All(data.Stores, store => Assert.Equal([identity.Self], ControlFiles.Voters(store.View)));
-        return data;
+        using var data = DataDirectory.Open(Data);
+        var journal = new StoppedJournal(data);
+        var stores = journal.ListStores().ConvertAll(store => StoppedNodeData.Read(journal, store, acceptsPrefix: false));
+        Assert.Equal(["in default", "in prices"], stores.Select(store => Assert.Single(store.Files).Text));
+        Assert.All(stores, store => Assert.Equal([data.Node], ControlFiles.Voters(store.View)));
+        return (stores, RecordedVotes.Load(journal.GetRecord));
     }
 
     private async Task<string> RefusalAsync(string[] arguments, string? answer = null) =>

@@ -136,12 +136,12 @@ public sealed class RestorationTests : IDisposable
             StringComparison.Ordinal);
         using var output = new MemoryStream();
 
-        await StoppedNodeData.PrintAsync(data, null, output, default);
+        await StoppedNodeData.PrintAsync(data, null, acceptsPrefix: false, output, default);
 
         Assert.Equal("/kept a\\nb\n", System.Text.Encoding.UTF8.GetString(output.ToArray()));
-        await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(_root, null, output, default));
+        await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(_root, null, acceptsPrefix: false, output, default));
         using var running = NodeIdentity.Open(new DoozerOptions { DataDirectory = data });
-        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(data, null, output, default))).Message, StringComparison.Ordinal);
+        Assert.Contains("'doozer dump'", (await Assert.ThrowsAsync<SettingsException>(() => StoppedNodeData.PrintAsync(data, null, acceptsPrefix: false, output, default))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -5,7 +5,10 @@ internal sealed class RecordedVotes(INodeRecords records) : IRegisterStorage
 {
     private const string Record = "register";
 
-    public RegisterVotes? Load() => records.GetRecord(Record) is { } bytes ? RegisterVotesCodec.Decode(bytes) : null;
+    public static RegisterVotes? Load(Func<string, byte[]?> getRecord) =>
+        getRecord(Record) is { } bytes ? RegisterVotesCodec.Decode(bytes) : null;
+
+    public RegisterVotes? Load() => Load(records.GetRecord);
 
     public Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken) =>
         records.PutRecordAsync(Record, RegisterVotesCodec.Encode(votes), cancellationToken);

@@ -6,6 +6,9 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Encodes votes for storage: a version byte, the votes as JSON, and a checksum over both.</summary>
 public static class RegisterVotesCodec
 {
+    internal const string ReplaceAdvice =
+        "If a majority of the other nodes runs, give the node an empty data directory: it joins as a new node.";
+
     private const byte Version = 2;
 
     /// <summary>Encodes <paramref name="votes"/> in the current version.</summary>
@@ -28,7 +31,7 @@ public static class RegisterVotesCodec
         {
             throw new InvalidDataException(
                 $"The register's votes are of version {bytes[0]}, and this program reads version {Version}. "
-                + "Give the node an empty data directory: it joins as a new node.");
+                + ReplaceAdvice);
         }
 
         var end = bytes.Length - SHA256.HashSizeInBytes;
@@ -40,7 +43,6 @@ public static class RegisterVotesCodec
         return JsonText.Read(bytes[1..end], RegisterJson.Default.RegisterVotes);
     }
 
-    private static InvalidDataException Damaged() => new(
-        "The register's votes are damaged: their checksum is wrong. Give the node an empty data directory: it joins as a new "
-            + "node.");
+    private static InvalidDataException Damaged() =>
+        new($"The register's votes are damaged: their checksum is wrong. {ReplaceAdvice}");
 }

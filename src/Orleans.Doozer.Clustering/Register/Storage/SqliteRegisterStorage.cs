@@ -12,8 +12,12 @@ namespace Orleans.Doozer.Clustering;
 public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
 {
     private const string FileName = "register.db";
+
+    // A second copy of the node ID. It verifies the first, and shows that an empty database is not a new one.
+    private const string NodeFileName = FileName + "-node";
     private const string NodeKey = "node";
     private const string VotesKey = "votes";
+    private const int SqliteCorrupt = 11;
     private readonly SqliteConnection _connection;
 
     private SqliteRegisterStorage(SqliteConnection connection, NodeId node)
@@ -28,6 +32,7 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     /// <summary>Opens a directory, or creates it with a new node id.</summary>
     /// <exception cref="RegisterConfigurationException">The directory is unusable. The message gives cause and
     /// remedy.</exception>
+    /// <exception cref="InvalidDataException">The data is damaged. Nothing was changed.</exception>
     public static SqliteRegisterStorage Open(string directory)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
@@ -41,8 +46,22 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         try
         {
             Directory.CreateDirectory(directory);
-            connection = Connect(Path.Combine(directory, FileName));
-            var node = ReadOrMakeNode(connection, directory);
+            var file = new FileInfo(Path.Combine(directory, FileName));
+            var nodeFile = Path.Combine(directory, NodeFileName);
+            var expected = File.Exists(nodeFile) ? File.ReadAllText(nodeFile) : null;
+            if (expected is not null && file is not { Exists: true, Length: > 1 })
+            {
+                throw Damaged(directory, $"{FileName} is missing or empty, but {NodeFileName} shows that it had data");
+            }
+
+            connection = Connect(file.FullName);
+            var node = ReadNode(connection, directory, expected) ?? CreateNode(connection);
+            Execute(connection, "COMMIT");
+            if (expected is null)
+            {
+                WriteNodeFile(nodeFile, node);
+            }
+
             return new SqliteRegisterStorage(connection, node);
         }
         catch (Exception exception) when (exception is SqliteException or IOException or UnauthorizedAccessException)
@@ -65,7 +84,7 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     {
         // The write blocks on the disk, so it runs off the caller's thread. The node never overlaps saves.
         var bytes = RegisterVotesCodec.Encode(votes);
-        return Task.Run(() => Put(_connection, VotesKey, bytes), CancellationToken.None);
+        return Task.Run(() => Save(bytes), CancellationToken.None);
     }
 
     /// <inheritdoc/>
@@ -83,9 +102,7 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
             // The lock is taken at the first write and held until the connection closes or the process exits. EXTRA also syncs
             // the directory, so that a vote survives a power failure. fullfsync is for macOS.
             Execute(connection, "PRAGMA locking_mode=EXCLUSIVE; PRAGMA synchronous=EXTRA; PRAGMA fullfsync=1;");
-            Execute(
-                connection,
-                "BEGIN EXCLUSIVE; CREATE TABLE IF NOT EXISTS record(name TEXT PRIMARY KEY, value BLOB NOT NULL); COMMIT;");
+            Execute(connection, "BEGIN EXCLUSIVE");
             return connection;
         }
         catch
@@ -95,27 +112,75 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         }
     }
 
-    private static NodeId ReadOrMakeNode(SqliteConnection connection, string directory)
+    private void Save(byte[] votes)
     {
-        if (Get(connection, NodeKey) is { } bytes)
+        Put(_connection, VotesKey, votes);
+
+        // On Unix, a write to a deleted file succeeds.
+        if (!File.Exists(_connection.DataSource))
         {
-            return NodeId.TryParse(Encoding.UTF8.GetString(bytes), out var stored)
-                ? stored
-                : throw new InvalidDataException(
-                    $"The identity in '{directory}' is damaged. Give the node an empty directory: it joins as a new one.");
+            throw new IOException(
+                $"'{_connection.DataSource}' was deleted while the silo was running. {RegisterVotesCodec.ReplaceAdvice}");
+        }
+    }
+
+    /// <summary>Verifies the database, and returns its node, or null if it is new.</summary>
+    private static NodeId? ReadNode(SqliteConnection connection, string directory, string? expected)
+    {
+        // The index repeats each name, so this also finds a missing or renamed row.
+        if (Execute(connection, "PRAGMA integrity_check(1)") is string problem and not "ok")
+        {
+            throw new SqliteException($"{problem.Split('\n')[^1]}.", SqliteCorrupt);
         }
 
+        var isEmpty = Execute(connection, "SELECT count(*) FROM sqlite_master") is 0L
+            || Execute(connection, "SELECT count(*) FROM record") is 0L;
+        if (isEmpty && expected is null)
+        {
+            return null;
+        }
+
+        var text = Encoding.UTF8.GetString(Get(connection, NodeKey) ?? []);
+        if (!NodeId.TryParse(text, out var node) || (expected is not null && expected != text))
+        {
+            throw Damaged(directory, $"the node ID in {FileName} is invalid, or differs from {NodeFileName}");
+        }
+
+        return node;
+    }
+
+    private static NodeId CreateNode(SqliteConnection connection)
+    {
         var node = NodeId.FromRandom(RandomNumberGenerator.GetBytes(10));
+        Execute(connection, "CREATE TABLE IF NOT EXISTS record(name TEXT PRIMARY KEY, value BLOB NOT NULL)");
         Put(connection, NodeKey, Encoding.UTF8.GetBytes(node.Value));
         return node;
     }
+
+    // A crash must not leave a partial file, which would look like damage.
+    private static void WriteNodeFile(string path, NodeId node)
+    {
+        var temporary = path + ".new";
+        File.Delete(temporary);
+        using (var file = new FileStream(temporary, FileMode.CreateNew))
+        {
+            file.Write(Encoding.UTF8.GetBytes(node.Value));
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(temporary, path);
+    }
+
+    private static InvalidDataException Damaged(string directory, string cause) =>
+        new($"The membership data in '{directory}' is damaged: {cause}. {RegisterVotesCodec.ReplaceAdvice}");
 
     private static byte[]? Get(SqliteConnection connection, string name)
     {
         using var command = connection.CreateCommand();
         command.CommandText = "SELECT value FROM record WHERE name = $name";
         command.Parameters.AddWithValue("$name", name);
-        return (byte[]?)command.ExecuteScalar();
+        using var rows = command.ExecuteReader();
+        return rows.Read() ? rows.GetFieldValue<byte[]>(0) : null;
     }
 
     private static void Put(SqliteConnection connection, string name, byte[] value)
@@ -127,11 +192,11 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         command.ExecuteNonQuery();
     }
 
-    private static void Execute(SqliteConnection connection, string sql)
+    private static object? Execute(SqliteConnection connection, string sql)
     {
         using var command = connection.CreateCommand();
         command.CommandText = sql;
-        command.ExecuteNonQuery();
+        return command.ExecuteScalar();
     }
 
     private static string Explain(Exception exception, string directory) => exception switch
@@ -140,6 +205,11 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
             $"The data directory '{directory}' is in use by another process. Stop it, or give this silo another directory.",
         SqliteException { SqliteErrorCode: 26 } =>
             $"'{Path.Combine(directory, FileName)}' is not the database of a node. Name another directory.",
+
+        // SQLite reports a failed read and a malformed page with the same code.
+        SqliteException { SqliteErrorCode: 1 or 10 or SqliteCorrupt } =>
+            $"The membership data in '{directory}' cannot be read: {exception.Message} Check the disk and start the silo again. "
+            + $"If the error recurs, the data is damaged. {RegisterVotesCodec.ReplaceAdvice}",
         _ => $"The data directory '{directory}' cannot be created or written: {exception.Message} "
             + "Give the silo's user write permission there, or name another directory.",
     };

@@ -212,7 +212,7 @@ public sealed class DataDirectoryTests : IDisposable
     [InlineData("PRAGMA application_id=7", "is not the database of a node")]
     [InlineData("UPDATE record SET value = CAST('AAAAAAAAAAAAAAAA' AS BLOB) WHERE name = 'identity/node'", "record(name 'identity/node')")]
     [InlineData("UPDATE record SET checksum = checksum + 1 WHERE name = 'identity/cluster'", "record(name 'identity/cluster')")]
-    [InlineData("DELETE FROM record WHERE name = 'identity/node'", "the node's identity, of the journal in")]
+    [InlineData("DELETE FROM record WHERE name = 'identity/node'", "the node's identity, is missing")]
     public async Task Open_UntrustedDatabase_IsRefusedWithTheReason(string change, string reason)
     {
         await using (var open = new OpenJournal(_scratch.Path))
