@@ -24,13 +24,15 @@ var table = new Option<bool>("--injected-bugs") { Description = "Prints which ch
 // Help lists every alias of an option, so the hidden alias is an option of its own.
 var tableAlias = new Option<bool>("--sabotage") { Hidden = true };
 var limited = new Option<bool>("--limited") { Description = "Gives every seed limited bandwidth and memory, not one in 20" };
+var damaged = new Option<bool>("--damaged") { Description = "Damages the disks of every seed several times a second" };
 var hashes = new Option<long?>("--hashes") { Description = "Prints the trace hashes of this many seeds, equal in every build" };
 var behind = new Option<long?>("--behind") { Description = "Measures how nodes catch up from this many slots behind" };
 var crashes = new Option<bool>("--crashes") { Description = "Injects a crash at every step of a short schedule" };
 var history = new Option<long?>("--history") { Description = "Measures the bytes per retained revision over this many writes" };
 var command = new RootCommand("Simulates a cluster in virtual time. Exits with 1 if a check fails.")
 {
-    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, limited, hashes, behind, crashes, history,
+    seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, limited, damaged, hashes, behind, crashes,
+    history,
 };
 command.SetAction(Run);
 var parsed = command.Parse(args);
@@ -75,7 +77,15 @@ int Sweep(ParseResult given)
         one => SimRun.Run(one, bug, options: OptionsOf(one, given))).Run() ? 0 : 1;
 }
 
-SimOptions? OptionsOf(ulong one, ParseResult given) => given.GetValue(limited) ? SimOptions.DrawLimitedResources(new(one)) : null;
+SimOptions? OptionsOf(ulong one, ParseResult given)
+{
+    if (given.GetValue(damaged))
+    {
+        return SimOptions.DamagedDisks;
+    }
+
+    return given.GetValue(limited) ? SimOptions.DrawLimitedResources(new(one)) : null;
+}
 
 static IEnumerable<string> Behind(long slots)
 {

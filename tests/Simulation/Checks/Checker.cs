@@ -50,6 +50,16 @@ internal sealed class Checker
 
     public void Acknowledge(long revision) => Acknowledged = Math.Max(Acknowledged, revision);
 
+    /// <summary>Gets the number of snapshots that were requested to repair a disk.</summary>
+    public int Repairs { get; private set; }
+
+    /// <summary>Records such a snapshot.</summary>
+    public void RepairRequested(Revision revision)
+    {
+        Repairs++;
+        _kept.RepairedTo = Math.Max(_kept.RepairedTo, revision.Value);
+    }
+
     /// <summary>Returns the size of the decided batches after a slot.</summary>
     public long LogBytesAfter(Slot slot) => _slots.Skip((int)slot.Value + 1).Sum(decided => (long)decided.Batch.Length);
 

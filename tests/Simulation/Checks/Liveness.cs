@@ -17,6 +17,7 @@ internal sealed class Liveness(World world, Operator @operator)
 
     public void Check(long boundUs)
     {
+        Await(boundUs, "all disks are repaired", () => world.Nodes.All(node => node.Gone || node.Disk.LatentDamage is null));
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
         EndLeases(boundUs);

@@ -18,14 +18,18 @@ internal sealed class Votes
             acceptor.Promised >= voter.Answered,
             "promise", $"node {node.Index} restarted with promise {acceptor.Promised}, but had promised {voter.Answered}");
         voter.Promised = acceptor.Promised;
-        while (voter.Accepted.Count > 0 && voter.Accepted.GetKeyAtIndex(0) <= acceptor.Log.TruncatedTo)
+
+        // A rebuilding node may lack decided votes. It does not vote until a snapshot covers them.
+        var isRebuilding = node.Replica.IsRebuilding;
+        var coveredTo = isRebuilding ? Slot.Max(persisted.DecidedTo, acceptor.Log.TruncatedTo) : acceptor.Log.TruncatedTo;
+        while (voter.Accepted.Count > 0 && voter.Accepted.GetKeyAtIndex(0) <= coveredTo)
         {
             voter.Accepted.RemoveAt(0);
         }
 
         // Only the vote of an applied slot may be released from memory, and the journal must still hold it.
         SimFailure.Require(
-            acceptor.Log.ReleasedTo <= node.Replica.Applied,
+            acceptor.Log.ReleasedTo <= (isRebuilding ? coveredTo : node.Replica.Applied),
             "vote", $"node {node.Index} restarted with slot {acceptor.Log.ReleasedTo} released but not applied");
         var journal = persisted.Entries.ToDictionary(entry => entry.Slot);
         voter.Restored = [.. journal.Values];
@@ -77,6 +81,9 @@ internal sealed class Votes
 
     public void Answered(SimNode node, Message reply)
     {
+        SimFailure.Require(
+            reply is not (Promise or Accepted) || node.Disk.StartupDamage is null,
+            "repair", $"node {node.Index} voted before it had repaired {node.Disk.StartupDamage}");
         if (reply is Promise promise)
         {
             Drawn(node, promise.Ballot);

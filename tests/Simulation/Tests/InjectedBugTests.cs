@@ -37,6 +37,13 @@ public class InjectedBugTests
     [InlineData(nameof(InjectedBug.WatchResumesOneLate), 20)]
     [InlineData(nameof(InjectedBug.TornRecordRead), 100)]
     [InlineData(nameof(InjectedBug.ChecksumsIgnored), 200)]
+    [InlineData(nameof(InjectedBug.BoundIgnored), 100, 1, "vote")]
+    [InlineData(nameof(InjectedBug.BoundWrittenBeforeSync), 20, 1, "false alarm")]
+    [InlineData(nameof(InjectedBug.DamagedVoteSkipped), 100, 1, "vote")]
+    [InlineData(nameof(InjectedBug.HoleLowersDecidedMark), 20, 1, "vote")]
+    [InlineData(nameof(InjectedBug.RepairReportedBeforeSync), 100, 1, "repair")]
+    [InlineData(nameof(InjectedBug.RepairSavesOlderSnapshot), 200, 1, "invariant")]
+    [InlineData(nameof(InjectedBug.DamageNotReported), 50, 1, "liveness")]
     [InlineData(nameof(InjectedBug.AcceptMarksOwnSlotDecided), 20)]
     [InlineData(nameof(InjectedBug.JournalReturnsUndecided), 100)]
     [InlineData(nameof(InjectedBug.SnapshotOfNewestState), 50)]
@@ -65,14 +72,14 @@ public class InjectedBugTests
     [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), 50)]
     [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), 50)]
     [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), 200)]
-    public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1)
+    public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1, string? check = null)
     {
         var bug = Enum.Parse<InjectedBug>(name);
         var order = Enumerable.Range(1, seeds).OrderBy(seed => seed < firstSeed);
 
-        var isCaught = order.Any(seed => SimRun.Run((ulong)seed, bug).Failure is not null);
+        var isCaught = order.Any(seed => SimRun.Run((ulong)seed, bug).Check is { } failed && failed == (check ?? failed));
 
-        Assert.True(isCaught, $"no check caught {bug} in seeds 1 to {seeds}");
+        Assert.True(isCaught, $"{check ?? "every check"} missed {bug} in seeds 1 to {seeds}");
     }
 
     [Fact]

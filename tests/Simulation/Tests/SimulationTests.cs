@@ -36,6 +36,16 @@ public class SimulationTests
         Assert.Contains(results, result => result is { Moves: > 0, Transfers: > 0 });
     }
 
+    /// <summary>The workload that exposes the injected bugs of disk repair must pass without them.</summary>
+    [Fact]
+    public void Replica_DamagedDisks_RepairsThemAndLosesNothing()
+    {
+        var results = Enumerable.Range(1, 20).Select(seed => SimRun.Run((ulong)seed, options: SimOptions.DamagedDisks)).ToList();
+
+        Assert.All(results, result => Assert.Null(result.Failure ?? result.Undecided));
+        Assert.Contains(results, result => result.Repairs >= 3);
+    }
+
     /// <summary>The workload that exposes the injected bugs of flow control must pass without them.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

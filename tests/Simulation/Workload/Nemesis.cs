@@ -13,11 +13,13 @@ internal sealed class Nemesis
     private readonly World _world;
     private readonly DeterministicRandom _random;
     private readonly Operator _operator;
+    private readonly BitRot _rot;
     private readonly List<Action<SimNode>> _faults = [];
 
     public Nemesis(World world, DeterministicRandom random, Operator @operator)
     {
         (_world, _random, _operator) = (world, random, @operator);
+        _rot = new BitRot(world, random);
         var options = world.Options;
         Enable(options.Crashes, Crash);
         Enable(options.Freezes, Freeze);
@@ -32,7 +34,7 @@ internal sealed class Nemesis
         Enable(options.ClockStalls, node => node.StallClock(_random.Between(ShortestStallUs, LongestStallUs)));
         Enable(options.Retreats, SuspendEligibility);
         Enable(options.Wipes, Wipe);
-        Enable(options.FlippedBits, FlipBit);
+        Enable(options.FlippedBits, DamageDisk);
         Enable(options.Upgrades, Upgrade);
         Enable(options.HangUps, world.HangUps.Mistake);
         Enable(options.Reconfigurations, Reconfigure);
@@ -285,16 +287,31 @@ internal sealed class Nemesis
         }
     }
 
-    /// <summary>Crashes a node and corrupts its disk, so that it cannot restart.</summary>
-    private void FlipBit(SimNode node)
+    private void DamageDisk(SimNode node)
     {
-        if (!CanLoseDisk(node) || !node.IsUp)
+        if (CanLoseDisk(node) && node.IsUp && _random.Chance(400))
         {
+            DamageAnything(node);
             return;
         }
 
+        // Sometimes all nodes are damaged and restart together, so that they must repair each other without a leader.
+        var restarts = _random.Chance(600);
+        foreach (var one in _random.Chance(300) ? _world.Nodes.ToList() : [node])
+        {
+            if (_rot.TryDamage(one) && restarts)
+            {
+                CrashOne(one);
+            }
+        }
+    }
+
+    /// <summary>Crashes a node and corrupts its disk, possibly so that it cannot restart.</summary>
+    private void DamageAnything(SimNode node)
+    {
         node.Crash();
-        _world.Trace.Add("flip", node.Index, detail: node.Disk.FlipBit() ? 1L : 0L);
+        _world.Trace.Add("flip", node.Index);
+        node.Disk.DamageAnything();
         node.Restart();
         if (node.Gone)
         {
@@ -334,5 +351,6 @@ internal sealed class Nemesis
     }
 
     private bool CanLoseDisk(SimNode node) =>
-        !node.Gone && _operator.CanLose(node) && _world.Nodes.Count <= 12 && _world.Nodes.Count(one => !one.Gone && one.HasState) >= 3;
+        !node.Gone && _rot.IsRepaired && _operator.CanLose(node) && _world.Nodes.Count <= 12
+        && _world.Nodes.Count(one => !one.Gone && one.HasState) >= 3;
 }

@@ -15,12 +15,10 @@ internal enum JournalUnit
     Sync,
 }
 
-/// <content>Data loss and corruption.</content>
+/// <content>Crashes, and the replacement of the whole disk.</content>
 internal sealed partial class Disk
 {
     private int _tornAt = -1;
-    private bool _badRecord;
-    private bool _badSnapshot;
     private (DiskContent Content, IReadOnlyList<byte[]>? Snapshot, Slot SnapshotSlot)? _old;
 
     /// <summary>Simulates a power failure: a prefix of the unsynced writes may survive, followed by a torn record.</summary>
@@ -51,35 +49,6 @@ internal sealed partial class Disk
         _writes.RemoveRange(kept, _writes.Count - kept);
     }
 
-    /// <summary>Silently flips a bit in the snapshot or in a journal record.</summary>
-    /// <returns>False if there is nothing to corrupt.</returns>
-    public bool FlipBit()
-    {
-        Settle();
-        if (Snapshot is not null && world.InjectedBug != InjectedBug.ChecksumsIgnored && random.Chance(500))
-        {
-            Snapshot = Damage.FlipBit(Snapshot, random);
-            _badSnapshot = true;
-            return true;
-        }
-
-        if (_settled.Entries.Count > 0 && random.Chance(800))
-        {
-            var entry = random.Pick([.. _settled.Entries.Values]);
-            var batch = entry.Batch.Length == 0 ? [1] : Damage.FlipBit([entry.Batch], random)[0];
-            _settled.Entries[entry.Slot] = entry with { Batch = batch };
-            return _badRecord = true;
-        }
-
-        if (_settled.Promised is { Round: > 0 } promised)
-        {
-            _settled.Promised = promised with { Round = promised.Round ^ (1L << (int)random.Between(0, 3)) };
-            return _badRecord = true;
-        }
-
-        return false;
-    }
-
     /// <summary>Plants a forged promise before the node's first start.</summary>
     public void Forge(Ballot promised) => _settled.Promised = promised;
 
@@ -89,6 +58,10 @@ internal sealed partial class Disk
         _writes.Clear();
         (_settled, _durable, _tornAt) = (new(), 0, -1);
         (Snapshot, SnapshotSlot) = (null, new(-1));
+        _bound = new();
+        _staleBound = new();
+        _badSlots.Clear();
+        IsSnapshotBad = false;
     }
 
     /// <summary>Rolls the disk back to its state at the last start.</summary>

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Simulation;
 
 /// <summary>
 /// One node's disk: a journal whose unsynced tail is lost in a crash, and a base snapshot that is replaced atomically. The faults
-/// are in Disk.Faults.cs.
+/// are in Disk.Faults.cs and Disk.Damage.cs.
 /// </summary>
 internal sealed partial class Disk(World world, SimNode node, DeterministicRandom random)
 {
@@ -71,6 +71,10 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 
             _writes.Add(write);
             UnsyncedBytes += SizeOf(write);
+            if (world.InjectedBug == InjectedBug.BoundWrittenBeforeSync)
+            {
+                _bound.Add(write);
+            }
         }
 
         if (writes.Count > 0)
@@ -98,49 +102,57 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
 
     public void SaveSnapshot(Slot slot, IReadOnlyList<byte[]> chunks)
     {
-        if (slot > SnapshotSlot)
+        if (slot < SnapshotSlot && world.InjectedBug != InjectedBug.RepairSavesOlderSnapshot)
         {
-            (SnapshotSlot, Snapshot) = (slot, chunks);
+            return;
+        }
+
+        (SnapshotSlot, Snapshot) = (slot, chunks);
+        IsSnapshotBad = false;
+        if (StartupDamage?.Slot <= slot)
+        {
+            StartupDamage = null;
         }
     }
 
     /// <summary>Loads the disk as a starting node does.</summary>
-    /// <returns>False on a checksum mismatch, in which case the node must not start.</returns>
+    /// <returns>False if a promise or an undecided vote is lost, in which case the node must not start.</returns>
     public bool TryLoad([NotNullWhen(true)] out PersistedState? journal, out StoreSnapshot? snapshot)
     {
         Settle();
         (journal, snapshot) = (null, null);
-        if (_badRecord && world.InjectedBug != InjectedBug.ChecksumsIgnored)
+        if (!Verify())
         {
-            return false;
-        }
-
-        if (_badSnapshot)
-        {
-            Damage.RequireRefused(Snapshot!);
             return false;
         }
 
         _old = world.InjectedBug == InjectedBug.StaleDiskRestored ? (_settled.Copy(), Snapshot, SnapshotSlot) : null;
-        snapshot = Snapshot is null ? null : SnapshotCodec.Decode(Snapshot);
+        snapshot = Snapshot is null || IsSnapshotBad ? null : SnapshotCodec.Decode(Snapshot);
         var decided = world.InjectedBug == InjectedBug.AcceptedIsDecidedAtRestart && _settled.Entries.Count > 0
             ? _settled.Entries.Last().Key
             : _settled.DecidedTo;
+        if (world.InjectedBug == InjectedBug.HoleLowersDecidedMark && LatentDamage is { IsSnapshot: false })
+        {
+            decided = SnapshotSlot;
+        }
+
         journal = new(world.InjectedBug switch
         {
             InjectedBug.PromiseLostAtRestart => Ballot.Zero,
             InjectedBug.BallotReusedAtRestart when _settled.Promised.Node == node.Id =>
                 _settled.Promised with { Round = _settled.Promised.Round - 1 },
             _ => _settled.Promised,
-        }, _settled.TruncatedTo, decided, [.. _settled.Entries.Values]);
+        }, _settled.TruncatedTo, decided, [.. _settled.Entries.Values.Where(entry => !_badSlots.Contains(entry.Slot))])
+        {
+            DamagedSnapshot = IsSnapshotBad ? SnapshotSlot : null,
+        };
         return true;
     }
 
     /// <summary>Reads the journal as a running node does: a consistent view of durable entries.</summary>
     public AcceptedEntry[] ReadDecided(JournalRead wanted)
     {
-        var durable = _settled.Copy();
-        _writes.GetRange(0, _durable).ForEach(durable.Fold);
+        var durable = ReadDurable();
 
         // A journal eventually syncs writes even if no caller waits for them.
         StartSync();
@@ -151,6 +163,12 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         var bytes = 0;
         for (var slot = wanted.From; wanted.From > durable.TruncatedTo && slot <= to && durable.Entries.TryGetValue(slot, out var entry); slot = slot.Next)
         {
+            if (_badSlots.Contains(slot))
+            {
+                node.ReportDamage(new(slot, IsSnapshot: false));
+                break;
+            }
+
             bytes += entry.Batch.Length;
             if (page.Count > 0 && bytes > wanted.MaxBytes)
             {
@@ -168,6 +186,13 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         _writes.OfType<AcceptWrite>().LastOrDefault(write => write.Entry.Slot == slot)?.Entry ?? _settled.Entries.GetValueOrDefault(slot);
 
     private static int SizeOf(JournalWrite write) => write is AcceptWrite accept ? accept.Entry.Batch.Length : 0;
+
+    private DiskContent ReadDurable()
+    {
+        var durable = _settled.Copy();
+        _writes.GetRange(0, _durable).ForEach(durable.Fold);
+        return durable;
+    }
 
     /// <summary>Syncs writes that no caller waits for before they become a backlog, as the runtime's journal does.</summary>
     private void SyncBacklog()
@@ -210,6 +235,7 @@ internal sealed partial class Disk(World world, SimNode node, DeterministicRando
         for (; _durable < _covers; _durable++)
         {
             UnsyncedBytes -= SizeOf(_writes[_durable]);
+            _bound.Add(_writes[_durable]);
         }
 
         if (!world.DiesAt(node, "synced"))

@@ -85,6 +85,27 @@ internal enum InjectedBug
     /// <summary>The loader ignores record checksums.</summary>
     ChecksumsIgnored,
 
+    /// <summary>The loader does not compare the journal with its lower bound.</summary>
+    BoundIgnored,
+
+    /// <summary>The lower bound includes writes that are not synced yet.</summary>
+    BoundWrittenBeforeSync,
+
+    /// <summary>The loader omits a damaged undecided vote, as it does a decided entry.</summary>
+    DamagedVoteSkipped,
+
+    /// <summary>A node with a hole below its decided mark treats those slots as undecided, and votes.</summary>
+    HoleLowersDecidedMark,
+
+    /// <summary>A node that started with damage votes before its new snapshot is durable.</summary>
+    RepairReportedBeforeSync,
+
+    /// <summary>A damaged snapshot is replaced by a peer's, even if that is below the local truncation mark.</summary>
+    RepairSavesOlderSnapshot,
+
+    /// <summary>A running node neither scrubs nor reports a failed read.</summary>
+    DamageNotReported,
+
     /// <summary>An Accept announces its own slot as decided.</summary>
     AcceptMarksOwnSlotDecided,
 

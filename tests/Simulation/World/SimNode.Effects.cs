@@ -81,8 +81,15 @@ internal sealed partial class SimNode : IReplicaHost
 
     void IReplicaHost.FetchSnapshot(NodeId source) => RunLater(0, () => Transfers.Fetch(source));
 
-    void IReplicaHost.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
+    void IReplicaHost.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
+    {
+        if (Replica?.Damage is not null)
+        {
+            _world.Checker.RepairRequested(state.Revision);
+        }
+
         RunLater(0, () => Transfers.Save(state, configurations));
+    }
 
     void IReplicaHost.WakeAt(long atMs) => RunLater(Math.Max(0, atMs - NowMs) * 1000, _tick);
 

@@ -255,6 +255,15 @@ internal sealed partial class SimNode
     /// <summary>Reports that another node is copying this node's snapshot.</summary>
     public void RetainLog(SimNode reader, Slot slot) => Replica!.RetainLog(reader.Id, slot, NowMs);
 
+    /// <summary>Reports damaged decided data after the delay in which the runtime's journal verifies itself.</summary>
+    public void ReportDamage(DamagedData damage)
+    {
+        if (_world.InjectedBug != InjectedBug.DamageNotReported)
+        {
+            RunLater(_random.Between(0, 200_000), () => Replica!.OnDamaged(damage));
+        }
+    }
+
     /// <summary>Reports that a peer is unreachable, as if its process had exited.</summary>
     public void NotifyPeerExit(SimNode ended)
     {

@@ -50,6 +50,22 @@ internal sealed record SimOptions
         Stores = 7,
     };
 
+    /// <summary>Gets a cluster whose disks are damaged several times a second.</summary>
+    public static SimOptions DamagedDisks { get; } = IdleCluster with
+    {
+        InitialVoters = 3,
+        Clients = 2,
+        Readers = 1,
+        ThinkUs = 20_000,
+        DurationUs = 5_000_000,
+        FaultGapUs = 200_000,
+        History = 20,
+        SnapshotSlots = 20,
+        FetchBytes = 500,
+        Crashes = true,
+        FlippedBits = true,
+    };
+
     public int InitialVoters { get; init; }
 
     public int Spares { get; init; }

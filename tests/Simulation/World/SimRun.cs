@@ -14,6 +14,9 @@ internal sealed record SimResult(
     /// <summary>Gets the number of leadership transfers that were offered.</summary>
     public int Transfers { get; init; }
 
+    /// <summary>Gets the number of snapshots that were requested to repair a disk.</summary>
+    public int Repairs { get; init; }
+
     /// <summary>Gets why the linearizability search reached no verdict, or null if it reached one or did not run.</summary>
     public string? Undecided { get; init; }
 }
@@ -35,6 +38,7 @@ internal static class SimRun
         {
             InjectedBug.HeartbeatIntervalNotAnnounced => SimOptions.IdleCluster,
             InjectedBug.LeaseCountedFromReply => SimOptions.UnreliableTenants,
+            >= InjectedBug.ChecksumsIgnored and <= InjectedBug.DamageNotReported => SimOptions.DamagedDisks,
             InjectedBug.PolicyDiffersByNode => SimOptions.Rebalancing,
             InjectedBug.SendQueueNotCounted or InjectedBug.EveryPageFetchesAnother or InjectedBug.LogNotRetainedForCopy
                 or InjectedBug.DiskBacklogIgnored or InjectedBug.HungDiskNotReported =>
@@ -73,6 +77,7 @@ internal static class SimRun
         {
             Moves = world?.Checker.Rebalancing.Moves ?? 0,
             Transfers = world?.Checker.Rebalancing.Offers ?? 0,
+            Repairs = world?.Checker.Repairs ?? 0,
             Undecided = undecided,
         };
     }

@@ -32,6 +32,11 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
 
         // The bytes are encoded on demand, as the runtime does outside the store.
         var slot = state.Slot;
+        if (world.InjectedBug == InjectedBug.RepairReportedBeforeSync && node.Replica!.IsRebuilding)
+        {
+            node.Step((replica, nowMs, effects) => replica.SnapshotSaved(slot, nowMs, effects));
+        }
+
         var encoded = SnapshotCodec.Encode(state, configurations, EncodedChunkBytes);
         node.RunLater(random.Between(100, 20_000 + world.Options.SyncMaxUs), () =>
         {
@@ -73,6 +78,13 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
         {
             if (!source.IsUp || source.Frozen || source.Disk.Snapshot is not { } chunks || Cut(source))
             {
+                Fail();
+                return;
+            }
+
+            if (source.Disk.IsSnapshotBad)
+            {
+                source.ReportDamage(new(source.Disk.SnapshotSlot, IsSnapshot: true));
                 Fail();
                 return;
             }
@@ -129,7 +141,8 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
                 return;
             }
 
-            if (world.Options.UnloadsBeforeInstall)
+            var isRebuilding = node.Replica!.IsRebuilding;
+            if (world.Options.UnloadsBeforeInstall || isRebuilding)
             {
                 node.Step((replica, now, effects) => replica.Unload(slot, now, effects));
             }
@@ -150,7 +163,11 @@ internal sealed class SnapshotHost(World world, SimNode node, DeterministicRando
                     return;
                 }
 
-                node.Disk.SaveSnapshot(snapshot.Slot, got);
+                if (!isRebuilding || world.InjectedBug == InjectedBug.RepairSavesOlderSnapshot)
+                {
+                    node.Disk.SaveSnapshot(snapshot.Slot, got);
+                }
+
                 if (world.DiesAt(node, "install saved"))
                 {
                     return;
