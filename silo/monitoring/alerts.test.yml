@@ -166,3 +166,28 @@ tests:
             exp_annotations:
               summary: "The certificate of db1 expires within 14 days."
               description: "Replace the file, which reloads automatically."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_disk_damaged{instance="db1"}', values: 1+0x90 }
+      - { series: 'doozer_disk_damaged{instance="db2"}', values: 0+0x90 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerDiskDamaged
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: db1 }
+            exp_annotations:
+              summary: "The journal of db1 has damage that is not repaired."
+              description: "Run 'doozer status', which names the remedy."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_disk_repairs{instance="db1"}', values: 1+0x90 }
+      - { series: 'doozer_disk_repairs{instance="db2"}', values: 0+0x90 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerDiskRepaired
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 has repaired damaged data."
+              description: "Nothing was lost. Check the disk, and replace it if repairs recur."
+      - { eval_time: 70m, alertname: DoozerDiskRepaired, exp_alerts: [] }

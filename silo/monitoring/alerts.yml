@@ -51,6 +51,20 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow, full or failing."
           description: "Free space, or replace the disk."
+      - alert: DoozerDiskDamaged
+        expr: doozer_disk_damaged == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The journal of {{ $labels.instance }} has damage that is not repaired."
+          description: "Run 'doozer status', which names the remedy."
+      # A repair at startup precedes the first scrape, so increase() would miss it.
+      - alert: DoozerDiskRepaired
+        expr: doozer_disk_repairs > 0 unless doozer_disk_repairs == doozer_disk_repairs offset 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged data."
+          description: "Nothing was lost. Check the disk, and replace it if repairs recur."
       - alert: DoozerDiskAlmostFull
         expr: doozer_disk_free_bytes < 256 * 1024 * 1024
         for: 5m
