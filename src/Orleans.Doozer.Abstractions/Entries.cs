@@ -1,4 +1,6 @@
+using System.Runtime.Serialization;
 using System.Text;
+using Newtonsoft.Json;
 
 namespace Orleans.Doozer;
 
@@ -8,9 +10,12 @@ namespace Orleans.Doozer;
 /// <param name="Revision">The revision of the last change, which the writer can use as a fencing token.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.Entry")]
 public sealed record DoozerEntry(
-    [property: Id(0)] string Path, [property: Id(1)] ReadOnlyMemory<byte> Value, [property: Id(2)] Revision Revision)
+    [property: Id(0)] string Path,
+    [property: Id(1), JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Value,
+    [property: Id(2)] Revision Revision)
 {
     /// <summary>Gets the value decoded as UTF-8.</summary>
+    [IgnoreDataMember]
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
     /// <summary>
@@ -102,11 +107,12 @@ public enum DoozerEventKind
 public sealed record DoozerEvent(
     [property: Id(0)] DoozerEventKind Kind,
     [property: Id(1)] string Path,
-    [property: Id(2)] ReadOnlyMemory<byte> Value,
+    [property: Id(2), JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Value,
     [property: Id(3)] Revision Revision,
     [property: Id(4)] DoozerEntry? Previous)
 {
     /// <summary>Gets the value after the change, decoded as UTF-8.</summary>
+    [IgnoreDataMember]
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
     /// <summary>Gets the time of the change (<see cref="DoozerEntry.Time"/>).</summary>

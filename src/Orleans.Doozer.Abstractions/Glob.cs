@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Orleans.Doozer;
@@ -19,9 +20,12 @@ public sealed class Glob
     private readonly ulong[] _staysAny;     // states that consume any character and stay: "**"
     private readonly int _final;
 
-    private Glob(string pattern)
+    /// <summary>Creates a glob for a serializer. Use <see cref="Parse"/>, which also limits the length.</summary>
+    /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public Glob(string pattern)
     {
-        Pattern = pattern;
+        Pattern = IsValid(pattern, int.MaxValue) ? pattern : throw InvalidPattern(pattern);
         IsLiteral = !pattern.AsSpan().ContainsAny('*', '?');
 
         // A literal path needs no automaton, which matters when 100,000 paths are watched.
@@ -65,30 +69,13 @@ public sealed class Glob
 
     /// <summary>Compiles a pattern.</summary>
     /// <exception cref="DoozerBadPathException">The pattern is invalid.</exception>
-    public static Glob Parse(string pattern) => TryParse(pattern, out var glob)
-        ? glob
-        : throw new DoozerBadPathException($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
+    public static Glob Parse(string pattern) => TryParse(pattern, out var glob) ? glob : throw InvalidPattern(pattern);
 
     /// <summary>Compiles a pattern, or returns false if it is invalid.</summary>
     public static bool TryParse(string? pattern, [NotNullWhen(true)] out Glob? glob, int maxLength = DoozerPath.DefaultMaxLength)
     {
-        glob = null;
-        if (string.IsNullOrEmpty(pattern) || pattern[0] != '/' || pattern.Length > maxLength)
-        {
-            return false;
-        }
-
-        for (var i = 1; i < pattern.Length; i++)
-        {
-            var slash = pattern[i] == '/';
-            if (slash ? pattern[i - 1] == '/' || i == pattern.Length - 1 : !IsGlobCharacter(pattern[i]))
-            {
-                return false;
-            }
-        }
-
-        glob = new Glob(pattern);
-        return true;
+        glob = IsValid(pattern, maxLength) ? new Glob(pattern) : null;
+        return glob is not null;
     }
 
     /// <summary>Determines whether the entire <paramref name="path"/> matches.</summary>
@@ -139,6 +126,28 @@ public sealed class Glob
 
     /// <inheritdoc/>
     public override string ToString() => Pattern;
+
+    private static DoozerBadPathException InvalidPattern(string? pattern) =>
+        new($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
+
+    private static bool IsValid([NotNullWhen(true)] string? pattern, int maxLength)
+    {
+        if (string.IsNullOrEmpty(pattern) || pattern[0] != '/' || pattern.Length > maxLength)
+        {
+            return false;
+        }
+
+        for (var i = 1; i < pattern.Length; i++)
+        {
+            var slash = pattern[i] == '/';
+            if (slash ? pattern[i - 1] == '/' || i == pattern.Length - 1 : !IsGlobCharacter(pattern[i]))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>Gets the number of 64-bit words in the automaton's state set, or 0 for a literal.</summary>
     internal int StateWords => _words;

@@ -1,3 +1,6 @@
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -21,12 +24,14 @@ public readonly record struct Revision([property: Id(0)] long Value) : IComparab
     public static Revision Directory => new(-2);
 
     /// <summary>Gets the revision after this one.</summary>
+    [JsonIgnore, IgnoreDataMember]
     public Revision Next => new(Value + 1);
 
     /// <summary>Returns the later of two revisions.</summary>
     public static Revision Max(Revision left, Revision right) => left > right ? left : right;
 
     /// <summary>Gets whether this is the revision of an existing file.</summary>
+    [JsonIgnore, IgnoreDataMember]
     public bool IsFile => Value > 0;
 
     /// <inheritdoc/>

@@ -8,7 +8,8 @@ namespace Orleans.Doozer;
 /// <param name="Value">The value.</param>
 /// <param name="Revision">The file's revision, to pass as the expected revision of a compare-and-set.</param>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed record DoozerValue<T>(T Value, Revision Revision);
+[GenerateSerializer, Alias("doozer.Value`1")]
+public sealed record DoozerValue<T>([property: Id(0)] T Value, [property: Id(1)] Revision Revision);
 
 /// <summary>Reads and writes values as text and JSON.</summary>
 public static class ValueExtensions

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer.Consensus;
 
@@ -18,6 +19,7 @@ public readonly record struct NodeId : IComparable<NodeId>
     [Id(0)]
     private readonly string? _value;
 
+    [JsonConstructor, Newtonsoft.Json.JsonConstructor]
     private NodeId(string value) => _value = value;
 
     /// <summary>Gets the empty id, which sorts before all others.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Newtonsoft.Json;
 
 namespace Orleans.Doozer;
 
@@ -6,9 +7,32 @@ namespace Orleans.Doozer;
 /// <param name="Revision">The revision.</param>
 /// <param name="Files">The files by their paths, in byte order.</param>
 /// <param name="Changes">The changes since the previous state, or since an empty state if this is the first one.</param>
+[GenerateSerializer(IncludePrimaryConstructorParameters = false), Immutable, Alias("doozer.State")]
 public sealed record DoozerState(
-    Revision Revision, ImmutableSortedDictionary<string, DoozerEntry> Files, IReadOnlyList<DoozerEvent> Changes)
+    [property: Id(0)] Revision Revision, ImmutableSortedDictionary<string, DoozerEntry> Files, IReadOnlyList<DoozerEvent> Changes)
 {
+    // JSON does not record a dictionary's comparer, so a deserialized one would be ordered by culture.
+    [Id(1)]
+    private readonly ImmutableSortedDictionary<string, DoozerEntry> _files = Files?.WithComparers(StringComparer.Ordinal)!;
+
+    [Id(2)]
+    private readonly IReadOnlyList<DoozerEvent> _changes = SerializableList.From(Changes);
+
+    /// <summary>Gets the files by their paths, in byte order.</summary>
+    [JsonProperty(IsReference = false, TypeNameHandling = TypeNameHandling.None)]
+    public ImmutableSortedDictionary<string, DoozerEntry> Files
+    {
+        get => _files;
+        init => _files = value?.WithComparers(StringComparer.Ordinal)!;
+    }
+
+    /// <summary>Gets the changes since the previous state, or since an empty state if this is the first one.</summary>
+    public IReadOnlyList<DoozerEvent> Changes
+    {
+        get => _changes;
+        init => _changes = SerializableList.From(value);
+    }
+
     internal static DoozerState Empty { get; } =
         new(Revision.Missing, ImmutableSortedDictionary.Create<string, DoozerEntry>(StringComparer.Ordinal), []);
 

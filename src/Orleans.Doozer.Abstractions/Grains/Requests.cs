@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Orleans.Doozer.Grains;
 
 /// <summary>
@@ -15,11 +17,14 @@ public readonly record struct RequestId(
     [property: Id(0)] Guid Client, [property: Id(1)] long Sequence, [property: Id(2)] long Since);
 
 /// <summary>A client's write. The receiving node validates and batches it, forwards it to the leader, and retries.</summary>
-/// <param name="Id">The id, which is the same for all retries.</param>
+/// <param name="Id">
+/// The id, which is the same for all retries. With <c>default</c>, the node assigns one, so a repeated call is a new write.
+/// </param>
 /// <param name="Transaction">The conditions and changes.</param>
 /// <param name="Read">Paths to read immediately afterward, whether or not the conditions held; null for none.</param>
 /// <param name="By">The caller, for the audit log. Required only for changes to the cluster's own files.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.WriteRequest")]
+[method: JsonConstructor, Newtonsoft.Json.JsonConstructor]
 public sealed record WriteRequest(
     [property: Id(0)] RequestId Id, [property: Id(1)] DoozerTransaction Transaction, [property: Id(2)] string[]? Read = null,
     [property: Id(3)] string? By = null)

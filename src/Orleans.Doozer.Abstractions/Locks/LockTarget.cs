@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -7,11 +9,52 @@ public sealed class LockTarget
 {
     private const int NumberLength = 17;
 
-    private LockTarget(string name, string path, string directory, string[] blocking, int places) =>
-        (Name, Path, Directory, BlockingDirectories, MaxHolders) = (name, path, directory, blocking, places);
+    /// <summary>Creates a target for a serializer. Use the static methods instead.</summary>
+    /// <exception cref="ArgumentException">The name is empty, or the number of places is less than 1.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public LockTarget(string name, bool isShared, int? places)
+        : this(name, isShared, places, mayBeEmpty: false)
+    {
+    }
+
+    private LockTarget(string name, bool isShared, int? places, bool mayBeEmpty)
+    {
+        Name = name;
+        Places = places;
+        if (places is { } count)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(count, 1, nameof(places));
+            Directory = Path = LockFile.SemaphorePathOf(name, mayBeEmpty);
+            BlockingDirectories = [Path];
+            return;
+        }
+
+        IsShared = isShared;
+        Path = LockFile.PathOf(name, mayBeEmpty);
+        var shared = LockQueueFiles.SharedBelow(Path);
+
+        // Released clients look for readers only in this directory. If a file does not fit there, a reader anywhere else would
+        // be invisible to their writers, so it queues as a writer.
+        if (isShared && shared.Length + NumberLength <= DoozerPath.DefaultMaxLength)
+        {
+            Directory = shared;
+            BlockingDirectories = [Path];
+        }
+        else
+        {
+            Directory = Path;
+            BlockingDirectories = [Path, shared];
+        }
+    }
 
     /// <summary>Gets the lock's name.</summary>
     public string Name { get; }
+
+    /// <summary>Gets whether this is the shared (reader) side of a lock.</summary>
+    public bool IsShared { get; }
+
+    /// <summary>Gets a semaphore's maximum number of concurrent holders, or null for a lock.</summary>
+    public int? Places { get; }
 
     /// <summary>Gets the directory that contains the lock's holders and waiters.</summary>
     public string Path { get; }
@@ -23,34 +66,20 @@ public sealed class LockTarget
     internal string[] BlockingDirectories { get; }
 
     /// <summary>Gets the maximum number of concurrent holders.</summary>
-    internal int MaxHolders { get; }
+    internal int MaxHolders => Places ?? 1;
 
     /// <summary>Identifies an exclusive lock. The name can be any text.</summary>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Exclusive(string name) => Exclusive(name, mayBeEmpty: false);
 
-    internal static LockTarget Exclusive(string name, bool mayBeEmpty)
-    {
-        var path = LockFile.PathOf(name, mayBeEmpty);
-        return new(name, path, path, [path, LockQueueFiles.SharedBelow(path)], 1);
-    }
+    internal static LockTarget Exclusive(string name, bool mayBeEmpty) => new(name, isShared: false, places: null, mayBeEmpty);
 
     /// <summary>Identifies the shared (reader) side of a lock. Shared holders exclude only the exclusive holder.</summary>
     /// <remarks>If the escaped name has 995 to 1,001 characters, shared holders also exclude each other.</remarks>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Shared(string name) => Shared(name, mayBeEmpty: false);
 
-    internal static LockTarget Shared(string name, bool mayBeEmpty)
-    {
-        var path = LockFile.PathOf(name, mayBeEmpty);
-        var shared = LockQueueFiles.SharedBelow(path);
-
-        // Released clients look for readers only in this directory. If a file does not fit there, a reader anywhere else would
-        // be invisible to their writers, so it queues as a writer.
-        return shared.Length + NumberLength <= DoozerPath.DefaultMaxLength
-            ? new(name, path, shared, [path], 1)
-            : Exclusive(name, mayBeEmpty);
-    }
+    internal static LockTarget Shared(string name, bool mayBeEmpty) => new(name, isShared: true, places: null, mayBeEmpty);
 
     /// <summary>
     /// Identifies a semaphore with at most <paramref name="places"/> concurrent holders. All callers must pass the same number.
@@ -60,12 +89,8 @@ public sealed class LockTarget
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static LockTarget Semaphore(string name, int places) => Semaphore(name, places, mayBeEmpty: false);
 
-    internal static LockTarget Semaphore(string name, int places, bool mayBeEmpty)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(places, 1);
-        var path = LockFile.SemaphorePathOf(name, mayBeEmpty);
-        return new(name, path, path, [path], places);
-    }
+    internal static LockTarget Semaphore(string name, int places, bool mayBeEmpty) =>
+        new(name, isShared: false, places, mayBeEmpty);
 
     /// <summary>Converts a name to the exclusive lock of that name.</summary>
     public static implicit operator LockTarget(string name) => Exclusive(name);

@@ -1,3 +1,5 @@
+using Newtonsoft.Json;
+
 namespace Orleans.Doozer;
 
 /// <summary>Specifies the kind of a condition on a file.</summary>
@@ -33,5 +35,5 @@ public sealed record DoozerCompare(
     [property: Id(0)] string Path,
     [property: Id(1)] CompareKind Kind,
     [property: Id(2)] Revision Revision = default,
-    [property: Id(3)] ReadOnlyMemory<byte> Value = default,
+    [property: Id(3), JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Value = default,
     [property: Id(4)] LeaseId Lease = default);

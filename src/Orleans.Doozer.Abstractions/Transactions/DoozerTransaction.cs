@@ -1,3 +1,5 @@
+using Newtonsoft.Json;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -42,18 +44,33 @@ public sealed record DoozerTransaction(
 /// <param name="Value">The value of a file; empty for a directory.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.Found")]
 public sealed record DoozerFound(
-    [property: Id(0)] string Path, [property: Id(1)] DoozerStat Stat, [property: Id(2)] ReadOnlyMemory<byte> Value);
+    [property: Id(0)] string Path,
+    [property: Id(1)] DoozerStat Stat,
+    [property: Id(2), JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Value);
 
 /// <summary>Contains the result of a transaction.</summary>
 /// <param name="Succeeded">Whether its conditions held.</param>
 /// <param name="Revision">The revision of its last change, or the store's revision if it changed nothing.</param>
 /// <param name="Found">The results of its reads, in request order.</param>
-public sealed record TransactionResult(bool Succeeded, Revision Revision, IReadOnlyList<DoozerFound> Found)
+[GenerateSerializer(IncludePrimaryConstructorParameters = false), Immutable, Alias("doozer.TransactionResult")]
+public sealed record TransactionResult(
+    [property: Id(0)] bool Succeeded, [property: Id(1)] Revision Revision, IReadOnlyList<DoozerFound> Found)
 {
+    [Id(2)]
+    private readonly IReadOnlyList<DoozerFound> _found = SerializableList.From(Found);
+
+    /// <summary>Gets the results of the transaction's reads, in request order.</summary>
+    public IReadOnlyList<DoozerFound> Found
+    {
+        get => _found;
+        init => _found = SerializableList.From(value);
+    }
+
     /// <summary>
     /// Gets the commit time by the store's clock (<see cref="IDoozer.GetTimeAsync"/>), or null while some nodes run a version
     /// that does not record times.
     /// </summary>
+    [Id(3)]
     public DateTimeOffset? Time { get; init; }
 
     /// <summary>Compares the outcome, revision and reads.</summary>

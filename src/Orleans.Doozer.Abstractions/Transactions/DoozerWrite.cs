@@ -1,3 +1,5 @@
+using Newtonsoft.Json;
+
 namespace Orleans.Doozer;
 
 /// <summary>Specifies the kind of a write.</summary>
@@ -27,7 +29,7 @@ public enum WriteKind
 public sealed record DoozerWrite(
     [property: Id(0)] WriteKind Kind,
     [property: Id(1)] string Path,
-    [property: Id(2)] ReadOnlyMemory<byte> Value = default,
+    [property: Id(2), JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Value = default,
     [property: Id(3)] LeaseId Lease = default)
 {
     /// <summary>Returns the path of the file that a <see cref="WriteKind.Append"/> created.</summary>
