@@ -9,7 +9,9 @@ namespace Orleans.Doozer;
 /// <param name="maxRequests">The maximum number of requests in a batch.</param>
 /// <param name="maxBytes">The size in bytes at which a batch is full. A larger request is sent alone.</param>
 /// <param name="sizeOf">Returns the size of a request in bytes.</param>
-/// <param name="send">Sends a batch. It must not block, and must ensure that <see cref="Complete"/> is called.</param>
+/// <param name="send">
+/// Sends a batch, in an empty execution context. It must not block, and must ensure that <see cref="Complete"/> is called.
+/// </param>
 /// <param name="time">Measures how long requests wait.</param>
 /// <param name="isLocal">Returns whether the receiver is in this process. Calls are then cheap, so batches do not wait.</param>
 internal sealed class RequestBatcher<T>(
@@ -44,7 +46,7 @@ internal sealed class RequestBatcher<T>(
             }
         }
 
-        send([request]);
+        SendAlone(request);
     }
 
     /// <summary>Records that <paramref name="count"/> sent requests were answered or abandoned.</summary>
@@ -58,6 +60,8 @@ internal sealed class RequestBatcher<T>(
     }
 
     void IThreadPoolWorkItem.Execute() => send(TakeBatch());
+
+    private void SendAlone(T request) => EmptyContext.Run(() => send([request]));
 
     private void SendWhenDue()
     {
@@ -76,7 +80,7 @@ internal sealed class RequestBatcher<T>(
         else if (!_isTimerSet)
         {
             _isTimerSet = true;
-            _ = SendLaterAsync(_calls);
+            _ = EmptyContext.Run(() => SendLaterAsync(_calls));
         }
     }
 

@@ -41,20 +41,39 @@ internal sealed class BatchedCalls<TRequest, TReply>
     {
         (_channels, _connection) = (channels, connection);
         (_selectChannel, _sendOne, _sendBatch) = (selectChannel, sendOne, sendBatch);
-        _batcher = new(
-            StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), calls => _ = SendAsync(calls), time);
+        _batcher = new(StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), SendByContext, time);
     }
 
     /// <summary>Sends a request, alone or with others.</summary>
     public Attempt<TReply> Send(TRequest request)
     {
-        var call = new Call(request, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var call = new Call(request, new(TaskCreationOptions.RunContinuationsAsynchronously))
+        {
+            Context = _channels.CaptureContext(),
+        };
         _batcher.Add(call);
         return call;
     }
 
+    /// <summary>Sends one call for each distinct context, so that call filters see every request with its caller's.</summary>
+    private void SendByContext(List<Call> calls)
+    {
+        if (calls.TrueForAll(static call => call.Context is null))
+        {
+            _ = SendAsync(calls);
+            return;
+        }
+
+        foreach (var group in calls.GroupBy(static call => call.Context))
+        {
+            _ = SendAsync([.. group]);
+        }
+    }
+
     private async Task SendAsync(List<Call> calls)
     {
+        // An async method does not leak its changes of the context to its caller.
+        calls[0].Context?.Restore();
         var channel = _selectChannel();
         calls.ForEach(call => call.Channel = channel);
         TReply?[] replies;
@@ -94,6 +113,8 @@ internal sealed class BatchedCalls<TRequest, TReply>
     private sealed class Call(TRequest request, TaskCompletionSource<TReply> completion) : Attempt<TReply>(completion.Task)
     {
         public TRequest Request => request;
+
+        public CallContext? Context { get; init; }
 
         public TaskCompletionSource<TReply> Completion => completion;
     }

@@ -42,6 +42,9 @@ internal sealed class ChannelPool
     /// <summary>Gets a channel by an index from <see cref="Next"/>. It is resolved on each use, as its node may change.</summary>
     public IStoreChannel this[int index] => _transport[index];
 
+    /// <inheritdoc cref="IStoreTransport.CaptureContext"/>
+    public CallContext? CaptureContext() => _transport.CaptureContext();
+
     /// <summary>Selects the next channel that is not excluded, or simply the next one if all are.</summary>
     public int Next() => NextAfter((int)(Interlocked.Increment(ref _turn) % (uint)_count));
 
@@ -154,7 +157,7 @@ internal sealed class ChannelPool
 
         if (_time.GetElapsedTime(failedAt) >= ProbePeriod && !Interlocked.Exchange(ref _isProbed[channel], true))
         {
-            _ = ProbeAsync(channel, failedAt);
+            StartProbe(channel, failedAt);
         }
 
         return true;
@@ -180,6 +183,8 @@ internal sealed class ChannelPool
             return false;
         }
     }
+
+    private void StartProbe(int channel, long failedAt) => _ = EmptyContext.Run(() => ProbeAsync(channel, failedAt));
 
     /// <summary>Probes an excluded channel, and restores it if it answers.</summary>
     private async Task ProbeAsync(int channel, long failedAt)

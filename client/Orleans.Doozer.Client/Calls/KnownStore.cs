@@ -68,7 +68,7 @@ internal sealed class KnownStore(TimeProvider time)
         {
             if (_positionRequest is null || _positionRequest.IsCompleted)
             {
-                _positionRequest = query();
+                _positionRequest = EmptyContext.Run(query);
             }
 
             return _positionRequest;

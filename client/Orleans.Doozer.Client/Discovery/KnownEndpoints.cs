@@ -78,7 +78,7 @@ internal sealed partial class KnownEndpoints(
             if (_loaded is null)
             {
                 var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _ = Task.Run(() => FollowAsync(loaded));
+                _ = EmptyContext.StartAsync(() => FollowAsync(loaded));
                 _loaded = loaded.Task;
             }
 

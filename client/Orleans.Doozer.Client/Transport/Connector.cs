@@ -68,7 +68,7 @@ internal sealed class Connector<TLink>(ConnectionPolicy policy, Dialer<TLink> di
             input(policy);
             while (policy.Actions.TryDequeue(out var action))
             {
-                Perform(action);
+                EmptyContext.Run(() => Perform(action));
             }
         }
     }

@@ -11,6 +11,9 @@ internal interface IStoreTransport
     /// <exception cref="NotSentException">No channel is available now.</exception>
     IStoreChannel this[int index] { get; }
 
+    /// <summary>Captures the context that a call made now would carry, or returns null if it would carry none.</summary>
+    CallContext? CaptureContext() => null;
+
     /// <summary>Returns the watch channel of a node.</summary>
     /// <exception cref="NotSentException">There is no connection to the node now.</exception>
     IWatchChannel GetWatchChannel(string node);

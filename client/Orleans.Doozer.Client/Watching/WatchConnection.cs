@@ -99,7 +99,7 @@ internal sealed class WatchConnection
         if (!_isSending)
         {
             _isSending = true;
-            _ = Task.Run(SendAllAsync);
+            _ = EmptyContext.StartAsync(SendAllAsync);
         }
     }
 

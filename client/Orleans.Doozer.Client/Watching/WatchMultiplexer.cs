@@ -38,7 +38,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             if (!_isRunning)
             {
                 _isRunning = true;
-                _ = Task.Run(RunAsync);
+                _ = EmptyContext.StartAsync(RunAsync);
             }
 
             return subscription;

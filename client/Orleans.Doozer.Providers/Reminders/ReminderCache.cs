@@ -31,7 +31,7 @@ internal sealed class ReminderCache(IDoozer doozer, ReminderFiles files) : IAsyn
                 if (!_isFollowing)
                 {
                     _isFollowing = true;
-                    _following = Task.Run(FollowAsync, CancellationToken.None);
+                    _following = EmptyContext.StartAsync(FollowAsync);
                 }
             }
 

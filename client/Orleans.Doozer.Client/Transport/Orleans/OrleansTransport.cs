@@ -18,6 +18,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 
     public IStoreChannel this[int index] => _channels[index] ??= CreateChannel(index);
 
+    public CallContext? CaptureContext() => clearsContext ? null : CallContext.Capture();
+
     public IWatchChannel GetWatchChannel(string node) =>
         new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
 
