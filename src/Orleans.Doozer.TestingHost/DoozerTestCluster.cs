@@ -83,8 +83,8 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     public T GetService<T>(int index)
         where T : notnull => Node(index).Services.GetRequiredService<T>();
 
-    /// <summary>Gets a client of the default store that uses a node's grain factory, as a grain on that node would.</summary>
-    public IDoozer ClientOf(int index) => GetService<IGrainFactory>(index).GetDoozer();
+    /// <summary>Gets the client that a node's grains receive. It is disposed when the node stops.</summary>
+    public IDoozer ClientOf(int index) => GetService<IDoozer>(index);
 
     /// <summary>Waits until all running nodes agree on a leader, and returns it.</summary>
     /// <exception cref="TimeoutException">The nodes did not agree in time.</exception>
@@ -243,6 +243,10 @@ public sealed class DoozerTestCluster : IAsyncDisposable
             _options.ConfigureNode?.Invoke(index, options);
         });
         _options.ConfigureSilo?.Invoke(builder);
+        if (!builder.Services.Any(service => service.ServiceType == typeof(IDoozer) && !service.IsKeyedService))
+        {
+            builder.Services.AddDoozerClient();
+        }
     }
 
     private void ConfigureClient(IClientBuilder builder)
