@@ -41,6 +41,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         AddLog(services);
         services.AddSingleton(this);
         services.TryAddSingleton<IDoozer>(provider => provider.GetRequiredService<ClientRegistration>().Create(provider));
+        services.TryAddScoped(CreateForGrain);
     }
 
     public void AddTo(IServiceCollection services, string key)
@@ -50,6 +51,12 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         services.TryAddKeyedSingleton<IDoozer>(
             key, (provider, _) => provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider));
     }
+
+    // Outside a grain, a silo returns the context of its hosted client.
+    private static GrainDoozer CreateForGrain(IServiceProvider provider) =>
+        provider.GetService<IGrainContextAccessor>()?.GrainContext is { } context && !context.GrainId.IsClient()
+            ? new(provider.GetRequiredService<IDoozer>(), context)
+            : throw new InvalidOperationException("GrainDoozer is available only in a grain. Inject IDoozer elsewhere.");
 
     private static void AddLog(IServiceCollection services) =>
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogBinder>());

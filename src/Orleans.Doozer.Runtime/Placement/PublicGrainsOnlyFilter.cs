@@ -10,9 +10,6 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// </summary>
 internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : IIncomingGrainCallFilter
 {
-    // This interface is internal to Orleans, so it is matched by name. It carries a caller's cancellation to the grain.
-    private const string CancellationContract = "Orleans.Runtime.IGrainCallCancellationExtension";
-
     private readonly bool _storeOnly = options.Value.RefuseOtherGrains;
 
     public Task Invoke(IIncomingGrainCallContext context)
@@ -39,7 +36,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
     {
         var contract = context.InterfaceMethod.DeclaringType;
         return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain) || contract == typeof(IDirectoryGrain)
-            || contract?.FullName == CancellationContract
+            || contract?.FullName == DoozerCallExtensions.CancellationContract
             || (!_storeOnly && context.TargetContext?.GrainInstance is not (NodeGrain or DirectoryGrain));
     }
 }

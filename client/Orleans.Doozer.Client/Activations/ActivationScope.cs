@@ -1,0 +1,117 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Owns an activation's background work. It cancels and awaits that work after <c>OnDeactivateAsync</c>, and before Orleans
+/// unregisters or migrates the activation, so the next activation finds its locks free.
+/// </summary>
+internal sealed partial class ActivationScope
+{
+    private readonly Lock _lock = new();
+    private readonly HashSet<ActivationWork> _running = [];
+    private readonly IGrainContext _context;
+    private readonly ILogger _logger;
+    private bool _isClosed;
+
+    public ActivationScope(IGrainContext context)
+    {
+        _context = context;
+        _logger = context.ActivationServices.GetRequiredService<ILogger<GrainDoozer>>();
+        try
+        {
+            context.ObservableLifecycle.Subscribe(
+                nameof(GrainDoozer), GrainLifecycleStage.First, _ => Task.CompletedTask, _ => CloseAsync());
+        }
+        catch (InvalidOperationException exception)
+        {
+            throw new InvalidOperationException(
+                "GrainDoozer cannot be created after the activation has started. Inject or create it in the grain's constructor.",
+                exception);
+        }
+
+        _ = EmptyContext.Run(CloseWhenDeactivatedAsync);
+    }
+
+    /// <summary>Starts work on the thread pool. If it fails, the grain is deactivated.</summary>
+    /// <exception cref="ObjectDisposedException">The grain has deactivated.</exception>
+    public ActivationWork Start(string description, Func<CancellationToken, Task> run)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(GrainDoozer));
+            var work = new ActivationWork(self => RunAsync(self, description, run));
+            _running.Add(work);
+            return work;
+        }
+    }
+
+    /// <summary>Deactivates the grain after its current call.</summary>
+    public void Deactivate(string reason, Exception? cause = null) =>
+        _context.Deactivate(new(DeactivationReasonCode.ApplicationError, cause, reason));
+
+    private async Task RunAsync(ActivationWork work, string description, Func<CancellationToken, Task> run)
+    {
+        try
+        {
+            await run(work.Stopping).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (work.Stopping.IsCancellationRequested)
+        {
+            // The grain has deactivated or disposed the work.
+        }
+        catch (Exception exception)
+        {
+            // A grain that continued would miss changes without knowing it.
+            LogFailed(exception, description, _context.GrainId);
+            Deactivate($"The {description} failed.", exception);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _running.Remove(work);
+            }
+        }
+    }
+
+    // The lifecycle never runs for an activation that fails to register in the grain directory.
+    private async Task CloseWhenDeactivatedAsync()
+    {
+        await _context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CloseAsync().ConfigureAwait(false);
+    }
+
+    private Task CloseAsync()
+    {
+        ActivationWork[] running;
+        lock (_lock)
+        {
+            _isClosed = true;
+            running = [.. _running];
+        }
+
+        Array.ForEach(running, work => work.Dispose());
+        return Task.WhenAll(running.Select(work => work.Completion));
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "The {Work} of grain {Grain} failed, so the grain is deactivated.")]
+    private partial void LogFailed(Exception exception, string work, GrainId grain);
+}
+
+/// <summary>Background work of an activation. Disposing it cancels the work without waiting.</summary>
+internal sealed class ActivationWork : IDisposable
+{
+#pragma warning disable CA2213 // The work still uses the token after disposal, and a canceled source holds only memory.
+    private readonly CancellationTokenSource _stopping = new();
+#pragma warning restore CA2213
+
+    public ActivationWork(Func<ActivationWork, Task> run) => Completion = EmptyContext.StartAsync(() => run(this));
+
+    public CancellationToken Stopping => _stopping.Token;
+
+    public Task Completion { get; }
+
+    public void Dispose() => _ = _stopping.CancelAsync();
+}
