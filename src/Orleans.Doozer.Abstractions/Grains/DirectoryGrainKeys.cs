@@ -18,4 +18,7 @@ public static class DirectoryGrainKeys
         (node, path) = slash < 0 ? ("", "") : (rest[..slash], rest[slash..]);
         return node.Length > 0 && DoozerPath.IsValid(path);
     }
+
+    /// <summary>Determines whether a key is a path in the default store, without a node.</summary>
+    internal static bool IsPath(string key) => key.StartsWith('/');
 }

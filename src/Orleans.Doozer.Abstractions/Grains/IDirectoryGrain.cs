@@ -4,9 +4,13 @@ namespace Orleans.Doozer.Grains;
 
 /// <summary>
 /// A directory of a store, served from one node's replica. Replies carry rejections as values. An exception means that the call
-/// failed, for example because the node is down; <see cref="DirectoryGrainExtensions.GetDirectoryAsync"/> then finds another.
+/// failed, for example because its silo has stopped.
 /// </summary>
-/// <remarks>The key is <c>store/node/path</c> (<see cref="DirectoryGrainKeys"/>).</remarks>
+/// <remarks>
+/// The key is a path in the default store, such as <c>/shop</c>. The caller's silo or gateway serves each call, so the reference
+/// keeps working after a silo fails. The key <c>store/node/path</c>, from
+/// <see cref="DirectoryGrainExtensions.GetDirectoryAsync"/>, reaches any store, but only on that node.
+/// </remarks>
 [Alias("doozer.IDirectoryGrain")]
 public interface IDirectoryGrain : IGrainWithStringKey
 {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
@@ -13,13 +14,19 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// One directory of a node's replica. It holds the files of its subtree, applies their changes in log order, and delivers them to
 /// its watches, its observers and the directories below it (<see cref="DirectoryActivation"/>).
 /// </summary>
+/// <remarks>
+/// An activation whose key is only a path forwards its calls (<see cref="DirectoryForwarder"/>). A separate grain class would
+/// make <c>GetGrain</c> ambiguous.
+/// </remarks>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), Orleans.Placement.Immovable, Reentrant]
-internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Grain, IDirectoryGrain, IDirectoryLogGrain
+internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeProvider time, ILogger<DirectoryGrain> logger)
+    : Grain, IDirectoryGrain, IDirectoryLogGrain, IDisposable
 {
     private string _path = null!;
     private StoreHost _host = null!;
     private DirectoryActivation? _state;
     private ReadRequests? _reads;
+    private DirectoryForwarder? _forwarder;
 
     private ReadRequests Reads
     {
@@ -33,6 +40,12 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         var key = this.GetPrimaryKeyString();
+        if (DirectoryGrainKeys.IsPath(key))
+        {
+            _forwarder = new(key, stores.Self, GrainFactory, nodes, time, logger, Deactivate);
+            return Task.CompletedTask;
+        }
+
         if (!DirectoryGrainKeys.TryParse(key, out var store, out var node, out _path) || node != stores.Self.Value)
         {
             throw new DoozerException(
@@ -51,20 +64,27 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
         return Task.CompletedTask;
     }
 
+    public void Dispose() => _forwarder?.Dispose();
+
     public Task<Revision> Apply(ChangeBatch batch) =>
         _state!.IsSlow ? ApplyWithPermitAsync(batch) : Task.FromResult(_state.Apply(batch));
 
-    public Task<GetReply> Get(string name, DoozerRead read) =>
-        Reads.GetAsync(new(DoozerPath.Combine(_path, name), read), CancellationToken.None);
+    public Task<GetReply> Get(string name, DoozerRead read) => _forwarder?.UseLocal().Get(name, read)
+        ?? Reads.GetAsync(new(DoozerPath.Combine(_path, name), read), CancellationToken.None);
 
-    public Task<ListReply> List(DoozerRead read, string? after) =>
-        Reads.ListAsync(new(_path, read, after), CancellationToken.None);
+    public Task<ListReply> List(DoozerRead read, string? after) => _forwarder?.UseLocal().List(read, after)
+        ?? Reads.ListAsync(new(_path, read, after), CancellationToken.None);
 
-    public Task<WalkReply> Walk(DoozerRead read, string? after) =>
-        Reads.WalkAsync(new(DoozerPath.Combine(_path, "**"), read, after, Limit: 0), CancellationToken.None);
+    public Task<WalkReply> Walk(DoozerRead read, string? after) => _forwarder?.UseLocal().Walk(read, after)
+        ?? Reads.WalkAsync(new(DoozerPath.Combine(_path, "**"), read, after, Limit: 0), CancellationToken.None);
 
     public Task<ReadStatus> Subscribe(SubscribeRequest request, IDirectoryObserver observer)
     {
+        if (_forwarder is not null)
+        {
+            return _forwarder.SubscribeAsync(request, observer);
+        }
+
         var status = request is null || observer is null
             ? HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.MissingArgument, "Subscribe needs a request and an observer")
             : _host.Observers.Subscribe(_path, request, observer);
@@ -74,6 +94,11 @@ internal sealed class DirectoryGrain(StoreHosts stores, TimeProvider time) : Gra
 
     public Task Unsubscribe(Guid id)
     {
+        if (_forwarder is not null)
+        {
+            return _forwarder.UnsubscribeAsync(id);
+        }
+
         _host.Observers.Unsubscribe(id);
         _state!.Use();
         return Task.CompletedTask;

@@ -7,18 +7,26 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// Finds a node's silo: the active silo whose name is the node id, with the newest generation if an old process is still listed.
 /// Orleans' membership is only a hint about which nodes are reachable; it never decides a quorum.
 /// </summary>
-public sealed class NodeLocator(IClusterMembershipService membership)
+public sealed class NodeLocator(IClusterMembershipService membership, ILocalSiloDetails? local = null)
 {
     private volatile SiloCache _cache = new(null, []);
 
-    /// <summary>Returns the silo of the node in a grain's key.</summary>
+    /// <summary>Returns the silo of the node in a grain's key. Each silo serves a directory's path key itself.</summary>
     /// <exception cref="DoozerUnavailableException">That node is not active now.</exception>
     public SiloAddress Locate(GrainId grain)
     {
         var key = grain.Key.ToString() ?? "";
+        if (DirectoryGrainKeys.IsPath(key))
+        {
+            DoozerPath.Require(key);
+            return FindNearest() ?? throw new DoozerUnavailableException("no node is currently active in this cluster");
+        }
+
         if (!DirectoryGrainKeys.TryParse(key, out _, out var node, out _) && !NodeGrainKeys.TryParse(key, out _, out node))
         {
-            throw new DoozerException(DoozerErrorCode.Other, $"the grain key '{key}' does not contain a node id");
+            throw new DoozerException(
+                DoozerErrorCode.Other,
+                $"the grain key '{key}' is invalid; use a path such as '/shop' for a directory, or 'store/node' for a node");
         }
 
         // This is deliberately not an OrleansException, which Orleans would retry for most of a second while the caller could
@@ -53,6 +61,17 @@ public sealed class NodeLocator(IClusterMembershipService membership)
         }
 
         return [.. nodes];
+    }
+
+    /// <summary>Returns this silo, or another active one while this one is starting or stopping.</summary>
+    private SiloAddress? FindNearest()
+    {
+        if (local is not null && local.SiloAddress.Equals(Find(local.Name)))
+        {
+            return local.SiloAddress;
+        }
+
+        return ActiveNodes().Select(node => Find(node.Value)).FirstOrDefault();
     }
 
     private static Dictionary<string, SiloAddress> FindActive(ClusterMembershipSnapshot snapshot)

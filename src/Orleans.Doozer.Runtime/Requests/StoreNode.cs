@@ -92,6 +92,12 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
                 position);
         }
 
+        if (request.Id.Client == Guid.Empty && request.Id.Sequence == 0)
+        {
+            // The store would take all writes without an id for retries of the first one.
+            request = request with { Id = NewRequestId() };
+        }
+
         var started = services.Time.GetTimestamp();
         var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
         var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
