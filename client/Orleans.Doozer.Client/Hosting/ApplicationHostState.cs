@@ -30,7 +30,7 @@ internal static class ApplicationHostState
             _ = services.GetService<IServiceLifecycle>();
             return lifecycle.Stopped.Token.IsCancellationRequested
                 ? "the application's host has stopped, and its Orleans client with it"
-                : null;
+                : services.GetService<IStoreShutdown>()?.Reason;
         }
         catch (ObjectDisposedException)
         {

@@ -5,6 +5,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.GrainDirectory;
 
 namespace Orleans.Doozer.Runtime.Grains;
@@ -14,7 +15,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// step that is already running. The replica belongs to the silo, so deactivation loses nothing.
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
-internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKeyStoreGrain
+internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown) : NodeGrain(stores), IKeyStoreGrain
 {
     public Task<Message> Heartbeat(Envelope envelope, Heartbeat heartbeat) => Host.ReceiveAsync(RequireMember(envelope), heartbeat);
 
@@ -49,7 +50,7 @@ internal sealed class KeyStoreGrain(StoreHosts stores) : NodeGrain(stores), IKey
     public Task<NodeStatus> Status(Envelope envelope)
     {
         RequireMemberOrJoining(envelope);
-        return Task.FromResult(Stores.GetInspector(Host.Store).ReadStatus());
+        return Task.FromResult(shutdown.AddProgress(Stores.GetInspector(Host.Store).ReadStatus()));
     }
 
     public Task<ProtocolPage> Protocol(Envelope envelope, long after, int limit)

@@ -12,6 +12,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.GrainReferences;
 using Orleans.Runtime.Hosting;
 
@@ -55,6 +56,11 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreHosts>());
+        services.AddSingleton<ApplicationGrains>();
+        services.AddSingleton<IActivationWorkingSetObserver>(provider => provider.GetRequiredService<ApplicationGrains>());
+        services.AddSingleton<StoreShutdown>();
+        services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());
 
         // Votes are counted by node id; the directory finds a node's silo by the same name.
         services.AddOptions<SiloOptions>().PostConfigure<NodeIdentity>((silo, identity) => silo.SiloName = identity.Self.Value);

@@ -168,6 +168,14 @@ public sealed record NodeStatus
     [Id(38)]
     public int Repairs { get; init; }
 
+    /// <summary>Gets whether the silo has begun to stop, which precedes <see cref="IsLeaving"/>. Only peers receive it.</summary>
+    [Id(39)]
+    internal bool IsStopping { get; init; }
+
+    /// <summary>Gets whether the silo's application grains may still need a store. Only peers receive it.</summary>
+    [Id(40)]
+    internal bool HasApplicationGrains { get; init; }
+
     /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>, or the memory cannot hold more files.</summary>
     public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
 

@@ -1,0 +1,61 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Runtime.Node;
+
+namespace Orleans.Doozer.Runtime.Shutdown;
+
+/// <summary>What a stopping silo knows about another one.</summary>
+internal enum PeerPhase
+{
+    /// <summary>The peer has not begun to stop. If it does, it will notice this silo and wait for it.</summary>
+    Serving,
+
+    /// <summary>The peer is listed as active, but did not answer.</summary>
+    Silent,
+
+    /// <summary>The peer has begun to stop, and still votes.</summary>
+    Stopping,
+
+    /// <summary>Orleans is deactivating all of the peer's grains, so it no longer votes or answers.</summary>
+    ShuttingDown,
+}
+
+/// <summary>Another silo, and whether it may have application grains.</summary>
+internal sealed record PeerSilo(NodeId Node, PeerPhase Phase, bool HasGrains);
+
+/// <summary>Decides how a silo stops, from the voters of each store and the state of the other silos.</summary>
+internal sealed class ShutdownRules(
+    NodeId self, IReadOnlyList<IReadOnlyList<NodeId>> stores, IReadOnlyList<PeerSilo> peers, bool isInMemory)
+{
+    /// <summary>How long the last voters wait for a silo with grains to begin stopping too.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+
+    /// <summary>Gets whether a store can serve now, but may not outlive this silo's grains if they deactivate as usual.</summary>
+    public bool MustDrain => stores.Any(IsAtRisk);
+
+    /// <summary>Gets whether no store has a majority without this silo and the others that are stopping.</summary>
+    public bool AreAllStoresLost => stores.All(
+        voters => voters.Count > 0 && !HasQuorum(voters, NodesIn(PeerPhase.Serving, PeerPhase.Silent)));
+
+    /// <summary>Determines whether another silo's grains still need this silo's vote.</summary>
+    public bool MustWait(TimeSpan elapsed) => stores.Any(voters => voters.Contains(self) && IsAtRisk(voters))
+        && peers.Any(peer => peer.HasGrains && (peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown || elapsed < Grace));
+
+    private static bool HasQuorum(IReadOnlyList<NodeId> voters, List<NodeId> nodes) =>
+        voters.Count > 0 && new VotingConfiguration(voters).IsQuorum(nodes.Contains);
+
+    private bool IsAtRisk(IReadOnlyList<NodeId> voters)
+    {
+        var staying = NodesIn(PeerPhase.Serving);
+        if (isInMemory && NodeAgent.MustTransferVote(self, voters, staying))
+        {
+            // This silo's vote is about to move to one that stays.
+            staying.Add(self);
+        }
+
+        return !HasQuorum(voters, staying)
+            && HasQuorum(voters, [self, .. NodesIn(PeerPhase.Serving, PeerPhase.Silent, PeerPhase.Stopping)]);
+    }
+
+    private List<NodeId> NodesIn(params PeerPhase[] phases) =>
+        [.. peers.Where(peer => phases.Contains(peer.Phase)).Select(peer => peer.Node)];
+}

@@ -1,0 +1,49 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Runtime.Shutdown;
+
+namespace Orleans.Doozer.Integration.Tests.Grains;
+
+/// <summary>Tests the decisions of the stopping silo A. Its peers are B and C, and a plus marks a peer with grains.</summary>
+public sealed class ShutdownRulesTests
+{
+    [Theory]
+    [InlineData("A", "", "drain lost")]
+    [InlineData("ABC", "Serving+ Serving+", "")]
+    [InlineData("ABC", "Stopping Stopping", "drain lost")]
+    [InlineData("ABC", "Stopping+ Stopping", "drain grace wait lost")]
+    [InlineData("ABC", "ShuttingDown+ Serving", "drain grace wait lost")]
+    [InlineData("ABC", "Serving+", "drain grace lost")]
+    [InlineData("ABC", "Silent+ Serving", "drain grace")]
+    [InlineData("ABC", "ShuttingDown+ ShuttingDown+", "lost")]
+    [InlineData("B", "Stopping+", "drain lost")]
+    [InlineData("B A", "Serving Stopping+", "drain grace wait")]
+    [InlineData("", "Serving", "")]
+    public void Rules_ForVotersAndPeers_DecideTheSteps(string voters, string peers, string expected)
+    {
+        var rules = Create(voters, peers, isInMemory: false);
+        (bool Holds, string Name)[] steps =
+        [
+            (rules.MustDrain, "drain"), (rules.MustWait(TimeSpan.Zero), "grace"), (rules.MustWait(ShutdownRules.Grace), "wait"),
+            (rules.AreAllStoresLost, "lost"),
+        ];
+
+        Assert.Equal(expected, string.Join(' ', steps.Where(step => step.Holds).Select(step => step.Name)));
+    }
+
+    [Theory]
+    [InlineData("Serving", false)]
+    [InlineData("Stopping", true)]
+    public void OnlyVoter_InMemory_DrainsUnlessItsVoteCanMove(string peer, bool drains) =>
+        Assert.Equal(drains, Create("A", peer, isInMemory: true).MustDrain);
+
+    private static NodeId Node(int letter) => NodeId.Parse($"{(char)letter}");
+
+    private static ShutdownRules Create(string voters, string peers, bool isInMemory) => new(
+        Node('A'),
+        [.. voters.Split(' ').Select(store => store.Select(letter => Node(letter)).ToList())],
+        [
+            .. peers.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(
+                (peer, index) => new PeerSilo(Node('B' + index), Enum.Parse<PeerPhase>(peer.TrimEnd('+')), peer.EndsWith('+'))),
+        ],
+        isInMemory);
+}

@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using Orleans.Doozer.Runtime.Shutdown;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests.Grains;
+
+/// <summary>Tests that grains can write to the embedded store while their silos stop.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class ShutdownTests
+{
+    private readonly ConcurrentQueue<Exception?> _outcomes = [];
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Dispose_WithGrainsOnEverySilo_AcknowledgesTheirWrites(int nodes)
+    {
+        await using (var cluster = await TestCluster.StartWithElectionsAsync(nodes))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 30).Select(number => AddWriterAsync(cluster, number % nodes)));
+        }
+
+        Assert.Equal(new Exception?[30], _outcomes);
+    }
+
+    [Fact]
+    public async Task Stop_WhileAnEarlierSiloIsStillDeactivating_KeepsItsQuorum()
+    {
+        await using var cluster = await TestCluster.StartWithElectionsAsync(3);
+        var others = await Task.WhenAll(AddWriterAsync(cluster, 1), AddWriterAsync(cluster, 2));
+        var deactivating = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await cluster.InGrainAsync(grain => grain.Deactivating = async () =>
+        {
+            deactivating.SetResult();
+            await Task.WhenAll(others.Select(other => other.Deactivated));
+            for (var i = 0; i < 100; i++)
+            {
+                await WriteAsync(grain);
+            }
+        });
+
+        var first = cluster.StopNodeAsync(0);
+        await deactivating.Task.WaitAsync(TestTimes.Hang);
+        await Task.WhenAll(first, cluster.StopNodeAsync(1), cluster.StopNodeAsync(2));
+
+        Assert.Equal(new Exception?[102], _outcomes);
+    }
+
+    [Fact]
+    public async Task Stop_OneSiloAfterAnother_FailsOnlyTheLastSilosWritesWithTheReason()
+    {
+        await using var cluster = await TestCluster.StartWithElectionsAsync(3);
+        for (var node = 0; node < 3; node++)
+        {
+            var membership = cluster.GetService<IClusterMembershipService>(node);
+            await membership.Refresh();
+            await AddWriterAsync(cluster, node);
+            await cluster.StopNodeAsync(node);
+        }
+
+        Assert.Equal([null, null], _outcomes.Take(2));
+        Assert.Contains("stop all silos at the same time", _outcomes.Last()!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Drain_GrainsActivatedMeanwhileAndAfterward_SaveTheirStateOrHandleNoCall()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        await cluster.InGrainAsync(grain => grain.Deactivating = () => AddWriterAsync(cluster, 0));
+
+        await cluster.GetService<ApplicationGrains>(0).DrainAsync(CancellationToken.None);
+
+        Assert.Null(Assert.Single(_outcomes));
+        await Assert.ThrowsAnyAsync<OrleansException>(() => AddWriterAsync(cluster, 0));
+    }
+
+    private Task<ScriptedGrain> AddWriterAsync(DoozerTestCluster cluster, int node) =>
+        cluster.InGrainAsync(grain => grain.Deactivating = () => WriteAsync(grain), node);
+
+    private async Task WriteAsync(ScriptedGrain grain) =>
+        _outcomes.Enqueue(await Record.ExceptionAsync(() => grain.Doozer.Client.SetAsync("/saved", "", Revision.Clobber)));
+}
