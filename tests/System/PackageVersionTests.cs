@@ -111,6 +111,18 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         Assert.All(others, id => Assert.Contains($"{id} {folder.Version}", error, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Build_ClientBesideAnEarlierOrleans_FailsWithTheRemedy()
+    {
+        folder.WriteProject(
+            "orleans", [Current(Client), """<PackageReference Include="Microsoft.Orleans.Server" Version="10.3.1" />"""]);
+
+        var (build, _) = await folder.TryBuildAsync("orleans");
+
+        Assert.NotEqual(0, build.ExitCode);
+        Assert.Matches(@"error DOOZER002.*Runtime 10\.3\.1.*Update every Microsoft\.Orleans package to \d", build.Output);
+    }
+
     private string Current(string id) => $"""<PackageReference Include="{id}" Version="{folder.Version}" />""";
 
     private string Older(string id) => $"""<PackageReference Include="{id}" Version="{folder.OlderVersion}" />""";
