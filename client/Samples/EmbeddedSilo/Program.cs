@@ -1,5 +1,6 @@
 using System.Net;
 using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 
 // One of three silos: dotnet run -- --silo 1, dotnet run -- --silo 2, dotnet run -- --silo 3
 var builder = WebApplication.CreateBuilder(args);
@@ -30,7 +31,7 @@ app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetG
 // The directory as a grain: list it, then follow its changes from the revision of the list.
 app.MapGet("/orders", async (IGrainFactory grains) =>
 {
-    var orders = await grains.GetDirectoryAsync("/orders");
+    var orders = grains.GetGrain<IDirectoryGrain>("/orders");
     var page = await orders.List();
     return page.Status.Error is DoozerErrorCode.None or DoozerErrorCode.NoEntry
         ? Results.Ok(new { Shops = page.Names, Next = page.Status.Revision.Next.Value })

@@ -1,0 +1,94 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests.Grains;
+
+/// <summary>The code of docs/guides/grains.md and of the README. <see cref="GuideTests"/> runs the grain and filter.</summary>
+internal static class Snippets
+{
+    public static void HostSilo(HostApplicationBuilder builder)
+    {
+        // In a silo: host the store. Grains inject IDoozer or GrainDoozer.
+        builder.UseOrleans(silo => silo.UseLocalhostClustering()
+            .AddDoozer(store => store.DataDirectory = "data")
+            .AddDoozerGrainStorageAsDefault());
+        builder.Services.AddDoozerClient();
+    }
+
+    public static async Task<string?> ReadAsync(IClusterClient client)
+    {
+        // From an Orleans client: every directory is a grain.
+        var reply = await client.GetGrain<IDirectoryGrain>("/shop").Get("greeting");
+        return reply.Entry?.Text;
+    }
+
+    public static async Task WriteAsync(IClusterClient client)
+    {
+        var write = new WriteRequest(default, WriteKind.Set, "/shop/greeting", "hello"u8.ToArray(), Revision.Clobber);
+        var written = await client.GetGrain<IStoreGrain>("default").Write(write, CancellationToken.None);
+        Assert.Equal(DoozerErrorCode.None, written.Error);
+    }
+
+    public static async Task TestAsync()
+    {
+        // In a test: a real cluster in this process.
+        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 3);
+        await cluster.Client.SetAsync("/shop/greeting", "hello", Revision.Clobber);
+    }
+
+    public static void RequireTenant(ISiloBuilder silo)
+    {
+        silo.AddIncomingGrainCallFilter(call =>
+            call.IsDoozerCall() || call.TargetId.IsSystemTarget() || RequestContext.Get("tenant") is not null
+                ? call.Invoke()
+                : throw new UnauthorizedAccessException("The call has no tenant."));
+    }
+}
+
+public interface IExportGrain : IGrainWithStringKey
+{
+    Task StartAsync();
+}
+
+// Your outside system. It must reject a token that is lower than the highest one it has seen.
+public interface IArchive
+{
+    Task WriteAsync(Revision token, IReadOnlyList<DoozerEvent> changes);
+}
+
+[GenerateSerializer]
+public sealed class ExportState
+{
+    [Id(0)]
+    public Revision Cursor { get; set; }
+}
+
+[KeepAlive]
+public sealed class ExportGrain(GrainDoozer doozer, IArchive archive) : Grain<ExportState>, IExportGrain
+{
+    private IDoozerLock _held = null!;
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        var shop = this.GetPrimaryKeyString();
+        _held = await doozer.AcquireLockAsync($"export-{shop}", cancellationToken);
+        await ReadStateAsync();    // The previous holder may have advanced the cursor.
+        doozer.Watch(
+            $"/orders/{shop}/**",
+            State.Cursor,
+            onChanges: (changes, _) => ExportAsync(changes, changes[^1].Revision),
+            onReset: (all, _) => ExportAsync(all.Changes, all.Revision));
+    }
+
+    public Task StartAsync() => Task.CompletedTask;
+
+    private async Task ExportAsync(IReadOnlyList<DoozerEvent> changes, Revision last)
+    {
+        _held.Lost.ThrowIfCancellationRequested();
+        await archive.WriteAsync(_held.Token, changes);
+        State.Cursor = last.Next;
+        await WriteStateAsync();
+    }
+}
