@@ -8,12 +8,14 @@ internal static class ByteSize
     private static readonly (string Name, long Bytes)[] BinaryUnits = [("GiB", 1L << 30), ("MiB", 1L << 20), ("KiB", 1L << 10)];
 
     private static readonly (string Name, long Bytes)[] Units =
-        [.. BinaryUnits, ("GB", 1_000_000_000), ("MB", 1_000_000), ("KB", 1_000), ("B", 1), ("", 1)];
+        [.. BinaryUnits, ("GB", 1_000_000_000), ("MB", 1_000_000), ("KB", 1_000), ("B", 1)];
 
     /// <summary>Returns the bytes of a size, or null if the text is not one.</summary>
-    internal static long? Parse(string text)
+    /// <remarks>A number without a unit counts in <paramref name="plainUnit"/> bytes.</remarks>
+    internal static long? Parse(string text, long plainUnit = 1)
     {
-        (string name, long bytes) = Array.Find(Units, unit => text.EndsWith(unit.Name, StringComparison.OrdinalIgnoreCase));
+        (string name, long bytes) = Units.FirstOrDefault(
+            unit => text.EndsWith(unit.Name, StringComparison.OrdinalIgnoreCase), (Name: "", Bytes: plainUnit));
         const NumberStyles Styles = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
         bool isNumber = decimal.TryParse(text[..^name.Length], Styles, CultureInfo.InvariantCulture, out decimal number);
         return isNumber && number <= long.MaxValue / bytes ? (long)(number * bytes) : null;

@@ -42,7 +42,7 @@ internal sealed class CommandTree
     {
         // Arguments are taken literally: "@name" is not a response file, and "-12" is a number rather than two flags.
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
-        args = new FreeText(options.All, [options.LeaderValue]).Protect(args);
+        args = new FreeText(options.All).Protect(args);
         ParseResult parsed = CommandLineParser.Parse(root, args, parser);
         RejectUnmatched(parsed);
         Verb? verb = Verb.All.FirstOrDefault(verb => verb.Name == parsed.CommandResult.Command.Name);
@@ -142,6 +142,7 @@ internal sealed class CommandTree
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var context = new VerbContext(given[..^commandLength], values, console, output)
         {
+            OwnValues = verb.OwnOptions.ToDictionary(option => option.Name, option => option.Read(parsed, verb.Name)),
             Command = given[^commandLength..],
             StartTimeout = () => deadline.CancelAfter(
                 values.Timeout > TimeSpan.Zero && !verb.HandlesTimeout ? values.Timeout : Timeout.InfiniteTimeSpan),

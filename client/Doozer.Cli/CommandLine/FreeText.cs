@@ -4,7 +4,7 @@ using Doozer.Cli.Verbs;
 namespace Doozer.Cli.CommandLine;
 
 /// <summary>Rewrites a command line so that the parser does not mistake a free-text value for an option.</summary>
-internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> texts)
+internal sealed class FreeText(IEnumerable<Option> common)
 {
     private const string Dashes = "--";
 
@@ -12,7 +12,6 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
     internal static readonly char[] Separators = ['=', ':'];
 
     private readonly HashSet<string> withValue = NamesOf(common.Where(option => option.Arity.MaximumNumberOfValues > 0));
-    private readonly HashSet<string> textOptions = NamesOf(texts);
 
     /// <summary>Returns the command line with the verb's free-text argument moved after "--".</summary>
     /// <exception cref="UsageException">The argument in that position could be either the text or an option.</exception>
@@ -37,7 +36,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IEnumerable<Option> t
             {
                 return args;
             }
-            else if (textOptions.Contains(arg) && rest is [['-', _, ..] text, ..] && text != Dashes)
+            else if (verb?.FindOption(arg) is { IsFreeText: true } && rest is [['-', _, ..] text, ..] && text != Dashes)
             {
                 return Protect([.. args[..index], $"{arg}={text}", .. rest[1..]]);
             }

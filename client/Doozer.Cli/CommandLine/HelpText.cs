@@ -52,6 +52,8 @@ internal static class HelpText
 
         text.Append("""
 
+            Write a duration like 250ms, 1h30m or 2d, and a size like 512KiB, 8MiB or 1GB.
+
             A URI lists nodes of the cluster: doozer:?ca=host1&ca=host2:8046
             If the nodes use DOOZER_RWSECRET or DOOZER_ROSECRET, append it: &sk=secret
             One node is enough. With several, the command still works when one of them is down.

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Importing;
 using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 
@@ -78,7 +77,7 @@ internal static class Completer
         bool isPath = pending is null
             ? position == 0 && verb is not null
                 && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
-            : pending == options.Prefix || pending == options.Reads || pending == options.Writes;
+            : verb?.FindOption(pending.Name) is { IsPath: true };
         if (isPath)
         {
             return await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken);
@@ -86,7 +85,7 @@ internal static class Completer
 
         if (pending is not null)
         {
-            return pending == options.Format ? ImportFile.Formats.Keys : [];
+            return verb?.FindOption(pending.Name)?.Choices ?? [];
         }
 
         if (verb is null)

@@ -10,7 +10,7 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Copies;
 
 /// <summary>Copies the stores that the options of <c>doozer backup</c> select.</summary>
-internal sealed class BackupWriter(VerbContext context, DoozerUri uri)
+internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allStores)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
     private readonly List<(string Store, string Size)> copied = [];
@@ -29,10 +29,10 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri)
         StatusReport report = await session.TryGetReportAsync(cancellationToken) ?? new();
         string selected = report.Store.Length > 0 ? report.Store : BackupArchive.PlainStore;
         List<string> others = [.. report.Stores.Except([selected])];
-        Omitted = context.Options.AllStores ? [] : others;
+        Omitted = allStores ? [] : others;
 
         // A plain backup does not name its store, so a restore would put the files of any other store into the default one.
-        isArchive = context.Options.AllStores || selected != BackupArchive.PlainStore;
+        isArchive = allStores || selected != BackupArchive.PlainStore;
         if (isArchive)
         {
             await BackupArchive.WriteAsync([selected, .. others.Except(Omitted)], ReadStore, writeAsync);

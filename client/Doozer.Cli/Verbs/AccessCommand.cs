@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
@@ -13,6 +12,13 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer access</c></summary>
 internal sealed class AccessCommand : Verb
 {
+    private static readonly VerbOption<string[]> Services = VerbOption.List("--for");
+    private static readonly VerbOption<string[]> Reads = VerbOption.List("--read") with { IsPath = true };
+    private static readonly VerbOption<string[]> Writes = VerbOption.List("--write") with { IsPath = true };
+    private static readonly VerbOption<bool> Operates = VerbOption.Flag("--operate");
+    private static readonly VerbOption<string?> Quota = VerbOption.Text("--quota");
+    private static readonly VerbOption<string?> Rate = VerbOption.Text("--rate");
+
     internal override string Name => "access";
 
     internal override string Arguments => "[usage | add|change|limit|renew|remove <name>]";
@@ -63,8 +69,7 @@ internal sealed class AccessCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) =>
-        [options.Services, options.Reads, options.Writes, options.Operates, options.Quota, options.Rate];
+    internal override IEnumerable<VerbOption> OwnOptions => [Services, Reads, Writes, Operates, Quota, Rate];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -80,7 +85,8 @@ internal sealed class AccessCommand : Verb
             throw new UsageException($"{Name}: access tokens are valid only in the default store; leave out --store", Name);
         }
 
-        AccessEntry rights = context.Options.Access;
+        AccessEntry rights = ServicePermissions.Add(
+            new("", context.Get(Reads), context.Get(Writes), context.Get(Operates)), context.Get(Services), Name);
         bool takesRights = action is "add" or "change";
         if (takesRights != rights.Rights.Length > 0)
         {
@@ -90,7 +96,7 @@ internal sealed class AccessCommand : Verb
             throw new UsageException(message, Name);
         }
 
-        LimitChange? limits = context.Options.Limits;
+        LimitChange? limits = LimitChange.Parse(context.Get(Quota), context.Get(Rate), Name);
         if (action == "limit" && limits is null)
         {
             throw new UsageException($"{Name}: specify the limits: --quota SIZE or --rate N", Name);

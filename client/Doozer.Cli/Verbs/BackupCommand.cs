@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer.Protocol.Wire;
@@ -9,6 +8,9 @@ namespace Doozer.Cli.Verbs;
 internal sealed class BackupCommand : Verb
 {
     private const string StandardOutput = "-";
+
+    private static readonly VerbOption<bool> AllStores = VerbOption.Flag("--all");
+    private static readonly VerbOption<long?> Keep = VerbOption.Integer("--keep", 1);
 
     internal override string Name => "backup";
 
@@ -61,22 +63,22 @@ internal sealed class BackupCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.AllStores, options.Keep];
+    internal override IEnumerable<VerbOption> OwnOptions => [AllStores, Keep];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         bool selectsOneStore = context.Options.Store is not null || context.Options.Revision != DoozerRevision.Current;
-        if (context.Options.AllStores && selectsOneStore)
+        if (context.Get(AllStores) && selectsOneStore)
         {
             throw new UsageException($"{Name}: --store and -r apply to one store; leave them out, or leave out --all", Name);
         }
 
-        if (context.Path.Length == 0 || (context.Options.Keep is not null && !Directory.Exists(context.Path)))
+        if (context.Path.Length == 0 || (context.Get(Keep) is not null && !Directory.Exists(context.Path)))
         {
             throw new UsageException($"{Name}: give a file, or with --keep an existing directory", Name);
         }
 
-        var backup = new BackupWriter(context, await context.FindClusterAsync(cancellationToken));
+        var backup = new BackupWriter(context, await context.FindClusterAsync(cancellationToken), context.Get(AllStores));
         if (context.Path == StandardOutput)
         {
             await WriteToOutputAsync(context, backup, cancellationToken);
@@ -118,7 +120,7 @@ internal sealed class BackupCommand : Verb
 
     private static async Task WriteToPathAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
     {
-        string path = context.Options.Keep is null
+        string path = context.Get(Keep) is null
             ? context.Path
             : BackupTarget.NameIn(context.Path, context.Console.Time.GetUtcNow());
         try
@@ -138,10 +140,10 @@ internal sealed class BackupCommand : Verb
             await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
             file.Complete();
             context.Output.Write(string.Join('\n', backup.Summary) + "\n");
-            if (context.Options.Keep is { } keep)
+            if (context.Get(Keep) is { } keep)
             {
                 context.Output.Write($"saved {path}\n");
-                BackupTarget.DeleteOlder(path, keep);
+                BackupTarget.DeleteOlder(path, (int)keep);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Bench;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol.Wire;
@@ -10,6 +9,8 @@ internal sealed class BenchCommand : Verb
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
 
     internal override string Name => "bench";
 
@@ -35,7 +36,7 @@ internal sealed class BenchCommand : Verb
           --duration TIME      run for this duration instead, for example 10s
           --warm-up TIME       unmeasured warm-up period (default 3s)
           --key-size N         minimum length of a file name (default 8)
-          --val-size N         value size in bytes (default 8)
+          --val-size SIZE      value size, for example 4KiB (default 8B)
           --rate N             requests per second; 0 is unlimited (default 0)
           --key-space-size N   number of files (default 1)
           --sequential-keys    use the files in order instead of at random
@@ -47,11 +48,11 @@ internal sealed class BenchCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Json, .. options.Bench.All];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, .. BenchOptions.All];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        (LoadSettings load, Func<WatchSettings, WatchSettings> readWatches) = context.Options.Bench!.Value;
+        LoadSettings load = BenchOptions.ReadLoad(context);
         Func<SessionPool, IProgressView, Task<LoadResult>> workload = context.Arguments[0] switch
         {
             "put" => (sessions, view) => new LoadRun(load, sessions, new PlainMetering(), view).PutAsync(cancellationToken),
@@ -69,11 +70,11 @@ internal sealed class BenchCommand : Verb
             load.Connections, index => OpenAsync(uri, index, context.Console.Time, cancellationToken));
         var progress = new PlainProgress(context.Console.WriteError, ProgressInterval, context.Console.Time);
         LoadResult result = await workload(sessions, progress);
-        context.Output.Write(context.Options.Json ? LoadReport.ToJson(result) + "\n" : LoadReport.ToText(result));
+        context.Output.Write(context.Get(Json) ? LoadReport.ToJson(result) + "\n" : LoadReport.ToText(result));
         return result.Operations > 0 ? ExitCode.Success : ExitCode.Failure;
 
         WatchRun Watch(SessionPool pool, IProgressView view, WatchSettings defaults) =>
-            new(load, readWatches(defaults), pool, new PlainMetering(), view);
+            new(load, BenchOptions.ReadWatches(context, defaults), pool, new PlainMetering(), view);
     }
 
     private static async Task<ISession> OpenAsync(

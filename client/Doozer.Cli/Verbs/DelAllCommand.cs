@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
@@ -14,6 +13,9 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer delall</c></summary>
 internal sealed class DelAllCommand : Verb
 {
+    private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+
     internal override string Name => "delall";
 
     internal override string Arguments => "<glob>";
@@ -38,7 +40,7 @@ internal sealed class DelAllCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.DryRun, options.Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [DryRun, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -47,7 +49,7 @@ internal sealed class DelAllCommand : Verb
             throw new CommandException("files below /ctl are reserved for the cluster; 'doozer del' deletes one of them");
         }
 
-        if (context.Options is { Force: false, DryRun: false }
+        if (!context.Get(Force) && !context.Get(DryRun)
             && context.Path.Contains('*', StringComparison.Ordinal)
             && !context.Path.Any(char.IsAsciiLetterOrDigit))
         {
@@ -62,7 +64,7 @@ internal sealed class DelAllCommand : Verb
             throw new CommandException(hint);
         }
 
-        if (context.Options.DryRun)
+        if (context.Get(DryRun))
         {
             files.ForEach(file => context.Output.Write($"{file.Path}\n"));
             return ExitCode.Success;

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Text;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
@@ -8,6 +7,8 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer elect</c></summary>
 internal sealed class ElectCommand : LockingVerb
 {
+    private static readonly VerbOption<string?> LeaderValue = VerbOption.Text("--value") with { IsFreeText = true };
+
     internal override string Name => "elect";
 
     internal override string Arguments => "<name> -- <command>";
@@ -28,7 +29,7 @@ internal sealed class ElectCommand : LockingVerb
         {CommonHelp}
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaderValue, .. base.OptionsOf(options)];
+    internal override IEnumerable<VerbOption> OwnOptions => [LeaderValue, .. base.OwnOptions];
 
     protected override string DescribeTarget(string name) => $"the leadership of {name}";
 
@@ -38,7 +39,7 @@ internal sealed class ElectCommand : LockingVerb
 
     protected override async Task<bool> TryPublishAsync(VerbContext context, IDoozerLock held)
     {
-        byte[] value = Encoding.UTF8.GetBytes(context.Options.LeaderValue ?? Environment.MachineName);
+        byte[] value = Encoding.UTF8.GetBytes(context.Get(LeaderValue) ?? Environment.MachineName);
         var transaction = held.Transaction().Set(LockFile.LeaderPathOf(context.Arguments[0]), value, held.Lease);
         return (await transaction.CommitAsync()).Succeeded;
     }

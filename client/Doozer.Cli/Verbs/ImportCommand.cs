@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
@@ -16,6 +15,13 @@ internal sealed class ImportCommand : Verb
 {
     private const string StandardInput = "-";
     private const int OverwritesMax = DoozerTransaction.MaxParts;
+
+    private static readonly VerbOption<string?> Prefix = VerbOption.Text("--prefix") with { IsPath = true };
+    private static readonly VerbOption<string?> Format = VerbOption.Text("--format") with { Choices = ImportFile.Formats.Keys };
+    private static readonly VerbOption<string?> Label = VerbOption.Text("--label");
+    private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
+    private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
+    private static readonly VerbOption<bool> Prune = VerbOption.Flag("--prune");
 
     internal override string Name => "import";
 
@@ -63,23 +69,22 @@ internal sealed class ImportCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) =>
-        [options.Prefix, options.Format, options.Label, options.DryRun, options.Overwrite, options.Prune];
+    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, DryRun, Overwrite, Prune];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        string prefix = VerbContext.DirectoryOf(context.Options.Prefix ?? DoozerPath.Root, Name);
-        ImportFormat? format = context.Options.Format is not { } name ? null
+        string prefix = VerbContext.DirectoryOf(context.Get(Prefix) ?? DoozerPath.Root, Name);
+        ImportFormat? format = context.Get(Format) is not { } name ? null
             : ImportFile.Formats.TryGetValue(name, out ImportFormat known) ? known
             : throw new UsageException(
                 $"{Name}: unknown format \"{name}\": use one of {string.Join(", ", ImportFile.Formats.Keys)}", Name);
-        bool prune = context.Options.Prune;
+        bool prune = context.Get(Prune);
         if (prune && prefix == DoozerPath.Root)
         {
             throw new UsageException($"{Name}: --prune would delete every application's files; add --prefix PATH", Name);
         }
 
-        var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format, context.Options.Label);
+        var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format, context.Get(Label));
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
@@ -94,16 +99,16 @@ internal sealed class ImportCommand : Verb
             counts += $", {plan.Deletions.Count} deleted";
         }
 
-        if (context.Options.DryRun)
+        if (context.Get(DryRun))
         {
             await PrintDifferencesAsync(context.Output, plan, cancellationToken);
-            string hint = FindConflicts(context.Options, plan).Count > 0 ? "; needs --overwrite" : "";
+            string hint = FindConflicts(context, plan).Count > 0 ? "; needs --overwrite" : "";
             context.Output.Write($"dry run for {prefix}: {counts}{hint}\n");
         }
         else
         {
             await new BatchWriter(session, bytesMax, context.Console)
-                .WriteAsync(plan.ToEdits(context.Options.Overwrite), cancellationToken);
+                .WriteAsync(plan.ToEdits(context.Get(Overwrite)), cancellationToken);
             context.Output.Write($"imported into {prefix}: {counts}\n");
         }
 
@@ -170,14 +175,14 @@ internal sealed class ImportCommand : Verb
                 $"the input has {problems.Count} problem{(problems.Count == 1 ? "" : "s")}; nothing was written");
         }
 
-        if (context.Options.Prune && file.Entries.Count == 0)
+        if (context.Get(Prune) && file.Entries.Count == 0)
         {
             throw new CommandException(
                 "the input has no keys, so --prune would delete every file; nothing was written; "
                 + "check the input, or use 'doozer rm --recursive'");
         }
 
-        if (!context.Options.DryRun && FindConflicts(context.Options, plan) is [var first, ..] all)
+        if (!context.Get(DryRun) && FindConflicts(context, plan) is [var first, ..] all)
         {
             string more = all.Count > 1 ? $" (and {all.Count - 1} more)" : "";
             throw new ExitException(
@@ -188,11 +193,11 @@ internal sealed class ImportCommand : Verb
     }
 
     /// <summary>Returns the files whose value the plan replaces, with another one or with null, although no option allows it.</summary>
-    private static List<string> FindConflicts(OptionValues options, ImportPlan plan)
+    private static List<string> FindConflicts(VerbContext context, ImportPlan plan)
     {
         IEnumerable<string> replaced = plan.Changes.Where(change => change.Old is not null).Select(change => change.Path);
-        IEnumerable<string> nulled = options.Prune ? [] : plan.Deletions.Select(old => old.Path);
-        return options.Overwrite ? [] : [.. replaced, .. nulled];
+        IEnumerable<string> nulled = context.Get(Prune) ? [] : plan.Deletions.Select(old => old.Path);
+        return context.Get(Overwrite) ? [] : [.. replaced, .. nulled];
     }
 
     private static async Task PrintDifferencesAsync(OutputWriter output, ImportPlan plan, CancellationToken cancellationToken)

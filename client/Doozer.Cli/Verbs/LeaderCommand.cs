@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
@@ -12,6 +11,8 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer leader</c></summary>
 internal sealed class LeaderCommand : Verb
 {
+    private static readonly VerbOption<bool> Watch = VerbOption.Flag("--watch");
+
     internal override string Name => "leader";
 
     internal override string Arguments => "<name>";
@@ -31,7 +32,7 @@ internal sealed class LeaderCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Watch];
+    internal override IEnumerable<VerbOption> OwnOptions => [Watch];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -42,7 +43,7 @@ internal sealed class LeaderCommand : Verb
 
         string path = LockFile.LeaderPathOf(context.Arguments[0]);
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        if (context.Options.Watch)
+        if (context.Get(Watch))
         {
             session.ReportOutages();
             return await WatchAsync(context, session, path, cancellationToken);

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
@@ -12,6 +11,8 @@ namespace Doozer.Cli.Verbs;
 internal sealed class LoadCommand : Verb
 {
     private const int InputBytesMax = 1 << 30;
+
+    private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
 
     internal override string Name => "load";
 
@@ -32,7 +33,7 @@ internal sealed class LoadCommand : Verb
         {TreeFile.Help}
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Overwrite];
+    internal override IEnumerable<VerbOption> OwnOptions => [Overwrite];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -58,9 +59,9 @@ internal sealed class LoadCommand : Verb
                 $"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}; nothing was written");
         }
 
-        List<TreeFile> missing = await FindAsync(session, files, context.Options.Overwrite, cancellationToken);
+        List<TreeFile> missing = await FindAsync(session, files, context.Get(Overwrite), cancellationToken);
         var writer = new BatchWriter(session, bytesMax, context.Console);
-        await writer.WriteAsync(missing, context.Options.Overwrite, cancellationToken);
+        await writer.WriteAsync(missing, context.Get(Overwrite), cancellationToken);
         int written = missing.Count;
         string others = files.Count > written ? $"; {files.Count - written} had the same content already" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"wrote {written} files{others}\n"));

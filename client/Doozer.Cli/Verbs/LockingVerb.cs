@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
@@ -44,6 +43,8 @@ internal abstract class LockingVerb : Verb
     // A very short -t limits the wait for another holder, and still leaves time to connect.
     private static readonly TimeSpan MinConnectTimeout = TimeSpan.FromSeconds(1);
 
+    private static readonly VerbOption<TimeSpan?> LeaseTime = VerbOption.Duration("--lease");
+
     internal override int ArgumentsMin => 1;
 
     internal override int ArgumentsMax => 1;
@@ -52,11 +53,11 @@ internal abstract class LockingVerb : Verb
 
     internal override bool HandlesTimeout => true;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaseTime];
+    internal override IEnumerable<VerbOption> OwnOptions => [LeaseTime];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
+        TimeSpan leaseTime = context.Get(LeaseTime) ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24) || context.Arguments[0].Length == 0)
         {
             throw new UsageException("the name must not be empty, and --lease must be from 1s to 24h", Name);

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
@@ -9,6 +8,10 @@ namespace Doozer.Cli.Verbs;
 internal sealed class MembersCommand : Verb
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+    private static readonly VerbOption<long?> Slot = VerbOption.Integer("--slot", 0);
 
     internal override string Name => "members";
 
@@ -43,7 +46,7 @@ internal sealed class MembersCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Json, options.Force, options.Slot];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Force, Slot];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -53,13 +56,13 @@ internal sealed class MembersCommand : Verb
         ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {
-            context.Output.Write(context.Options.Json ? StatusDocument.Of(StoreStates.Of(state)) : StatusText.MembersOf(state));
+            context.Output.Write(context.Get(Json) ? StatusDocument.Of(StoreStates.Of(state)) : StatusText.MembersOf(state));
             return ExitCode.Success;
         }
 
         MemberChange change = action == "add"
-            ? MemberChange.Add(state, nodeName, context.Options.Slot, context.Options.Force)
-            : MemberChange.Remove(state, nodeName, context.Options.Force);
+            ? MemberChange.Add(state, nodeName, (int?)context.Get(Slot), context.Get(Force))
+            : MemberChange.Remove(state, nodeName, context.Get(Force));
         if (change.Warning is not null)
         {
             context.Console.WriteError($"Warning: {change.Warning}");
@@ -90,7 +93,7 @@ internal sealed class MembersCommand : Verb
             throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
         }
 
-        if (action != "add" && context.Options.Slot is not null)
+        if (action != "add" && context.Get(Slot) is not null)
         {
             throw new UsageException($"{Name}: --slot works only with 'add'", Name);
         }

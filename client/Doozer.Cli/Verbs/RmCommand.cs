@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
@@ -9,6 +8,9 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer rm</c></summary>
 internal sealed class RmCommand : Verb
 {
+    private static readonly VerbOption<bool> Recursive = VerbOption.Flag("--recursive");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+
     internal override string Name => "rm";
 
     // The usage names the option because 'rm -r' is a habit, and -r means a revision here.
@@ -27,7 +29,7 @@ internal sealed class RmCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Recursive, options.Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [Recursive, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -41,12 +43,12 @@ internal sealed class RmCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         switch ((await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken)).Rev)
         {
-            case DoozerRevision.Missing when context.Options.Force:
+            case DoozerRevision.Missing when context.Get(Force):
                 return ExitCode.Success;
             case DoozerRevision.Missing:
                 context.Console.WriteError($"No such file or directory: {path}");
                 return ExitCode.NoFile;
-            case DoozerRevision.Directory when context.Options.Recursive:
+            case DoozerRevision.Directory when context.Get(Recursive):
                 return await new DelAllCommand().RunAsync(context with { Arguments = [$"{path}/**"] }, cancellationToken);
             case DoozerRevision.Directory:
                 throw new CommandException($"{path} is a directory; add --recursive to delete it with everything below it");

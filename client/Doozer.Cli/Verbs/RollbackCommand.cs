@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
@@ -13,6 +12,10 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer rollback</c></summary>
 internal sealed class RollbackCommand : Verb
 {
+    private static readonly VerbOption<string?> To = VerbOption.Text("--to");
+    private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+
     internal override string Name => "rollback";
 
     internal override string Arguments => "<path>";
@@ -39,12 +42,12 @@ internal sealed class RollbackCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.To, options.DryRun, options.Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [To, DryRun, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string path = RequirePath(context);
-        if (!RollbackTarget.TryParse(context.Options.To ?? "", context.Console.Time.GetUtcNow(), out RollbackTarget? target))
+        if (!RollbackTarget.TryParse(context.Get(To) ?? "", context.Console.Time.GetUtcNow(), out RollbackTarget? target))
         {
             throw new UsageException($"{Name}: --to needs {RollbackTarget.Forms}", Name);
         }
@@ -63,7 +66,7 @@ internal sealed class RollbackCommand : Verb
         }
 
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
-        if (context.Options.DryRun)
+        if (context.Get(DryRun))
         {
             Print(context.Output, plan.Changes);
             await context.Output.FlushAsync(cancellationToken);
@@ -72,7 +75,7 @@ internal sealed class RollbackCommand : Verb
             return ExitCode.Success;
         }
 
-        if (transactions.Count > 1 && !context.Options.Force)
+        if (transactions.Count > 1 && !context.Get(Force))
         {
             throw new CommandException(
                 $"nothing was changed: {plan.Changes.Count} files need {transactions.Count} transactions, and applications would "
@@ -93,7 +96,7 @@ internal sealed class RollbackCommand : Verb
             throw new CommandException("files below /ctl are reserved for the cluster, and cannot be rolled back");
         }
 
-        return path == DoozerPath.Root && context.Options is { Force: false, DryRun: false }
+        return path == DoozerPath.Root && !context.Get(Force) && !context.Get(DryRun)
             ? throw new UsageException($"{Name}: / contains every application's files; to roll them all back, add --force", Name)
             : path;
     }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
@@ -10,6 +9,8 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer stat</c></summary>
 internal sealed class StatCommand : Verb
 {
+    private static readonly VerbOption<bool> Long = VerbOption.Flag("--long");
+
     internal override string Name => "stat";
 
     internal override string Arguments => "<path>";
@@ -28,7 +29,7 @@ internal sealed class StatCommand : Verb
 
         """ + StampText.Help;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Long];
+    internal override IEnumerable<VerbOption> OwnOptions => [Long];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -47,7 +48,7 @@ internal sealed class StatCommand : Verb
         }
 
         string first = response.Rev == DoozerRevision.Directory ? "d" : response.Rev.ToString(CultureInfo.InvariantCulture);
-        string stamp = context.Options.Long ? $" {StampText.Time(response.TimeMs)} {StampText.Author(response.Author)}" : "";
+        string stamp = context.Get(Long) ? $" {StampText.Time(response.TimeMs)} {StampText.Author(response.Author)}" : "";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{first} {response.Len}{stamp}\n"));
         return ExitCode.Success;
     }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol.Wire;
@@ -10,6 +9,9 @@ internal sealed class StatusCommand : Verb
 {
     /// <summary>How long one node may take to answer.</summary>
     internal static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
+    private static readonly VerbOption<bool> Wait = VerbOption.Flag("--wait");
 
     internal override string Name => "status";
 
@@ -56,7 +58,7 @@ internal sealed class StatusCommand : Verb
 
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Json, options.Wait];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -64,7 +66,7 @@ internal sealed class StatusCommand : Verb
         ClusterSurvey? survey = null;
         try
         {
-            if (context.Options.Wait)
+            if (context.Get(Wait))
             {
                 await FaultToleranceWait.RunAsync(context, cancellationToken);
                 timeout = AnswerTimeout;
@@ -75,10 +77,10 @@ internal sealed class StatusCommand : Verb
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             StoreStates stores = await StoreStates.SurveyAsync(state, uri, timeout, context.Console.Time, cancellationToken);
-            context.Output.Write(context.Options.Json ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
+            context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
             return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }
-        catch (CommandException exception) when (context.Options.Json && exception is not UsageException)
+        catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)
         {
             context.Output.Write(StatusDocument.OfFailure(exception.Message, survey?.Unanswered ?? []));
             throw;

@@ -52,8 +52,13 @@ internal abstract class Verb
     /// <summary>Whether the verb applies -t itself, as its help describes. Otherwise, -t covers all of its requests.</summary>
     internal virtual bool HandlesTimeout => false;
 
-    /// <summary>Returns the options that this verb accepts in addition to the global ones.</summary>
-    internal virtual IEnumerable<Option> OptionsOf(Options options) => [];
+    /// <summary>The options that this verb accepts in addition to the global ones.</summary>
+    internal virtual IEnumerable<VerbOption> OwnOptions => [];
+
+    /// <summary>Creates the parser's symbols for <see cref="OwnOptions"/>.</summary>
+    internal virtual IEnumerable<Option> OptionsOf(Options options) => OwnOptions.Select(option => option.CreateSymbol());
+
+    internal VerbOption? FindOption(string name) => OwnOptions.FirstOrDefault(option => option.Name == name);
 
     internal string Usage => Arguments.Length == 0 ? Name : $"{Name} {Arguments}";
 

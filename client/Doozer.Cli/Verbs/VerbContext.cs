@@ -22,6 +22,12 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartTimeout { get; init; } = () => { };
 
+    /// <summary>The validated values of <see cref="Verb.OwnOptions"/>, by name.</summary>
+    internal Dictionary<string, object?> OwnValues { private get; init; } = [];
+
+    /// <summary>Returns the value of one of the verb's options. An option that was not given is null, false or empty.</summary>
+    internal T Get<T>(VerbOption<T> option) => OwnValues.GetValueOrDefault(option.Name) is T value ? value : default!;
+
     internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken) =>
         new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);
 

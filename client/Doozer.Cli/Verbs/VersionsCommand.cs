@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
@@ -12,6 +11,12 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer versions</c></summary>
 internal sealed class VersionsCommand : Verb
 {
+    private static readonly VerbOption<long?> Days =
+        VerbOption.Parsed("--days", "a whole number of days, such as 30 or 30d", ParseDays);
+    private static readonly VerbOption<long?> Size = Limit("--size");
+    private static readonly VerbOption<long?> Total = Limit("--total");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+
     internal override string Name => "versions";
 
     internal override string Arguments => "[add|remove|purge <path>]";
@@ -26,10 +31,12 @@ internal sealed class VersionsCommand : Verb
           remove <path>  stop versioning a directory, and erase its versions
           purge <path>   erase the versions of a file or directory; its files stay
 
-          --days N     the age limit (default 30); each file's last ten versions are exempt
-          --size MIB   the limit for each child, such as /config/shop (default 4)
-          --total MIB  the limit for all versioned directories together (default 32)
-          --force      required for remove and purge, and to lower a limit
+          --days N      the age limit (default 30); each file's last ten versions are exempt
+          --size SIZE   the limit for each child, such as /config/shop (default 4MiB)
+          --total SIZE  the limit for all versioned directories together (default 32MiB)
+          --force       required for remove and purge, and to lower a limit
+
+        A size without a unit is in MiB.
 
         """;
 
@@ -37,8 +44,7 @@ internal sealed class VersionsCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) =>
-        [options.Days, options.Size, options.Total, options.Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [Days, Size, Total, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -47,7 +53,7 @@ internal sealed class VersionsCommand : Verb
             throw new UsageException($"{Name}: usage: doozer {Usage}", Name);
         }
 
-        if (context.Arguments is not ["add", _] && context.Options is not { Days: null, Size: null, Total: null })
+        if (context.Arguments is not ["add", _] && (context.Get(Days) ?? context.Get(Size) ?? context.Get(Total)) is not null)
         {
             throw new UsageException($"{Name}: only 'add' accepts --days, --size and --total", Name);
         }
@@ -73,6 +79,12 @@ internal sealed class VersionsCommand : Verb
         return ExitCode.Success;
     }
 
+    private static VerbOption<long?> Limit(string name) =>
+        VerbOption.Size(name, VersionList.MinBytes, VersionList.MaxBytes, plainUnit: 1 << 20);
+
+    private static long? ParseDays(string text) =>
+        GoDuration.TryParse(text, "d", out TimeSpan age) && age.Ticks % TimeSpan.TicksPerDay == 0 ? age.Days : null;
+
     private static async Task<(VersionList List, long Revision)> ReadAsync(Session session, CancellationToken cancellationToken)
     {
         Response file = await session.ReadAsync(
@@ -92,10 +104,10 @@ internal sealed class VersionsCommand : Verb
     {
         VersionedDirectory? old = list.Directories.FirstOrDefault(directory => directory.Path == path);
         VersionedDirectory added = old ?? new(path);
-        added = added with { Days = context.Options.Days ?? added.Days, Bytes = context.Options.Size << 20 ?? added.Bytes };
+        added = added with { Days = context.Get(Days) ?? added.Days, Bytes = context.Get(Size) ?? added.Bytes };
         var changed = new VersionList(
             old is null ? list.Directories.Add(added) : list.Directories.Replace(old, added),
-            context.Options.Total << 20 ?? list.TotalBytes);
+            context.Get(Total) ?? list.TotalBytes);
         if (changed.DescribeProblem() is { } problem)
         {
             throw new CommandException(problem);
@@ -135,7 +147,7 @@ internal sealed class VersionsCommand : Verb
 
     private void RequireForce(VerbContext context, string action)
     {
-        if (!context.Options.Force)
+        if (!context.Get(Force))
         {
             throw new UsageException($"{Name}: {action} erases versions permanently; to do that, add --force", Name);
         }

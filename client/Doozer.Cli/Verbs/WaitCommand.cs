@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol.Wire;
@@ -8,6 +7,8 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer wait</c></summary>
 internal sealed class WaitCommand : Verb
 {
+    private static readonly VerbOption<bool> Long = VerbOption.Flag("--long");
+
     internal override string Name => "wait";
 
     internal override string Arguments => "<glob>";
@@ -27,7 +28,7 @@ internal sealed class WaitCommand : Verb
         {ChangeRecord.Help}
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Long];
+    internal override IEnumerable<VerbOption> OwnOptions => [Long];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -48,7 +49,7 @@ internal sealed class WaitCommand : Verb
             }
 
             ChangeRecord change = await ChangeRecord.NextAsync(session, context.Path, revision, limit.Token);
-            change.WriteTo(context.Output, context.Options.Long);
+            change.WriteTo(context.Output, context.Get(Long));
             return ExitCode.Success;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

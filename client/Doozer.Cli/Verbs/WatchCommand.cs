@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
@@ -14,6 +13,8 @@ internal sealed class WatchCommand : Verb
     private const int MaxChangesPerPoll = 1_000;
 
     private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly VerbOption<bool> Long = VerbOption.Flag("--long");
 
     internal override string Name => "watch";
 
@@ -32,7 +33,7 @@ internal sealed class WatchCommand : Verb
         {ChangeRecord.Help}
         """;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.Long];
+    internal override IEnumerable<VerbOption> OwnOptions => [Long];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -74,7 +75,7 @@ internal sealed class WatchCommand : Verb
         {
             // Released versions print a no-op as "set" here. The fallback to WAIT leaves its kind out, as they do there.
             change.Kind = change is { HasKind: true, Kind: (int)DoozerEventKind.Nop } ? (int)DoozerEventKind.Set : change.Kind;
-            ChangeRecord.From(change).WriteTo(context.Output, context.Options.Long);
+            ChangeRecord.From(change).WriteTo(context.Output, context.Get(Long));
             await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 

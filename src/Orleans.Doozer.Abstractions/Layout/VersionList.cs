@@ -26,10 +26,14 @@ internal sealed record VersionList(ImmutableArray<VersionedDirectory> Directorie
     /// <summary>The store format that every member must read before the list takes effect.</summary>
     public const int Format = 5;
 
+    /// <summary>The lowest size limit.</summary>
+    public const long MinBytes = 1 << 10;
+
+    /// <summary>The highest size limit.</summary>
+    public const long MaxBytes = 256 << 20;
+
     private const int MaxDirectories = 32;
     private const long MaxDays = 3650;
-    private const long MinBytes = 1 << 10;
-    private const long MaxBytes = 256 << 20;
 
     /// <summary>Gets the list of a store that versions nothing.</summary>
     public static VersionList Empty { get; } = new([]);

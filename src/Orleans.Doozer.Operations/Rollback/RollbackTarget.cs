@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Orleans.Doozer.Operations.Console;
 
 namespace Orleans.Doozer.Operations.Rollback;
 
@@ -36,16 +37,10 @@ internal sealed record RollbackTarget(Revision? Revision, long? TimeMs)
 
     private static RollbackTarget? ParseAge(string text, DateTimeOffset now)
     {
-        long unitMs = text switch
-        {
-            [.., 's'] => 1000,
-            [.., 'm'] => 60_000,
-            [.., 'h'] => 3_600_000,
-            [.., 'd'] => 86_400_000,
-            _ => 0,
-        };
-        return unitMs > 0 && int.TryParse(text.AsSpan(..^1), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            ? new(null, now.ToUnixTimeMilliseconds() - (count * unitMs))
+        // A plain 0 is an invalid revision, and must not mean "now".
+        var hasUnit = text.Any(char.IsLetter);
+        return hasUnit && GoDuration.TryParse(text, out var age) && age >= TimeSpan.Zero
+            ? new(null, now.ToUnixTimeMilliseconds() - (long)age.TotalMilliseconds)
             : null;
     }
 }

@@ -34,15 +34,15 @@ public sealed class CommandLineTests
     [InlineData("Error: bad revision \"1.5\": give a whole number", "doozer help get", "-r", "1.5", "get", "/a")]
     [InlineData("Error: the option -r needs a value", "doozer help get", "get", "/a", "-r")]
     [InlineData("Error: the option -a needs a value", "doozer -h", "-a")]
-    [InlineData("Error: bad duration \"5\": write it like 1m30s or 250ms, at most 49 days", "doozer help wait", "wait", "-t", "5", "/a")]
-    [InlineData("Error: bad duration \"soon\": write it like 1m30s or 250ms, at most 49 days", "doozer help status", "status", "--timeout", "soon")]
+    [InlineData("Error: -t: \"5\" is not a duration; write it like 250ms or 1m30s, at most 49d", "doozer help wait", "wait", "-t", "5", "/a")]
+    [InlineData("Error: -t: \"soon\" is not a duration; write it like 250ms or 1m30s, at most 49d", "doozer help status", "status", "--timeout", "soon")]
     [InlineData("Error: get: unknown option: --json", "doozer help get", "get", "--json", "/a")]
     [InlineData("Error: status: unknown option: --force", "doozer help status", "status", "--force")]
     [InlineData("Error: status: wrong number of arguments, usage: doozer status", "doozer help status", "status", "/a")]
     [InlineData("Error: members: wrong arguments, usage: doozer members [add|remove <node>]", "doozer help members", "members", "add")]
     [InlineData("Error: members: wrong arguments, usage: doozer members [add|remove <node>]", "doozer help members", "members", "drop", "X")]
     [InlineData("Error: members: --slot works only with 'add'", "doozer help members", "members", "remove", "X", "--slot", "1")]
-    [InlineData("Error: bad slot \"one\": give the number N of /ctl/cal/N", "doozer help members", "members", "add", "X", "--slot", "one")]
+    [InlineData("Error: --slot: \"one\" is not a whole number from 0 to 2147483647", "doozer help members", "members", "add", "X", "--slot", "one")]
     [InlineData("Error: bad URI \"http://x\": it must start with doozer:?, for example doozer:?ca=127.0.0.1:8046", "doozer -h", "rev", "-a", "http://x")]
     public async Task UsageError_AnyKind_PrintsOneLineWithAHint(string line, string hint, params string[] args)
     {

@@ -18,11 +18,13 @@ public sealed class GoDurationTests
     [InlineData("7\u03bcs", 70)]
     [InlineData("300ns", 3)]
     [InlineData("1ns", 1)]
+    [InlineData("1d12h", 1_296_000_000_000)]
     [InlineData("1.5h", 54_000_000_000)]
     [InlineData(".5s", 5_000_000)]
     [InlineData("1.s", 10_000_000)]
     [InlineData("1s1s", 20_000_000)]
-    public void Parse_GoodText_GivesTicks(string text, long ticks) => Assert.Equal(ticks, GoDuration.Parse(text, "wait").Ticks);
+    public void Parse_GoodText_GivesTicks(string text, long ticks) =>
+        Assert.Equal(ticks, VerbOption.ParseDuration("-t", text, "wait").Ticks);
 
     [Theory]
     [InlineData("")]
@@ -31,12 +33,14 @@ public sealed class GoDurationTests
     [InlineData("s")]
     [InlineData(".s")]
     [InlineData("1.2.3s")]
-    [InlineData("1d")]
+    [InlineData("50d")]
+    [InlineData("999999999999999d")]
     [InlineData("1 s")]
     [InlineData("1s5")]
     [InlineData("1S")]
     [InlineData("--1s")]
     [InlineData("50000000h")]
     [InlineData("99999999999999999999999999999999999999h")]
-    public void Parse_BadText_IsRefused(string text) => Assert.Throws<UsageException>(() => GoDuration.Parse(text, "wait"));
+    public void Parse_BadText_IsRefused(string text) =>
+        Assert.Throws<UsageException>(() => VerbOption.ParseDuration("-t", text, "wait"));
 }

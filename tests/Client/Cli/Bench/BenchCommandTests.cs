@@ -60,8 +60,8 @@ public sealed class BenchCommandTests
     [InlineData("bench: unknown workload \"fly\"; use put, range, watch or watch-latency", "fly")]
     [InlineData("--clients: \"0\" is not a whole number from 1 to 100000", "put", "--clients", "0")]
     [InlineData("--clients: \"many\" is not a whole number from 1 to 100000", "put", "--clients", "many")]
-    [InlineData("--val-size: \"9999999\" is not a whole number from 0 to 1048576", "put", "--val-size", "9999999")]
-    [InlineData("--duration: \"10\" is not a duration; write it like 10s or 1m30s", "put", "--duration", "10")]
+    [InlineData("--val-size: \"9999999\" is not a size from 0B to 1MiB", "put", "--val-size", "9999999")]
+    [InlineData("--duration: \"10\" is not a duration; write it like 250ms or 1m30s, at most 49d", "put", "--duration", "10")]
     [InlineData("bench: unknown option: --force", "put", "--force")]
     public async Task UsageError_AnyKind_PrintsOneLineWithAHint(string line, params string[] arguments)
     {

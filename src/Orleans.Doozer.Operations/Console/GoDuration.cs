@@ -1,21 +1,18 @@
 using System.Buffers;
 using System.Globalization;
 
-namespace Doozer.Cli.CommandLine;
+namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>Parses durations in Go's syntax: <c>1m30s</c>, <c>1.5h</c>, <c>250ms</c>.</summary>
+/// <summary>Parses the durations of all options: Go's syntax (<c>1m30s</c>, <c>1.5h</c>, <c>250ms</c>), and <c>d</c> for days.</summary>
 internal static class GoDuration
 {
-    // This is the maximum of a .NET timer. A longer wait can omit the timeout.
-    private const int DaysMax = 49;
-
     private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");
 
-    internal static TimeSpan Parse(string text, string verb) =>
-        TryParse(text, out TimeSpan duration)
-            ? duration
-            : throw new UsageException($"bad duration \"{text}\": write it like 1m30s or 250ms, at most {DaysMax} days", verb);
+    /// <summary>Parses a duration, or a number that counts in <paramref name="plainUnit"/>, such as <c>ms</c>.</summary>
+    internal static bool TryParse(string text, string plainUnit, out TimeSpan duration) =>
+        TryParse(text.AsSpan().ContainsAnyExcept(NumberCharacters) ? text : text + plainUnit, out duration);
 
+    /// <summary>Parses a duration. Only 0 needs no unit.</summary>
     internal static bool TryParse(string text, out TimeSpan duration)
     {
         duration = TimeSpan.Zero;
@@ -41,7 +38,7 @@ internal static class GoDuration
             }
 
             nanoseconds += part;
-            if (nanoseconds > DaysMax * 24m * 3600m * 1_000_000_000m)
+            if (nanoseconds > (decimal)long.MaxValue * TimeSpan.NanosecondsPerTick)
             {
                 return false;
             }
@@ -75,9 +72,10 @@ internal static class GoDuration
             "s" => 1_000_000_000,
             "m" => 60_000_000_000,
             "h" => 3_600_000_000_000,
+            "d" => 86_400_000_000_000,
             _ => 0,
         };
-        if (scale == 0 || number > 1e15m)
+        if (scale == 0 || number > 1e24m / scale)
         {
             return false;
         }
