@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Doozer.Silo.Web;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 
@@ -100,6 +101,7 @@ internal static class SiloCommandLine
             + "DOOZER_SECRET enables authentication and TLS: nodes and clients need the same secret. "
             + "Generate one with 'doozer secret'.\n"
             + "DOOZER_RWSECRET and DOOZER_ROSECRET add a read-write and a read-only password for Doozer clients and the web UI.\n"
+            + "A duration may have units, as in 500ms or 1m30s.\n"
             + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; "
             + "2 when the disk failed or an internal safety check failed.");
         foreach (var builtIn in command.Options.Where(option => option is VersionOption).ToList())
@@ -230,9 +232,10 @@ internal static class SiloCommandLine
     }
 
     private static TimeSpan ReadSeconds(string option, string text) =>
-        double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds <= 86_400
-            ? TimeSpan.FromSeconds(seconds)
-            : throw new SettingsException($"{option}: '{text}' is not a number of seconds from 0 to 86400");
+        GoDuration.TryParse(text, "s", out var duration) && duration >= TimeSpan.Zero && duration <= TimeSpan.FromDays(1)
+            ? duration
+            : throw new SettingsException(
+                $"{option}: '{text}' is not a number of seconds from 0 to 86400, or such a duration with units, like 1m30s");
 
     private static int ReadVoters(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var voters)
@@ -257,10 +260,10 @@ internal static class SiloCommandLine
         }
 
         // A longer election would outlast the requests that wait for it.
-        var isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var electionMs);
-        return isNumber && electionMs is >= 100 and <= 2_000
-            ? ConsensusTimes.ForElectionTimeout(electionMs)
-            : throw new SettingsException($"--election-timeout: '{text}' is not a number of milliseconds from 100 to 2000");
+        return GoDuration.TryParse(text, "ms", out var timeout) && timeout.TotalMilliseconds is >= 100 and <= 2_000
+            ? ConsensusTimes.ForElectionTimeout((int)timeout.TotalMilliseconds)
+            : throw new SettingsException($"--election-timeout: '{text}' is not a number of milliseconds from 100 to 2000, "
+                + "or such a duration with units, like 1s");
     }
 
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)

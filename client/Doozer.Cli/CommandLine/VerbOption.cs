@@ -53,7 +53,7 @@ internal abstract record VerbOption(string Name)
         where T : struct =>
         Value<T?>(name, (text, verb) => parse(text) ?? throw Invalid(name, text, expected, verb));
 
-    /// <summary>Parses a duration that a timer can measure. It may be negative, like the remainder of a script's deadline.</summary>
+    /// <summary>Parses a duration that a timer can measure. It may be negative, like a script's remaining time.</summary>
     internal static TimeSpan ParseDuration(string name, string text, string verb) =>
         GoDuration.TryParse(text, out TimeSpan duration) && duration.Duration() <= TimeSpan.FromDays(TimerDaysMax)
             ? duration

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>Parses the durations of all options: Go's syntax (<c>1m30s</c>, <c>1.5h</c>, <c>250ms</c>), and <c>d</c> for days.</summary>
+/// <summary>Parses the durations of all options: Go's syntax (<c>1m30s</c>, <c>250ms</c>), and <c>d</c> for days.</summary>
 internal static class GoDuration
 {
     private static readonly SearchValues<char> NumberCharacters = SearchValues.Create("0123456789.");

@@ -26,7 +26,8 @@ public sealed class CommandLineTests
     [InlineData("is not a number from 1", "--history", "-5")]
     [InlineData("is not a number of seconds", "-pulse", "soon")]
     [InlineData("is not a number of milliseconds from 100 to 2000", "--election-timeout", "1")]
-    [InlineData("is not a number of milliseconds", "--election-timeout", "1s")]
+    [InlineData("is not a number of milliseconds", "--election-timeout", "3s")]
+    [InlineData("is not a number of seconds", "--pulse=-1s")]
     [InlineData("--tlscert and --tlskey must be set together", "-tlscert", "only.pem")]
     [InlineData("--secret-file cannot be read", "--secret-file", "/no/such/file")]
     [InlineData("doozer:?", "-b", "127.0.0.1:8046")]
@@ -62,6 +63,18 @@ public sealed class CommandLineTests
 
         Assert.Equal((250, 1000, 2000), (options.Times.HeartbeatMs, options.Times.ElectionMinMs, options.Times.ElectionMaxMs));
         Assert.Equal(Read().Times, Read("--election-timeout", "300").Times);
+    }
+
+    [Theory]
+    [InlineData("--election-timeout", "1500", "1.5s")]
+    [InlineData("--timeout", "90", "1m30s")]
+    [InlineData("--pulse", "0.5", "500ms")]
+    public void Read_DurationWithUnits_EqualsThePlainNumber(string option, string plain, string withUnits)
+    {
+        var expected = Read(option, plain);
+        var actual = Read(option, withUnits);
+
+        Assert.Equal((expected.Times, expected.VoterTimeout, expected.Pulse), (actual.Times, actual.VoterTimeout, actual.Pulse));
     }
 
     [Fact]
