@@ -25,6 +25,11 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
         ? ["/proc/self/exe", Environment.GetCommandLineArgs()[0]]
         : ["/proc/self/exe"];
 
+    /// <summary>Opens the terminal at which a user answers questions. It returns null in a script.</summary>
+    internal Func<TextReader?> OpenTerminal { get; init; } = () => null;
+
+    internal void WriteWarning(string warning) => WriteError($"doozer: warning: {warning}");
+
     /// <summary>Prints one line on standard error. It does not fail if the stream has no reader.</summary>
     internal void WriteError(string line)
     {
@@ -41,5 +46,8 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
 
     /// <summary>Creates a console with the standard streams of this process.</summary>
     internal static CliConsole OfProcess() =>
-        new(StandardStreams.OpenInput(), StandardStreams.OpenOutput(), StandardStreams.OpenError());
+        new(StandardStreams.OpenInput(), StandardStreams.OpenOutput(), StandardStreams.OpenError())
+        {
+            OpenTerminal = StandardStreams.OpenTerminal,
+        };
 }

@@ -11,6 +11,14 @@ internal static class StandardStreams
 
     internal static Stream OpenError() => IsInherited(2) ? Console.OpenStandardError() : Stream.Null;
 
+    /// <summary>Opens standard input if a user can see a question and answer it.</summary>
+    internal static TextReader? OpenTerminal()
+    {
+        // Some CI systems give their jobs a terminal, at which a question would wait forever.
+        bool isCi = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("CI"));
+        return isCi || Console.IsInputRedirected || Console.IsErrorRedirected ? null : new StreamReader(OpenInput());
+    }
+
     // The console stream swallows writes to a closed pipe, so that `doozer watch | head -1` would never end. A FileStream reports
     // them, but keeps an offset of its own on a seekable file, where two commands sharing one output would overwrite each other.
     internal static Stream OpenOutput()

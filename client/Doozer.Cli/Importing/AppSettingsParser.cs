@@ -41,6 +41,12 @@ internal static class AppSettingsParser
             return;
         }
 
+        // Embedded JSON has a content type, which would have marked it as a reference.
+        if (key is not null && outerLine is null && AzureReferences.TrySkip(ref json, key, file))
+        {
+            return;
+        }
+
         int children = 0;
         string? value = null;
         switch (json.Token)

@@ -23,7 +23,8 @@ internal static class AzureParser
     {
         ILookup<string, AzureItem> byLabel = ReadItems(text).ToLookup(item => item.Label, StringComparer.Ordinal);
         var selected = new Dictionary<string, AzureItem>(StringComparer.OrdinalIgnoreCase);
-        foreach (AzureItem item in SelectLabels(byLabel, labels).SelectMany(label => byLabel[label]))
+        string[] wanted = SelectLabels(byLabel, labels);
+        foreach (AzureItem item in wanted.SelectMany(label => byLabel[label]))
         {
             if (selected.TryGetValue(item.Key, out AzureItem? other) && other.Label == item.Label)
             {
@@ -33,10 +34,12 @@ internal static class AzureParser
             selected[item.Key] = item;
         }
 
+        // A JSON value becomes several settings, so key-values with different keys can override each other too.
         var settings = new AzureSettings(file);
-        foreach (AzureItem item in selected.Values)
+        foreach (string label in wanted)
         {
-            settings.Add(item);
+            List<AzureItem> items = [.. selected.Values.Where(item => item.Label == label)];
+            file.Override(() => items.ForEach(settings.Add));
         }
     }
 

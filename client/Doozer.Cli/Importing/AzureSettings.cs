@@ -7,17 +7,13 @@ namespace Doozer.Cli.Importing;
 internal sealed class AzureSettings(ImportFile file)
 {
     private const string FlagType = "application/vnd.microsoft.appconfig.ff+json";
-    private const string KeyVaultType = "application/vnd.microsoft.appconfig.keyvaultref+json";
 
     private int listedFlags;
 
     internal void Add(AzureItem item)
     {
-        string type = item.ContentType.Split(';')[0].Trim().ToLowerInvariant();
-        if (type == KeyVaultType)
+        if (AzureReferences.TrySkip(item, file))
         {
-            file.ExternalKeys.Add(item.Key);
-            file.Warn(item.Line, item.Key, "is a Key Vault reference and is skipped; set it with 'doozer put', or use Key Vault");
             return;
         }
 
@@ -27,6 +23,7 @@ internal sealed class AzureSettings(ImportFile file)
             return;
         }
 
+        string type = item.ContentType.Split(';')[0].Trim().ToLowerInvariant();
         bool isJson = type == "application/json" || type.EndsWith("+json", StringComparison.Ordinal);
         using JsonDocument? document = isJson ? TryParse(item.Value) : null;
         if (type == FlagType)
@@ -67,6 +64,31 @@ internal sealed class AzureSettings(ImportFile file)
         _ => value.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null),
     };
 
+    private static string TextOf(JsonElement text)
+    {
+        // Unlike JsonElement, the cursor reports half a surrogate pair as an error in the input.
+        var json = new JsonCursor(JsonMarshal.GetRawUtf8Value(text));
+        json.Next();
+        return json.GetText();
+    }
+
+    /// <summary>Reads the property <c>enabled</c>, which Azure's provider also accepts as text.</summary>
+    private bool IsEnabled(AzureItem item, JsonElement parent)
+    {
+        JsonElement value = Find(parent, "enabled");
+        if (value.ValueKind == JsonValueKind.String && bool.TryParse(TextOf(value), out bool isEnabled))
+        {
+            return isEnabled;
+        }
+
+        if (value.ValueKind is not (JsonValueKind.True or JsonValueKind.False or JsonValueKind.Undefined))
+        {
+            file.Warn(item.Line, item.Key, "has an \"enabled\" that is neither true nor false, and enables nothing; correct it");
+        }
+
+        return value.ValueKind == JsonValueKind.True;
+    }
+
     private void AddText(AzureItem item, string text, bool shouldBeJson)
     {
         file.AddSetting(item.Line, item.Key, text);
@@ -85,19 +107,17 @@ internal sealed class AzureSettings(ImportFile file)
             return;
         }
 
+        bool isEnabled = IsEnabled(item, flag);
+
         // Only the schema that Azure itself stores can express variants and telemetry.
-        bool hasTelemetry = Find(Find(flag, "telemetry"), "enabled").ValueKind == JsonValueKind.True;
+        bool hasTelemetry = IsEnabled(item, Find(flag, "telemetry"));
         if (hasTelemetry || HasContent(Find(flag, "variants")) || HasContent(Find(flag, "allocation")))
         {
-            AddJson(item, $"feature_management:feature_flags:{listedFlags++}", flag);
+            AddJson(item, $"{FeatureFlags.List}:{listedFlags++}", flag);
             return;
         }
 
-        // Unlike JsonElement, the cursor reports half a surrogate pair as an error in the input.
-        var name = new JsonCursor(JsonMarshal.GetRawUtf8Value(id));
-        name.Next();
-        string key = $"FeatureManagement:{name.GetText()}";
-        bool isEnabled = Find(flag, "enabled").ValueKind == JsonValueKind.True;
+        string key = $"{FeatureFlags.Section}:{TextOf(id)}";
         JsonElement conditions = Find(flag, "conditions");
         JsonElement filters = Find(conditions, "client_filters");
         if (!isEnabled || filters.ValueKind != JsonValueKind.Array || !HasContent(filters))

@@ -37,10 +37,16 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             }
 
             int first = line;
-            if (ReadName(ref rest, isIndented: rest.Length < text.Length) is not { } name)
+            (string name, bool hasValue) = ReadName(ref rest, isIndented: rest.Length < text.Length);
+            if (!hasValue)
             {
                 // The name is not printed, because the line may be a stray part of a password.
                 file.Warn(line, null, "a name without a value is skipped, because the environment is not read");
+                foreach ((string key, _) in SettingsOf(name, ""))
+                {
+                    file.Skip(line, key);
+                }
+
                 hasBareName = true;
                 continue;
             }
@@ -65,19 +71,23 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
 
         foreach ((string name, (int first, string value)) in variables)
         {
-            Add(first, name.Replace("__", $"{SettingFormat.KeyDelimiter}", StringComparison.Ordinal), value);
+            foreach ((string key, string text) in SettingsOf(name, value))
+            {
+                file.AddSetting(first, key, text);
+            }
         }
     }
 
-    private void Add(int first, string key, string value)
+    private static IEnumerable<(string Key, string Text)> SettingsOf(string name, string value)
     {
+        string key = name.Replace("__", $"{SettingFormat.KeyDelimiter}", StringComparison.Ordinal);
         (string? prefix, string? provider) = Array.Find(
             ConnectionStrings, known => key.StartsWith(known.Prefix, StringComparison.OrdinalIgnoreCase));
         key = prefix is null ? key : $"ConnectionStrings{SettingFormat.KeyDelimiter}{key[prefix.Length..]}";
-        file.AddSetting(first, key, value);
+        yield return (key, value);
         if (provider is not null)
         {
-            file.AddSetting(first, $"{key}_ProviderName", provider);
+            yield return ($"{key}_ProviderName", provider);
         }
     }
 
@@ -87,8 +97,8 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         return reader.ReadLine();
     }
 
-    /// <summary>Reads <c>NAME=</c> or <c>NAME: </c>. Returns null if the line has only a name.</summary>
-    private string? ReadName(ref ReadOnlySpan<char> rest, bool isIndented)
+    /// <summary>Reads <c>NAME=</c>, <c>NAME: </c> or a line that has only a name.</summary>
+    private (string Name, bool HasValue) ReadName(ref ReadOnlySpan<char> rest, bool isIndented)
     {
         if (rest is ['e', 'x', 'p', 'o', 'r', 't', ' ' or '\t', .. var exported] && exported.TrimStart(Blanks) is not ['=', ..])
         {
@@ -106,7 +116,7 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         if (name.Length > 0 && rest.TrimStart(Blanks) is ['=', .. var value])
         {
             rest = value;
-            return name;
+            return (name, true);
         }
 
         bool isWord = name is [var initial, ..] && (char.IsLetter(initial) || initial == '_');
@@ -115,12 +125,12 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
             return isIndented
                 ? throw new ImportSyntaxException(
                     line, "an indented 'NAME: VALUE' looks like nested YAML; convert the file to JSON, or write NAME=VALUE")
-                : name[..^1];
+                : (name[..^1], true);
         }
 
         if (isWord && !name.Contains(':', StringComparison.Ordinal) && IsEndOfValue(rest))
         {
-            return null;
+            return (name, false);
         }
 
         throw new ImportSyntaxException(
@@ -132,6 +142,11 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
 
     private string ReadPlain(string name, ReadOnlySpan<char> rest)
     {
+        if (rest is [' ' or '\t', ..] && rest.TrimStart(Blanks) is ['#', not (' ' or '\t'), ..])
+        {
+            file.Warn(line, name, "is empty, because ' #' starts a comment; if that text is the value, quote it");
+        }
+
         for (int index = 0; index < rest.Length; index++)
         {
             if (rest[index..] is [' ' or '\t', '#', ..])

@@ -91,7 +91,7 @@ internal static class ExportParser
             : throw new ImportSyntaxException(line, isEtcd ? NotEtcd : NotConsul);
         if (isEphemeral)
         {
-            file.Warn(line, key, "belongs to a lease or session and is skipped, because it would never expire here");
+            file.Skip(line, key, "belongs to a lease or session and is skipped, because it would never expire here");
         }
         else if (value is null || !Utf8.IsValid(name))
         {

@@ -35,8 +35,12 @@ internal sealed class ImportFile(ImportFormat format)
     /// <summary>The limit of .NET's JSON configuration provider.</summary>
     internal const int DepthMax = 64;
 
+    /// <summary>The number of skipped keys that get a warning of their own.</summary>
+    internal const int SkippedKeysShown = 100;
+
     private readonly List<ImportEntry> entries = [];
     private readonly Dictionary<string, (int Line, string? Key, int Count)> warnings = [];
+    private readonly List<string> _skipWarnings = [];
     private int keys;
     private long keyCharacters;
 
@@ -58,16 +62,22 @@ internal sealed class ImportFile(ImportFormat format)
     /// <summary>Settings that are null. A file cannot hold null, so the store must not have them.</summary>
     internal List<string> NullKeys { get; } = [];
 
-    /// <summary>Settings whose value is not in the input. Their stored value is never pruned.</summary>
-    internal List<string> ExternalKeys { get; } = [];
+    /// <summary>Keys whose value is not imported. Their stored value or section is never deleted.</summary>
+    internal List<string> SkippedKeys { get; } = [];
+
+    /// <summary>Whether the source has keys that the input does not name, so that no file is known to be surplus.</summary>
+    internal bool HasUnknownKeys { get; set; }
+
+    /// <summary>Whether the positions of listed feature flags come from the source. Azure's flags have no order.</summary>
+    internal bool HasFlagPositions => format != ImportFormat.Azure;
 
     /// <summary>Keys that cannot be imported. Parsing continues after one, so that the user sees them all at once.</summary>
     internal List<(int Line, string Text)> Problems { get; } = [];
 
-    /// <summary>One line for each kind of warning, which names its first key.</summary>
-    internal IEnumerable<string> Warnings => warnings.Select(warning =>
+    /// <summary>One line for each skipped key, and for each other kind of warning, which names its first key.</summary>
+    internal IEnumerable<string> Warnings => _skipWarnings.Concat(warnings.Select(warning =>
         Describe(warning.Value.Line, warning.Value.Key, warning.Key)
-        + (warning.Value.Count > 1 ? $" (and {warning.Value.Count - 1} more like it)" : ""));
+        + (warning.Value.Count > 1 ? $" (and {warning.Value.Count - 1} more like it)" : "")));
 
     /// <summary>Parses a file, detecting its encoding and, unless given, its format.</summary>
     /// <param name="input">The file's content.</param>
@@ -140,6 +150,43 @@ internal sealed class ImportFile(ImportFormat format)
         Count(line, key);
         NullKeys.Add(key);
         Warn(line, key, "is null or {}, which a file cannot hold; applications get their default or an earlier source's value");
+    }
+
+    internal void Skip(int line, string key, string warning)
+    {
+        Skip(line, key);
+        if (_skipWarnings.Count < SkippedKeysShown)
+        {
+            _skipWarnings.Add(Describe(line, key, warning));
+        }
+        else
+        {
+            Warn(line, key, warning);
+        }
+    }
+
+    internal void Skip(int line, string key)
+    {
+        Count(line, key);
+        SkippedKeys.Add(key);
+    }
+
+    /// <summary>Runs <paramref name="add"/>, whose settings override earlier ones that have the same key.</summary>
+    internal void Override(Action add)
+    {
+        ImportEntry[] earlierEntries = [.. entries];
+        string[] earlierNulls = [.. NullKeys];
+        string[] earlierSkipped = [.. SkippedKeys];
+        entries.Clear();
+        NullKeys.Clear();
+        SkippedKeys.Clear();
+        add();
+
+        var added = new HashSet<string>(
+            [.. entries.Select(entry => entry.Key), .. NullKeys, .. SkippedKeys], StringComparer.OrdinalIgnoreCase);
+        entries.InsertRange(0, [.. earlierEntries.Where(entry => !added.Contains(entry.Key))]);
+        NullKeys.AddRange(earlierNulls.Where(key => !added.Contains(key)));
+        SkippedKeys.AddRange(earlierSkipped.Where(key => !added.Contains(key)));
     }
 
     internal void Reject(int line, string key, string problem)

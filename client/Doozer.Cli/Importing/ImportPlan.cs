@@ -26,6 +26,7 @@ internal sealed class ImportPlan
     private readonly Dictionary<string, ExistingFile> stored = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ImportEntry> targets = new(StringComparer.Ordinal);
     private readonly List<(int Line, string Text)> problems;
+    private readonly FeatureFlags? _flags;
 
     /// <param name="file">The input.</param>
     /// <param name="prefix">The directory to import into.</param>
@@ -38,6 +39,13 @@ internal sealed class ImportPlan
         foreach (ExistingFile one in existing)
         {
             stored[one.Path] = one;
+        }
+
+        prune &= !file.HasUnknownKeys;
+        if (file.HoldsSettings)
+        {
+            var settings = StoredSettings.Select(path => (SettingFormat.KeyOf(prefix, path), stored[path].Value));
+            _flags = new(file, settings, prune);
         }
 
         PlaceEntries(valueBytesMax);
@@ -59,14 +67,24 @@ internal sealed class ImportPlan
 
     internal List<ImportChange> Changes { get; } = [];
 
-    /// <summary>The files to delete, because their setting is null or they are pruned.</summary>
+    /// <summary>The files to delete, because their setting is null, their feature flag is replaced, or they are pruned.</summary>
     internal List<ExistingFile> Deletions { get; } = [];
+
+    /// <summary>Whether the plan deletes every stored file that an import can delete.</summary>
+    internal bool DeletesAll => Deletions.Count > 0 && !stored.Values.Any(old => old.IsDeletable);
+
+    /// <summary>Stored files that are kept because their key is skipped.</summary>
+    internal List<string> Spared { get; } = [];
 
     /// <summary>The number of keys that already have their value.</summary>
     internal int Unchanged => targets.Count - Changes.Count;
 
     /// <summary>Stored files that the input does not mention, such as the tail of a list that became shorter.</summary>
-    internal IEnumerable<string> Leftovers => stored.Keys.Where(path => !targets.ContainsKey(path) && !TreeFile.IsControl(path));
+    internal IEnumerable<string> Leftovers =>
+        stored.Keys.Where(path => !targets.ContainsKey(path) && !TreeFile.IsControl(path)).Except(Spared);
+
+    private IEnumerable<string> StoredSettings =>
+        file.HoldsSettings ? stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal) : [];
 
     /// <summary>
     /// Returns the deepest directory that holds everything the plan depends on, so that an access token needs no more.
@@ -129,29 +147,37 @@ internal sealed class ImportPlan
             : DoozerPath.Combine(prefix, string.Join('/', names.Select(name => DoozerPath.Escape(name))));
     }
 
+    private static IEnumerable<string> SelfAndSectionsOf(string key)
+    {
+        for (int end = key.Length; end > 0; end = key.LastIndexOf(SettingFormat.KeyDelimiter, end - 1))
+        {
+            yield return key[..end];
+        }
+    }
+
+    private string StoredKeyOf(string key) => _flags?.StoredKeyOf(key) ?? key;
+
     private void PlaceEntries(int valueBytesMax)
     {
         // A setting may already be stored under another spelling. Writing a second file for it could leave the old value in
         // effect.
         var paths = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        List<string> storedSettings = file.HoldsSettings
-            ? [.. stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal)]
-            : [];
-        foreach (string path in storedSettings)
+        foreach (string path in StoredSettings)
         {
             paths[SettingFormat.KeyOf(prefix, path)] = path;
         }
 
-        foreach (ImportEntry entry in file.Entries)
+        foreach (ImportEntry entry in file.Entries.Where(entry => _flags?.Omits(entry) != true))
         {
+            string key = StoredKeyOf(entry.Key);
             string? path = null;
             if (!file.HoldsSettings)
             {
                 path = ExportedPathOf(prefix, entry.Key);
             }
-            else if (entry.Key.Length > 0 && !paths.TryGetValue(entry.Key, out path))
+            else if (key.Length > 0 && !paths.TryGetValue(key, out path))
             {
-                paths[entry.Key] = path = SettingFormat.PathOf(prefix, entry.Key);
+                paths[key] = path = SettingFormat.PathOf(prefix, key);
             }
 
             string? problem = path is null ? "has an empty name in it (as in 'a//b' or 'a/'); rename it"
@@ -171,12 +197,18 @@ internal sealed class ImportPlan
     /// <summary>Moves the files to delete out of the stored ones, so that they overlap with nothing.</summary>
     private void FindDeletions(bool prune)
     {
-        var nulls = new HashSet<string>(file.NullKeys, StringComparer.OrdinalIgnoreCase);
-        var external = new HashSet<string>(file.ExternalKeys, StringComparer.OrdinalIgnoreCase);
+        var nulls = new HashSet<string>(file.NullKeys.Select(StoredKeyOf), StringComparer.OrdinalIgnoreCase);
+        HashSet<string?> skipped = file.HoldsSettings
+            ? new(file.SkippedKeys.Select(StoredKeyOf), StringComparer.OrdinalIgnoreCase)
+            : new(file.SkippedKeys.Select(key => ExportedPathOf(prefix, key)), StringComparer.Ordinal);
         foreach (ExistingFile old in stored.Values.Where(old => old.IsDeletable && !targets.ContainsKey(old.Path)))
         {
             string key = SettingFormat.KeyOf(prefix, old.Path);
-            if (nulls.Contains(key) || (prune && !external.Contains(key)))
+            if (file.HoldsSettings ? SelfAndSectionsOf(key).Any(skipped.Contains) : skipped.Contains(old.Path))
+            {
+                Spared.Add(old.Path);
+            }
+            else if (prune || nulls.Contains(key) || _flags?.Replaces(key) == true)
             {
                 Deletions.Add(old);
             }

@@ -26,6 +26,7 @@ internal sealed class DelCommand : Verb
     {
         long revision = Options.ParseRevision(context.Arguments[1], Name);
         using Session session = await context.OpenSessionAsync(cancellationToken);
+        await VersionsCommand.ConfirmDeletionAsync(context, context.Path, isForced: false, cancellationToken);
         try
         {
             await new FileWriter(session).DeleteAsync(context.Path, revision, cancellationToken);

@@ -22,6 +22,7 @@ internal sealed class ImportCommand : Verb
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
     private static readonly VerbOption<bool> Prune = VerbOption.Flag("--prune");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
 
     internal override string Name => "import";
 
@@ -45,6 +46,7 @@ internal sealed class ImportCommand : Verb
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
           --prune        delete the files below --prefix that the input does not have
+          --force        do not ask at a terminal before --prune deletes every stored file
 
         Settings get the keys and values that .NET gives them: Prices:Discount, or
         Prices__Discount in .env, becomes /config/shop/Prices/Discount. An application reads
@@ -56,6 +58,7 @@ internal sealed class ImportCommand : Verb
         ${NAME} expands to an earlier variable of the file, never to the environment's. Values
         from Consul and etcd are imported byte for byte; etcd keys with a lease are skipped.
         Characters that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
+        A feature flag replaces the whole stored flag with its ID. A skipped key is never pruned.
 
         The whole file is checked first, and every problem is listed. Up to {{BatchWriter.FilesMax}} changes that
         total at most the cluster's value limit (1 MiB by default), paths included, are one
@@ -69,7 +72,7 @@ internal sealed class ImportCommand : Verb
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, DryRun, Overwrite, Prune];
+    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, DryRun, Overwrite, Prune, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -89,8 +92,13 @@ internal sealed class ImportCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         string scope = prune ? prefix : ImportPlan.ScopeOf(file, prefix);
-        var plan = new ImportPlan(file, prefix, await ReadStoreAsync(session, scope, cancellationToken), bytesMax, prune);
+        (List<ExistingFile> stored, long revision) = await ReadStoreAsync(session, scope, cancellationToken);
+        var plan = new ImportPlan(file, prefix, stored, bytesMax, prune);
         Check(context, file, plan);
+        if (prune && plan.DeletesAll)
+        {
+            await ConfirmPruneAsync(context, plan, prefix, revision, cancellationToken);
+        }
 
         int replaced = plan.Changes.Count(change => change.Old is not null);
         string counts = $"{plan.Changes.Count - replaced} new, {replaced} changed, {plan.Unchanged} unchanged";
@@ -112,14 +120,42 @@ internal sealed class ImportCommand : Verb
             context.Output.Write($"imported into {prefix}: {counts}\n");
         }
 
-        if (file.HoldsSettings && plan.Leftovers.ToList() is [var first, ..] kept)
-        {
-            string more = kept.Count > 1 ? $" (and {kept.Count - 1} more)" : "";
-            context.Console.WriteError($"doozer: {first} is not in the input and is kept{more}");
-        }
-
+        ReportKept(context.Console, file, plan);
         return ExitCode.Success;
     }
+
+    private static async Task ConfirmPruneAsync(
+        VerbContext context, ImportPlan plan, string prefix, long revision, CancellationToken cancellationToken)
+    {
+        string warning = $"--prune deletes every stored file below {prefix}, because the input has none of them: "
+            + $"{plan.Deletions[0].Path}{AndMore(plan.Deletions.Count)}";
+        if (context.Get(DryRun))
+        {
+            context.Console.WriteWarning(warning);
+            return;
+        }
+
+        await context.ConfirmAsync(warning, context.Get(Force), cancellationToken);
+
+        // The command is printed before the writes, because it also undoes an import that fails halfway.
+        context.Console.WriteError(
+            $"to undo the import: {context.Options.Program} rollback {CommandHint.Quote(prefix)} --to {revision} --force");
+    }
+
+    private static void ReportKept(CliConsole console, ImportFile file, ImportPlan plan)
+    {
+        foreach (string path in plan.Spared.Take(ImportFile.SkippedKeysShown))
+        {
+            console.WriteError($"doozer: {path} is skipped and keeps its stored value");
+        }
+
+        if (file.HoldsSettings && plan.Leftovers.ToList() is [var first, ..] kept)
+        {
+            console.WriteError($"doozer: {first} is not in the input and is kept{AndMore(kept.Count)}");
+        }
+    }
+
+    private static string AndMore(int total) => total > 1 ? $" (and {total - 1} more)" : "";
 
     private static async Task<ByteString> ReadInputAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -137,7 +173,7 @@ internal sealed class ImportCommand : Verb
     /// <summary>
     /// Reads the files below a directory, or else the file that stands where the directory or an ancestor would be.
     /// </summary>
-    private static async Task<List<ExistingFile>> ReadStoreAsync(
+    private static async Task<(List<ExistingFile> Files, long Revision)> ReadStoreAsync(
         Session session, string directory, CancellationToken cancellationToken)
     {
         var files = new List<ExistingFile>();
@@ -157,7 +193,7 @@ internal sealed class ImportCommand : Verb
             }
         }
 
-        return files;
+        return (files, snapshot.Header.Revision);
     }
 
     /// <summary>Prints the warnings, and throws if the plan must not be applied.</summary>
@@ -184,9 +220,8 @@ internal sealed class ImportCommand : Verb
 
         if (!context.Get(DryRun) && FindConflicts(context, plan) is [var first, ..] all)
         {
-            string more = all.Count > 1 ? $" (and {all.Count - 1} more)" : "";
             throw new ExitException(
-                $"{first} exists with a different value{more}; nothing was written; "
+                $"{first} exists with a different value{AndMore(all.Count)}; nothing was written; "
                 + "--dry-run shows the differences, and --overwrite applies them",
                 ExitCode.RevisionMismatch);
         }

@@ -25,7 +25,8 @@ internal sealed class RmCommand : Verb
         exist. To delete only if the file has not changed since you read it, use 'doozer del'.
 
           --recursive  delete a directory, as 'doozer delall <path>/**' does
-          --force      succeed also if <path> does not exist
+          --force      succeed also if <path> does not exist, and do not ask at a terminal
+                       before erasing all versions
 
         """;
 
@@ -53,6 +54,7 @@ internal sealed class RmCommand : Verb
             case DoozerRevision.Directory:
                 throw new CommandException($"{path} is a directory; add --recursive to delete it with everything below it");
             default:
+                await VersionsCommand.ConfirmDeletionAsync(context, path, context.Get(Force), cancellationToken);
                 await new FileWriter(session).DeleteAsync(path, DoozerRevision.Any, cancellationToken);
                 return ExitCode.Success;
         }

@@ -22,11 +22,35 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartTimeout { get; init; } = () => { };
 
+    internal Action StopTimeout { private get; init; } = () => { };
+
     /// <summary>The validated values of <see cref="Verb.OwnOptions"/>, by name.</summary>
     internal Dictionary<string, object?> OwnValues { private get; init; } = [];
 
     /// <summary>Returns the value of one of the verb's options. An option that was not given is null, false or empty.</summary>
     internal T Get<T>(VerbOption<T> option) => OwnValues.GetValueOrDefault(option.Name) is T value ? value : default!;
+
+    /// <summary>Warns of a surprising deletion. At a terminal, it also asks whether to continue, unless it is forced.</summary>
+    /// <exception cref="CommandException">The user did not agree.</exception>
+    internal async Task ConfirmAsync(string warning, bool isForced, CancellationToken cancellationToken)
+    {
+        Console.WriteWarning(warning);
+        using TextReader? terminal = isForced ? null : Console.OpenTerminal();
+        if (terminal is null)
+        {
+            return;
+        }
+
+        StopTimeout();
+        Console.WriteError("Continue? [y/N]");
+        string? answer = await Task.Run(terminal.ReadLine, cancellationToken).WaitAsync(cancellationToken);
+        if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
+        {
+            throw new CommandException("canceled; nothing was changed");
+        }
+
+        StartTimeout();
+    }
 
     internal async Task<Session> OpenSessionAsync(CancellationToken cancellationToken) =>
         new(await FindClusterAsync(cancellationToken), Console, Options.Timeout);

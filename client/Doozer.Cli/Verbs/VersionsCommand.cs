@@ -79,6 +79,18 @@ internal sealed class VersionsCommand : Verb
         return ExitCode.Success;
     }
 
+    /// <summary>Confirms the deletion of a file if it is the list of versioned directories.</summary>
+    internal static async Task ConfirmDeletionAsync(
+        VerbContext context, string path, bool isForced, CancellationToken cancellationToken)
+    {
+        if (path == ControlPaths.VersionedDirectories)
+        {
+            string warning = $"deleting {path} erases the versions of all directories, which cannot be undone; "
+                + $"to record new versions afterward, run: {context.Options.Program} versions add PATH";
+            await context.ConfirmAsync(warning, isForced, cancellationToken);
+        }
+    }
+
     private static VerbOption<long?> Limit(string name) =>
         VerbOption.Size(name, VersionList.MinBytes, VersionList.MaxBytes, plainUnit: 1 << 20);
 

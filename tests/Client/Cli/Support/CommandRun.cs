@@ -17,6 +17,9 @@ internal sealed class CommandRun
     /// <summary>Gets the clock, which advances only when the command backs off or the test advances it.</summary>
     internal VirtualTime Time { get; } = new() { PausesInRealTime = true };
 
+    /// <summary>Gets the text that the user types at the terminal, or null for a script.</summary>
+    internal string? Answer { get; init; }
+
     internal List<TimeSpan> Pauses { get; } = [];
 
     internal async Task<CommandResult> RunAsync(string[] args, byte[] input, CancellationToken cancellationToken = default)
@@ -27,6 +30,7 @@ internal sealed class CommandRun
             Variable = name => Environment.GetValueOrDefault(name),
             Random = new FirstRandom(),
             Time = Time,
+            OpenTerminal = () => Answer is null ? null : new StringReader(Answer),
             SelfCommandLine = [Programs.Doozer],
             DelayAsync = PauseAsync,
         };

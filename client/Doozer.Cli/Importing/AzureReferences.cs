@@ -1,0 +1,72 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Doozer.Cli.Importing;
+
+/// <summary>Recognizes the values of an Azure App Configuration export that only point to data elsewhere.</summary>
+internal static partial class AzureReferences
+{
+    private const string KeyVaultType = "application/vnd.microsoft.appconfig.keyvaultref+json";
+    private const string SnapshotProfile = "azconfig.io/mime-profiles/snapshot-ref";
+    private const string SecretUri = """https://[^/".]+\.vault\.[^/"]+/secrets/[^"]+""";
+    private const string KeyVaultWarning = "is a Key Vault reference and is skipped; set it with 'doozer put', or use Key Vault";
+    private const string SnapshotEffect = "the snapshot's settings are missing, so nothing is pruned; import the snapshot too";
+
+    /// <summary>Skips a key-value whose content type marks it as a reference.</summary>
+    internal static bool TrySkip(AzureItem item, ImportFile file)
+    {
+        if (item.ContentType.Contains(KeyVaultType, StringComparison.OrdinalIgnoreCase))
+        {
+            file.Skip(item.Line, item.Key, KeyVaultWarning);
+            return true;
+        }
+
+        if (item.ContentType.Contains(SnapshotProfile, StringComparison.OrdinalIgnoreCase))
+        {
+            file.Skip(item.Line, item.Key, $"is a snapshot reference and is skipped: {SnapshotEffect}");
+            file.HasUnknownKeys = true;
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Skips a value that has the shape of a reference. Azure's default export has no content types.</summary>
+    internal static bool TrySkip(ref JsonCursor json, string key, ImportFile file)
+    {
+        bool isSecret = json.Token == JsonTokenType.String
+            ? SecretAsText().IsMatch(json.GetText())
+            : PeekOnlyProperty(json, "uri") is { } uri && Secret().IsMatch(uri);
+        if (isSecret)
+        {
+            file.Skip(json.Line, key, KeyVaultWarning);
+            json.Skip();
+        }
+        else if (PeekOnlyProperty(json, "snapshot_name") is not null)
+        {
+            // An application's own setting may have this shape too, so it is still imported.
+            file.Warn(json.Line, key, $"looks like a snapshot reference: {SnapshotEffect}");
+            file.HasUnknownKeys = true;
+        }
+
+        return isSecret;
+    }
+
+    /// <summary>Returns the text of an object's only property. The cursor is a copy, so the caller's does not move.</summary>
+    private static string? PeekOnlyProperty(JsonCursor json, string name)
+    {
+        if (json.Token != JsonTokenType.StartObject || json.NextProperty() != name || json.Token != JsonTokenType.String)
+        {
+            return null;
+        }
+
+        string text = json.GetText();
+        return json.Next() == JsonTokenType.EndObject ? text : null;
+    }
+
+    [GeneratedRegex($"^{SecretUri}$")]
+    private static partial Regex Secret();
+
+    [GeneratedRegex($$"""^\{\s*"uri"\s*:\s*"{{SecretUri}}"\s*\}$""")]
+    private static partial Regex SecretAsText();
+}
