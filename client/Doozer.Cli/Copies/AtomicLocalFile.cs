@@ -41,10 +41,19 @@ internal sealed class AtomicLocalFile : IDisposable
     /// <summary>Flushes the file to disk and renames it into place.</summary>
     internal void Complete()
     {
-        stream.Flush(flushToDisk: true);
-        stream.Dispose();
+        Close();
         File.Move(partial, path, overwrite: true);
         isComplete = true;
+    }
+
+    /// <summary>Flushes the file to disk, and then gives it the unused name that <paramref name="choosePath"/> returns.</summary>
+    internal string CompleteAsNew(Func<string> choosePath)
+    {
+        Close();
+        string chosen = choosePath();
+        File.Move(partial, chosen, overwrite: false);
+        isComplete = true;
+        return chosen;
     }
 
     /// <summary>Deletes the partial file unless it was completed.</summary>
@@ -55,5 +64,11 @@ internal sealed class AtomicLocalFile : IDisposable
             stream.Dispose();
             File.Delete(partial);
         }
+    }
+
+    private void Close()
+    {
+        stream.Flush(flushToDisk: true);
+        stream.Dispose();
     }
 }

@@ -1,10 +1,9 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
+using Orleans.Doozer.Operations.Backups;
 
 namespace Doozer.Cli.Copies;
 
 /// <summary>Decides where a backup goes. Renaming a file into place would destroy a link, a pipe or a device.</summary>
-internal static partial class BackupTarget
+internal static class BackupTarget
 {
     /// <summary>Returns the path at the end of a chain of symbolic links, which need not exist.</summary>
     internal static string Resolve(string path)
@@ -37,20 +36,17 @@ internal static partial class BackupTarget
         return null;
     }
 
-    /// <summary>Names a new backup in a directory. The names sort by time.</summary>
-    internal static string NameIn(string directory, DateTimeOffset now) =>
-        Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"doozer-{now.UtcDateTime:yyyyMMdd-HHmmss}.backup"));
-
-    /// <summary>Deletes the oldest backups that <see cref="NameIn"/> named beside a new one, so that a number remains.</summary>
-    /// <remarks>The new backup always remains, even if a wrong clock gave it the oldest name.</remarks>
-    internal static void DeleteOlder(string newest, int keep)
+    /// <summary>Returns the stores in a backup, or null if it cannot be read. Any file but an archive counts as plain.</summary>
+    internal static HashSet<string>? TryReadStores(string path)
     {
-        var file = new FileInfo(newest);
-        IEnumerable<FileInfo> others = file.Directory!.EnumerateFiles()
-            .Where(other => other.Name != file.Name && DatedName().IsMatch(other.Name));
-        foreach (FileInfo old in others.OrderByDescending(other => other.Name, StringComparer.Ordinal).Skip(keep - 1))
+        try
         {
-            old.Delete();
+            using FileStream backup = File.OpenRead(path);
+            return [.. BackupArchive.Read(backup, _ => true).Keys];
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return null;
         }
     }
 
@@ -62,7 +58,4 @@ internal static partial class BackupTarget
     }
 
     private static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
-
-    [GeneratedRegex(@"^doozer-[0-9]{8}-[0-9]{6}\.backup$")]
-    private static partial Regex DatedName();
 }

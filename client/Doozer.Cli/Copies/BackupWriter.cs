@@ -19,6 +19,9 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
     /// <summary>Gets the stores that the nodes have and the backup lacks.</summary>
     internal IReadOnlyList<string> Omitted { get; private set; } = [];
 
+    /// <summary>Gets the names of the copied stores.</summary>
+    internal IReadOnlyList<string> Stores => copied.ConvertAll(store => store.Store);
+
     /// <summary>Gets one line for each copied store.</summary>
     internal IEnumerable<string> Summary =>
         copied.Select(store => isArchive ? $"store {ServerError.Printable(store.Store)}, {store.Size}" : store.Size);

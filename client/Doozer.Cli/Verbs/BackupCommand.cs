@@ -59,7 +59,8 @@ internal sealed class BackupCommand : Verb
           --all     save every store of embedded silos, one after another, in a ZIP archive.
                     Without it, the backup has one store, and the command names the others
           --keep N  <file> is a directory: save doozer-DATE-TIME.backup there, and then delete
-                    all but the newest N files with such a name
+                    all but the newest N such backups of the same stores. For a store other
+                    than the default, the name is doozer-DATE-TIME-STORE.backup
 
         """;
 
@@ -91,7 +92,7 @@ internal sealed class BackupCommand : Verb
         if (backup.Omitted.Count > 0)
         {
             string names = ServerError.Printable(string.Join(", ", backup.Omitted));
-            context.Console.WriteError($"doozer: warning: this backup omits other stores ({names}); use --all to save them too");
+            context.Console.WriteWarning($"this backup omits other stores ({names}); use --all to save them too");
         }
 
         return ExitCode.Success;
@@ -120,35 +121,60 @@ internal sealed class BackupCommand : Verb
 
     private static async Task WriteToPathAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
     {
-        string path = context.Get(Keep) is null
-            ? context.Path
-            : BackupTarget.NameIn(context.Path, context.Console.Time.GetUtcNow());
         try
         {
-            // Opening a pipe blocks until it has a reader, and Ctrl-C must still stop the command.
-            await using FileStream? stream = await Task.Run(() => BackupTarget.TryOpenStream(path)).WaitAsync(cancellationToken);
-            if (stream is not null)
-            {
-                await backup.WriteAsync(bytes => stream.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
-
-                // The stream may be this program's standard output.
-                ReportOnStandardError(context, backup);
-                return;
-            }
-
-            using var file = new AtomicLocalFile(BackupTarget.Resolve(path));
-            await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
-            file.Complete();
-            context.Output.Write(string.Join('\n', backup.Summary) + "\n");
             if (context.Get(Keep) is { } keep)
             {
-                context.Output.Write($"saved {path}\n");
-                BackupTarget.DeleteOlder(path, (int)keep);
+                await WriteToDirectoryAsync(context, backup, (int)keep, cancellationToken);
+            }
+            else
+            {
+                await WriteToFileAsync(context, backup, cancellationToken);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"cannot write {path}: {exception.Message}");
+            throw new CommandException($"cannot write {context.Path}: {exception.Message}");
         }
+    }
+
+    private static async Task WriteToDirectoryAsync(
+        VerbContext context, BackupWriter backup, int keep, CancellationToken cancellationToken)
+    {
+        // Backups of several stores may run at the same time, so each needs a partial file of its own.
+        DateTimeOffset started = context.Console.Time.GetUtcNow();
+        using var file = new AtomicLocalFile(Path.Combine(context.Path, $"doozer-{Path.GetRandomFileName()}"));
+        await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+        string path = file.CompleteAsNew(() => BackupDirectory.NameIn(context.Path, started, backup.Stores));
+        context.Output.Write($"{string.Join('\n', backup.Summary)}\nsaved {path}\n");
+        BackupDirectory.DeleteOlder(path, backup.Stores, keep, context.Console);
+    }
+
+    private static async Task WriteToFileAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
+    {
+        // Opening a pipe blocks until it has a reader, and Ctrl-C must still stop the command.
+        await using FileStream? stream =
+            await Task.Run(() => BackupTarget.TryOpenStream(context.Path)).WaitAsync(cancellationToken);
+        if (stream is not null)
+        {
+            await backup.WriteAsync(bytes => stream.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+
+            // The stream may be this program's standard output.
+            ReportOnStandardError(context, backup);
+            return;
+        }
+
+        string path = BackupTarget.Resolve(context.Path);
+        using var file = new AtomicLocalFile(path);
+        await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+        bool hasContent = new FileInfo(path) is { Exists: true, Length: > 0 };
+        if (hasContent && BackupTarget.TryReadStores(path)?.IsSubsetOf(backup.Stores) == false)
+        {
+            string warning = $"this replaces {path}, which is not a backup of the same stores; give each store its own file";
+            await context.ConfirmAsync(warning, isForced: false, cancellationToken);
+        }
+
+        file.Complete();
+        context.Output.Write(string.Join('\n', backup.Summary) + "\n");
     }
 }

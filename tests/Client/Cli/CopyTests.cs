@@ -87,6 +87,44 @@ public sealed class CopyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Backup_TwoStoresInOneDirectoryAndSecond_EachRotatesOnlyItsOwn()
+    {
+        // Earlier versions gave the backups of every store such a name.
+        string unnamed = Path.Combine(_directory, "doozer-19990101-000000.backup");
+        string damaged = Path.Combine(_directory, "doozer-19990102-000000.backup");
+        string renamed = Path.Combine(_directory, "doozer-19990103-000000-before-upgrade.backup");
+        await BackUpAsync("prices", unnamed);
+        await File.WriteAllTextAsync(damaged, "PK\u0003\u0004");
+        await BackUpAsync("default", renamed);
+
+        await RotateAsync("default");
+        Assert.True(File.Exists(unnamed));
+        await RotateAsync("prices");
+
+        Assert.Equal([damaged, renamed], Directory.GetFiles(_directory, "doozer-1999*").Order(StringComparer.Ordinal));
+        Assert.Equal(2, Directory.GetFiles(_directory, "doozer-*-prices.backup").Length);
+        Assert.Equal(6, Directory.GetFiles(_directory).Length);
+
+        async Task RotateAsync(string store)
+        {
+            for (int count = 0; count < 3; count++)
+            {
+                Assert.Equal(0, (await BackUpAsync(store, "--keep", "2", _directory)).ExitCode);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Backup_NamedFileHasAnotherStore_Warns()
+    {
+        string file = Path.Combine(_directory, "backup");
+        await BackUpAsync("prices", file);
+
+        Assert.DoesNotContain("this replaces", (await BackUpAsync("prices", file)).Error, StringComparison.Ordinal);
+        Assert.Contains("this replaces", (await BackUpAsync("default", file)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Backup_PartCorruptedInTransit_KeepsThePreviousFile()
     {
         byte[][] chunks = [.. Backup.Encode(Filled(3).Current, Glob.Everything)];
@@ -349,4 +387,12 @@ public sealed class CopyTests : IAsyncLifetime
 
     private static Task<CommandResult> RunOnAsync(GatewayHost host, string input, params string[] args) =>
         CommandRun.WithInputAsync(input, ["-a", $"doozer:?ca={host.Address}", .. args]);
+
+    private static async Task<CommandResult> BackUpAsync(string name, params string[] args)
+    {
+        var store = new SingleNodeStore { Store = name };
+        store.Status = store.Status with { Store = name };
+        await using GatewayHost host = await GatewayHost.StartAsync(options => options.Store = name, store);
+        return await CommandRun.OfAsync(["-a", $"doozer:?ca={host.Address}", "backup", .. args]);
+    }
 }
