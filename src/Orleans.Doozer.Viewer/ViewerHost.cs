@@ -204,7 +204,8 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<LiveRoutes>().Map(app);
         ApiRouting.MapUnknown(app);
         HealthRoutes.Map(app);
-        app.MapPrometheusScrapingEndpoint("/metrics").WithMetadata(AccessRequirement.ReadMetrics);
+        app.MapPrometheusScrapingEndpoint("/metrics", null, pipeline => pipeline.Use(TokenMetricsFilter.InvokeAsync), null)
+            .WithMetadata(AccessRequirement.ReadMetrics);
         services.GetRequiredService<PageRoutes>().Map(app);
     }
 }

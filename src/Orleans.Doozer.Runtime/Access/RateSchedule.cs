@@ -12,6 +12,7 @@ internal sealed class RateSchedule
 
     // The time at which all admitted changes are paid for.
     private TimeSpan _paidAt;
+    private long _rate;
 
     /// <summary>
     /// Returns how long a write must wait, or null if that exceeds <see cref="MaxDelay"/>. Its own changes delay only later
@@ -19,6 +20,13 @@ internal sealed class RateSchedule
     /// </summary>
     public TimeSpan? TryReserve(TimeSpan now, int changes, long rate)
     {
+        // A higher rate pays the debt sooner. A lower one must not multiply the cost of changes that were within their limit.
+        if (rate > _rate && _paidAt > now)
+        {
+            _paidAt = now + ((_paidAt - now) * ((double)_rate / rate));
+        }
+
+        _rate = rate;
         var start = _paidAt > now ? _paidAt : now;
         var delay = start - now - Burst;
         if (delay > MaxDelay)
@@ -31,7 +39,7 @@ internal sealed class RateSchedule
     }
 
     /// <summary>Returns reserved changes that were not made.</summary>
-    public void Refund(int changes, long rate) => _paidAt -= CostOf(changes, rate);
+    public void Refund(int changes, long rate) => _paidAt -= CostOf(changes, Math.Max(rate, _rate));
 
     private static TimeSpan CostOf(int changes, long rate) => new(changes * TimeSpan.TicksPerSecond / rate);
 }

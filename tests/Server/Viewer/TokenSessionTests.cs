@@ -62,6 +62,25 @@ public sealed class TokenSessionTests(OneNode one)
         Assert.Equal(("true", $"token:{Name}"), (file.GetProperty("value").GetString(), file.GetProperty("author").GetString()));
     }
 
+    [Theory]
+    [InlineData("/config/**", false)]
+    [InlineData("/metrics/**", true)]
+    [InlineData("/ctl/**", true)]
+    public async Task Metrics_ReadWithAToken_ShowOtherTokensOnlyWithPermission(string readable, bool showsOthers)
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        var token = AccessToken.Create(Name, ClusterIdentity.FromSecret(ClusterSecret.Create()));
+        var entry = new AccessEntry(token.Key, [readable], [], Operates: false).ToString();
+        await site.SetAsync(AccessEntry.PathOf(Name), entry);
+        await site.SetAsync(AccessEntry.PathOf($"{Name}-other"), entry);
+
+        using var response = await site.GetAsync("/metrics", ("Authorization", $"Bearer {token}"));
+
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.Contains($"token=\"{Name}\"", text, StringComparison.Ordinal);
+        Assert.Equal(showsOthers, text.Contains($"{Name}-other", StringComparison.Ordinal));
+    }
+
     private static void AssertShowsOnlyShop(JsonElement reply)
     {
         Assert.Contains("shop", reply.GetRawText(), StringComparison.Ordinal);

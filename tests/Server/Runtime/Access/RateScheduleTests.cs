@@ -43,4 +43,15 @@ public sealed class RateScheduleTests
 
         Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.Zero, 1, rate: 1));
     }
+
+    [Theory]
+    [InlineData(1, 10_000, 0)]
+    [InlineData(1, 100, 250)]
+    [InlineData(10_000, 1, 0)]
+    public void TryReserve_RateChanged_PaysTheDebtAtTheHigherRate(long before, long after, int delayMs)
+    {
+        _schedule.TryReserve(TimeSpan.Zero, 125, before);
+
+        Assert.Equal(TimeSpan.FromMilliseconds(delayMs), _schedule.TryReserve(TimeSpan.Zero, 1, after));
+    }
 }
