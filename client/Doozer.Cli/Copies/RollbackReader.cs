@@ -49,6 +49,32 @@ internal sealed class RollbackReader(Session session, string path)
         return (RollbackPlan.Create(current, earlier), now, to);
     }
 
+    /// <summary>
+    /// Determines whether a revision seems to divide a transaction's changes to the directory. Versions record no transaction
+    /// boundaries, but the changes of one transaction have the same time and author.
+    /// </summary>
+    internal async Task<bool> MaySplitTransactionAsync(long revision, long now, CancellationToken cancellationToken)
+    {
+        var request = new Request
+        {
+            Verb = DoozerVerb.History,
+            Path = DoozerPath.Combine(path, "**"),
+            Rev = Math.Min(now, revision + DoozerTransaction.MaxParts),
+            Offset = DoozerTransaction.MaxParts + 1,
+        };
+        Response response = await session.SendAsync(request, cancellationToken);
+        if (response.HasErrCode)
+        {
+            // A token may roll back its own files without permission to read the history of the whole directory.
+            return false;
+        }
+
+        IList<HistoryChange> newestFirst = HistoryAnswer.Parser.ParseFrom(response.Value).Changes;
+        HistoryChange? kept = newestFirst.FirstOrDefault(change => change.Rev <= revision);
+        HistoryChange? undone = newestFirst.LastOrDefault(change => change.Rev > revision);
+        return kept is { TimeMs: > 0 } && kept.TimeMs == undone?.TimeMs && kept.Author == undone.Author;
+    }
+
     /// <summary>Returns the target's revision. READ also checks a given revision, because only its errors state a cause.</summary>
     private async Task<long> ResolveAsync(string pattern, RollbackTarget target, CancellationToken cancellationToken)
     {

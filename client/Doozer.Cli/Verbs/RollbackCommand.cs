@@ -53,7 +53,8 @@ internal sealed class RollbackCommand : Verb
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        (RollbackPlan plan, long from, long to) = await new RollbackReader(session, path).PlanAsync(target, cancellationToken);
+        var reader = new RollbackReader(session, path);
+        (RollbackPlan plan, long from, long to) = await reader.PlanAsync(target, cancellationToken);
         foreach (string blocked in plan.Blocked)
         {
             context.Console.WriteError($"{blocked} is not restored, because an ephemeral file is in its place");
@@ -63,6 +64,13 @@ internal sealed class RollbackCommand : Verb
         {
             context.Console.WriteError($"{path} needs no change to match revision {to}");
             return ExitCode.Success;
+        }
+
+        if (await reader.MaySplitTransactionAsync(to, from, cancellationToken))
+        {
+            context.Console.WriteWarning(
+                $"revision {to} seems to be inside a transaction, so only a part of that is undone; "
+                + "in 'doozer log', choose the last of the changes that have the same time");
         }
 
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));

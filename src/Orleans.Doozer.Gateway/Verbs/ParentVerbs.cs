@@ -13,13 +13,13 @@ internal static class ParentVerbs
 
     public static async Task<Response> StatAsync(ClientRequest request, string path)
     {
-        var stat = (await OpenAsync(request)).Stat(path);
+        var stat = (await OpenAsync(request, path)).Stat(path);
         return new() { Len = stat.Length, Rev = stat.Revision.Value };
     }
 
     public static async Task<Response> GetDirAsync(ClientRequest request, string path)
     {
-        if ((await OpenAsync(request)).List(path) is not { } names)
+        if ((await OpenAsync(request, path)).List(path) is not { } names)
         {
             return ErrorResponses.Of(DoozerErrorCode.NoEntry);
         }
@@ -32,13 +32,13 @@ internal static class ParentVerbs
     /// <summary>Returns the metadata or a page of names.</summary>
     public static async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(Session session, PathRequest request, bool isStat)
     {
-        var status = await session.Reads.PositionAsync(request.Read, session.Aborted);
+        var status = (await session.Reads.StatAsync(request, session.Aborted)).Status;
         if (status.Error != DoozerErrorCode.None)
         {
             return (status, new());
         }
 
-        var view = await session.Node.ReadAsync(DoozerRead.At(status.Revision), session.Aborted);
+        var view = await session.Node.ReadWithinAsync(request.Path, DoozerRead.At(status.Revision), session.Aborted);
         await Task.Yield();
         var tree = new PermittedTree(session.Principal, view);
         if (isStat)
@@ -64,9 +64,9 @@ internal static class ParentVerbs
         return (status, new() { Names = { later.Take(limit) }, More = later.Count > limit });
     }
 
-    private static async Task<PermittedTree> OpenAsync(ClientRequest request)
+    private static async Task<PermittedTree> OpenAsync(ClientRequest request, string path)
     {
-        var view = await request.ReadAsync();
+        var view = await request.ReadAsync(path);
 
         // The search may be slow, and the caller is the reading loop, which must continue with other requests.
         await Task.Yield();

@@ -129,10 +129,11 @@ internal sealed class WriteRoutes(ViewerNode node)
                 $"one transaction restores 1 to {ChangesMax} files; choose a smaller directory");
         }
 
-        if (body.Revision > serving.Store.Current.Revision.Value)
+        var view = serving.Store.Current;
+        if (body.Revision > view.Revision.Value || files.Any(file => file?.Revision > view.Revision.Value))
         {
-            // The revision may come from a node that is ahead of this one.
-            await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
+            // A revision may come from a node that is ahead of this one.
+            view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
         }
 
         var changes = new List<RollbackChange>();
@@ -146,6 +147,12 @@ internal sealed class WriteRoutes(ViewerNode node)
             {
                 var reason = lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire";
                 throw ViewerException.BadRequest($"cannot restore {path}: {reason}");
+            }
+
+            // With any other revision, the transaction's condition reports a conflict.
+            if (view.Stat(path).Revision.Value == file.Revision && !view.LeaseOf(path).IsNone)
+            {
+                throw ViewerException.BadRequest($"cannot restore {path}: it is ephemeral now; leave it out");
             }
 
             if (previous is null && file.Revision == 0)

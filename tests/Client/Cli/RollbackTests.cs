@@ -2,6 +2,7 @@ using Doozer.Cli.Tests.Support;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Operations.Rollback;
+using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Tests;
 
@@ -47,6 +48,68 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal(expected, (await RunAsync("dump", "/config/**")).Output);
         Assert.Equal(0, (await RunAsync("versions", "purge", "/config/shop/Port", "--force")).ExitCode);
         Assert.Equal(2, (await RunAsync("rollback", "/config/shop", "--to", time ?? $"{target}")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public async Task Rollback_TargetInsideATransaction_Warns(int offset, bool warns)
+    {
+        long before = Store.Set("/config/a", "1");
+        Store.WallMs++;
+        await CommandRun.WithInputAsync("/config/b 1\n/config/c 1\n", "-a", $"doozer:?ca={_host.Address}", "load");
+        Store.WallMs++;
+        Store.Set("/config/a", "2");
+
+        CommandResult result = await RunAsync("rollback", "/config", "--to", $"{before + offset}");
+
+        Assert.Equal((0, warns), (result.ExitCode, result.Error.Contains("inside a transaction", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("1h30m", -5_400_000L)]
+    [InlineData("365d", -31_536_000_000L)]
+    [InlineData("0", null)]
+    [InlineData("-5m", null)]
+    public void Target_Age_HasTheSyntaxOfOtherDurations(string text, long? timeMs)
+    {
+        Assert.Equal(timeMs is not null, RollbackTarget.TryParse(text, DateTimeOffset.UnixEpoch, out RollbackTarget? target));
+        Assert.Equal(timeMs, target?.TimeMs);
+    }
+
+    [Theory]
+    [InlineData("60", "8", "64")]
+    [InlineData("60d", "8MiB", "65536KiB")]
+    [InlineData("1440h", "8388608B", "64 MiB")]
+    public async Task Versions_LimitsWithOrWithoutUnits_AreTheSame(string days, string size, string total)
+    {
+        CommandResult result = await RunAsync("versions", "add", "/config", "--days", days, "--size", size, "--total", total);
+
+        Assert.Equal("total=67108864\n/config days=60 bytes=8388608\n", result.Output);
+    }
+
+    [Theory]
+    [InlineData("ls", "shop/\n")]
+    [InlineData("stat", "d 1\n")]
+    public async Task Token_ReadsAParentAtARevisionThatLeftTheHistory_SeesItsOwnDirectory(string verb, string expected)
+    {
+        ClusterIdentity cluster = ClusterIdentity.FromSecret(ClusterSecret.Create());
+        await using GatewayHost host = await GatewayHost.StartAsync(store: Store, listen: options => options.UseTls(cluster));
+        AccessToken token = AccessToken.Create("shop", cluster);
+        Store.Set(AccessEntry.PathOf("shop"), new AccessEntry(token.Key, ["/config/shop/**"], [], false).ToString());
+        Store.Set("/config/billing/Port", "1");
+        long old = Store.Set("/config/shop/Port", "1");
+        Store.Delete("/config/shop/Port");
+        for (int i = 0; i < 1100; i++)
+        {
+            Store.Nop();
+        }
+
+        var run = new CommandRun { Environment = { ["DOOZER_TOKEN"] = token.ToString() } };
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={host.Address}", "-r", $"{old}", verb, "/config"], []);
+
+        Assert.Equal((expected, ""), (result.Output, result.Error));
     }
 
     [Fact]

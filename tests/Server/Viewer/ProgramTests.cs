@@ -181,6 +181,25 @@ public sealed class ProgramTests(OneNode one)
         await AccessTests.RequireRefusalAsync(held, HttpStatusCode.BadRequest, "badRequest");
     }
 
+    [Fact]
+    public async Task Restore_FileIsEphemeralNow_IsRejectedAndKeepsIt()
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        var writer = ("Authorization", $"Bearer {Site.WriteSecret}");
+        var path = $"{one.NewDirectory()}/up";
+        var good = await site.SetAsync($"{path}-other", "1");
+        var lease = (await CallAsync(site, HttpMethod.Post, "/api/lease?seconds=600", writer)).GetProperty("lease").GetString();
+        var written = await CallAsync(site, HttpMethod.Put, $"/api/raw?path={path}&revision=0&lease={lease}", writer, "yes");
+        var files = new[] { new { path, revision = written.GetProperty("revision").GetInt64() } };
+
+        using var response = await site.SendAsync(HttpMethod.Post, "/api/restore", new { revision = good, files }, writer);
+
+        await AccessTests.RequireRefusalAsync(response, HttpStatusCode.BadRequest, "badRequest");
+        var file = await CallAsync(site, HttpMethod.Get, $"/api/file?path={path}", writer);
+        Assert.Equal("yes", file.GetProperty("value").GetString());
+        await CallAsync(site, HttpMethod.Delete, $"/api/lease?lease={lease}", writer);
+    }
+
     private static async Task<JsonElement> CallAsync(Site site, HttpMethod method, string address, (string, string) who, string? value = null)
     {
         using var response = await site.SendTextAsync(method, address, value, who);
