@@ -24,6 +24,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
     private readonly TimeProvider _time;
     private readonly ReleaseTimeout _releaseTimeout;
     private readonly SharedLease _lease;
+    private readonly LeaseKeeper? _keeper;
     private readonly LockQueue _locks;
     private readonly IAsyncDisposable? _ownedResource;
     private readonly ClusterConnection _connection;
@@ -44,6 +45,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             new ClusterConnection
             {
                 GetShutdownReason = ApplicationHostState.ObserveShutdown((grains as IClusterClient)?.ServiceProvider),
+                ClientPorts = (grains as IClusterClient)?.ServiceProvider.GetService<ClientPorts>(),
             },
             time,
             loggers: (grains as IClusterClient)?.ServiceProvider.GetService<ILoggerFactory>()) =>
@@ -74,6 +76,11 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
         _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy));
         _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout = new(_time));
+        if (connection.ClientPorts is { } ports)
+        {
+            _keeper = new(new(ports, _options.Store), () => connection.GetShutdownReason() is not null);
+        }
+
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
         _locks = new LockQueue(this, _lease, _options.Owner, _time)
         {
@@ -82,8 +89,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             {
                 if (Volatile.Read(ref _isDisposed) == 0)
                 {
+                    var port = _keeper?.Problem is { } problem ? $"; client port: {problem}" : "";
                     logger.LockLost(name, "this process was partitioned from the cluster, paused or starved of threads, or the "
-                        + $"lock was broken ({CallDeadline.ThreadPoolState})");
+                        + $"lock was broken ({CallDeadline.ThreadPoolState}{port})");
                 }
             },
         };
@@ -107,7 +115,8 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         ArgumentNullException.ThrowIfNull(uri);
         try
         {
-            return Open(uri, Validate(options), loggers ?? ErrorStreamLoggers.Instance, time ?? TimeProvider.System);
+            return Detached.Run(
+                () => Open(uri, Validate(options), loggers ?? ErrorStreamLoggers.Instance, time ?? TimeProvider.System));
         }
         catch (FormatException exception)
         {
@@ -120,17 +129,31 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         // The first condition is a constant under NativeAOT, which lets the compiler trim Orleans.
         if (!RuntimeFeature.IsDynamicCodeSupported || options.SinglePort || options.Identity.IsToken)
         {
-            var transport = TcpTransport.Open(uri, options, loggers.CreateLogger<DoozerClient>(), time);
-            return new DoozerClient(_ => transport, options, transport.Connection, time, transport, loggers);
+            return OpenTcp(uri, options, loggers, time);
         }
 
-        var ownedResource = new DedicatedClient(uri, options, loggers, time);
-        return new DoozerClient(
-            checkedOptions => new OrleansTransport(() => ownedResource.Grains, checkedOptions, clearsContext: true),
-            options, ownedResource.Connection, time, ownedResource, loggers)
+        var address = ClusterAddress.Parse(uri);
+        if (!ClusterAddress.HasRegisters(address))
         {
-            Grains = () => ownedResource.Grains,
+            var client = OpenTcp(uri, options, loggers, time);
+            var nodes = string.Join(", ", address.Addresses);
+            ConnectionReporter.ReportFallback(client.Connection, nodes, loggers.CreateLogger<DoozerClient>());
+            return client;
+        }
+
+        var dedicated = new DedicatedClient(uri, options, loggers, time);
+        IStoreTransport orleans = new OrleansTransport(() => dedicated.Grains, options, clearsContext: true);
+        var transport = new SwitchingTransport(() => dedicated.Fallback ?? orleans);
+        return new DoozerClient(_ => transport, options, dedicated.Connection, time, dedicated, loggers)
+        {
+            Grains = () => dedicated.Grains,
         };
+    }
+
+    private static DoozerClient OpenTcp(string uri, DoozerClientOptions options, ILoggerFactory loggers, TimeProvider time)
+    {
+        var transport = TcpTransport.Open(uri, options, loggers.CreateLogger<DoozerClient>(), time);
+        return new DoozerClient(_ => transport, options, transport.Connection, time, transport, loggers);
     }
 
     /// <inheritdoc/>
@@ -303,6 +326,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
         // Releasing the locks needs the connection, so the connection is closed afterwards.
         await _lease.DisposeAsync().ConfigureAwait(false);
+        _keeper?.Dispose();
         _connection.Close();
         if (_ownedResource is not null)
         {
@@ -387,6 +411,9 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
 
     /// <inheritdoc/>
     ReleaseTimeout ILockStore.ReleaseTimeout => _releaseTimeout;
+
+    /// <inheritdoc/>
+    LeaseKeeper? ILockStore.Keeper => _keeper;
 
     /// <summary>Gets whether locks wait out an outage. A cluster that was never reached may have a wrong address.</summary>
     bool ILockStore.WaitsThroughOutages =>

@@ -33,11 +33,18 @@ public static class DoozerClientBuilderExtensions
     /// </param>
     /// <exception cref="OrleansConfigurationException">The URI is invalid.</exception>
     public static IClientBuilder UseDoozerClustering(
-        this IClientBuilder builder, string uri, string clusterName = "local", ClusterIdentity? identity = null) =>
-        builder.FindGateways(
-            ParseSetting(() => ClusterAddress.RegistersOf(ClusterAddress.Parse(uri))),
-            clusterName,
-            identity ?? ParseSetting(() => IdentitySettings.FromEnvironment().Open()));
+        this IClientBuilder builder, string uri, string clusterName = "local", ClusterIdentity? identity = null)
+    {
+        var address = ParseSetting(() => ClusterAddress.Parse(uri));
+        identity ??= ParseSetting(() => IdentitySettings.FromEnvironment().Open());
+        builder.FindGateways(ParseSetting(() => ClusterAddress.RegistersOf(address)), clusterName, identity);
+        builder.Services.AddSingleton(services =>
+        {
+            var finder = services.GetRequiredService<IGatewayListProvider>() as GatewayFinder;
+            return new ClientPorts(address with { Identity = identity }, () => finder?.DescribeCluster());
+        });
+        return builder;
+    }
 
     /// <summary>Finds the gateways of an application's own cluster whose silos use <c>UseDoozerClustering</c>.</summary>
     /// <param name="builder">The client.</param>

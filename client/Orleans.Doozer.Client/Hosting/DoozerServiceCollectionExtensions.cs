@@ -72,6 +72,7 @@ public static class DoozerServiceCollectionExtensions
         {
             GetShutdownReason = ApplicationHostState.ObserveShutdown(provider),
             IsUnstarted = ApplicationHostState.ObserveStartup(provider),
+            ClientPorts = provider.GetService<ClientPorts>(),
         });
 
         // The filter depends on client-only services. A factory keeps service validation from failing in a silo.

@@ -12,6 +12,9 @@ internal interface ILockStore : IDoozer
     /// <summary>Gets the client's timeout for releasing locks and leases.</summary>
     ReleaseTimeout ReleaseTimeout { get; }
 
+    /// <summary>Gets the keeper of the client's leases, or null if the client knows no client port.</summary>
+    LeaseKeeper? Keeper => null;
+
     /// <summary>Gets whether a wait without a timeout continues while the store is unreachable.</summary>
     bool WaitsThroughOutages => false;
 

@@ -15,8 +15,7 @@ internal sealed class Lease : IDoozerLease
     private readonly TimeProvider _time;
     private readonly TimeSpan _ttl;
     private readonly Revision _granted;
-    private readonly bool _expires;
-    private readonly CancellationTokenSource _lost;
+    private readonly Heartbeat _heartbeat;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task<bool> _renewing;
 
@@ -28,16 +27,24 @@ internal sealed class Lease : IDoozerLease
     public Lease(
         IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time, bool expiresLocally = true)
     {
-        (_doozer, Id, _granted, _ttl, _time, _expires) = (doozer, id, granted, ttl, time, expiresLocally);
-        _lost = new(Timeout.InfiniteTimeSpan, time);
-        Lost = _lost.Token;
-        ScheduleExpiry(sent);
-        _renewing = RenewAsync(sent);
+        (_doozer, Id, _granted, _ttl, _time) = (doozer, id, granted, ttl, time);
+        Validity = new(expiresLocally ? ttl * UsableTtlFraction : null, sent, time);
+        _heartbeat = new Heartbeat.Renewal(id, Validity, RenewalInterval);
+
+        // The keeper's timestamps mean nothing to another clock.
+        Keeper = time == TimeProvider.System ? (doozer as ILockStore)?.Keeper : null;
+        Keeper?.Add(_heartbeat);
+        _renewing = Detached.Run(() => RenewAsync(sent));
     }
 
     public LeaseId Id { get; }
 
-    public CancellationToken Lost { get; }
+    public CancellationToken Lost => Validity.Lost;
+
+    public Validity Validity { get; }
+
+    /// <summary>Gets the keeper that renews this lease while the thread pool is starved, or null if there is none.</summary>
+    public LeaseKeeper? Keeper { get; }
 
     /// <summary>Gets the renewal interval, which allows three attempts before the lease is lost.</summary>
     public TimeSpan RenewalInterval => _ttl / 4;
@@ -69,13 +76,6 @@ internal sealed class Lease : IDoozerLease
         }
     }
 
-    /// <summary>Returns how much longer the response to a request sent at the given timestamp can be relied on.</summary>
-    public TimeSpan RemainingSince(long sent)
-    {
-        var remaining = (_ttl * UsableTtlFraction) - _time.GetElapsedTime(sent);
-        return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
-    }
-
     /// <summary>Revokes the lease, which immediately deletes all files that are bound to it.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -84,11 +84,12 @@ internal sealed class Lease : IDoozerLease
             return;
         }
 
+        Keeper?.Remove(_heartbeat);
         await _stop.CancelAsync().ConfigureAwait(false);
         if (!await _renewing.ConfigureAwait(false))
         {
             // Lost is canceled first, because other clients can acquire the lease's locks as soon as the store revokes it.
-            var canceling = _lost.CancelAsync();
+            var canceling = Validity.LoseAsync();
             await ILockStore.ReleaseTimeoutOf(_doozer, _time).WaitAsync(DeleteAsync()).ConfigureAwait(false);
             await canceling.ConfigureAwait(false);
         }
@@ -111,8 +112,6 @@ internal sealed class Lease : IDoozerLease
             }
         }
     }
-
-    private void ScheduleExpiry(long sent) => _lost.CancelAfter(_expires ? RemainingSince(sent) : Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// Deletes the lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and
@@ -166,16 +165,16 @@ internal sealed class Lease : IDoozerLease
                 var remaining = await _doozer.AskLeasesAsync([Id], prolong: true, either.Token).ConfigureAwait(false);
                 if (remaining[0] is null)
                 {
-                    await _lost.CancelAsync().ConfigureAwait(false);
+                    await Validity.LoseAsync().ConfigureAwait(false);
                     return true;
                 }
 
-                ScheduleExpiry(sent);
+                Validity.Confirm(sent);
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
             {
                 // The client's access was revoked, so the lease can no longer be renewed.
-                await _lost.CancelAsync().ConfigureAwait(false);
+                await Validity.LoseAsync().ConfigureAwait(false);
                 return true;
             }
             catch (Exception exception)

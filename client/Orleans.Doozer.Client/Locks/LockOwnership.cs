@@ -14,8 +14,8 @@ internal sealed class LockOwnership : IAsyncDisposable
     private readonly Revision _token;
     private readonly Lease _lease;
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _lost;
-    private readonly CancellationTokenRegistration _lostWithLease;
+    private readonly Validity _validity;
+    private readonly Heartbeat _heartbeat;
     private readonly CancellationTokenSource _released = new();
     private readonly Task _watching;
 
@@ -26,10 +26,10 @@ internal sealed class LockOwnership : IAsyncDisposable
     public LockOwnership(IDoozer doozer, string path, Revision token, Lease lease, long seen, TimeProvider time)
     {
         (_doozer, _path, _token, _lease, _time) = (doozer, path, token, lease, time);
-        _lost = new(Timeout.InfiniteTimeSpan, time);
-        Lost = _lost.Token;
-        _lostWithLease = lease.Lost.UnsafeRegister(static lost => ((CancellationTokenSource)lost!).Cancel(), _lost);
-        _watching = WatchAsync(seen, _released.Token);
+        _validity = lease.Validity.CreateChild(seen);
+        _heartbeat = new Heartbeat.Ownership(path, token, _validity, PollIntervalOf(lease));
+        lease.Keeper?.Add(_heartbeat);
+        _watching = Detached.Run(() => WatchAsync(_released.Token));
     }
 
     /// <summary>Returns the interval at which a lock's file is polled.</summary>
@@ -37,7 +37,7 @@ internal sealed class LockOwnership : IAsyncDisposable
         lease.RenewalInterval < MaxPollInterval ? lease.RenewalInterval : MaxPollInterval;
 
     /// <summary>Gets a token that is canceled when the lock is lost.</summary>
-    public CancellationToken Lost { get; }
+    public CancellationToken Lost => _validity.Lost;
 
     /// <summary>
     /// Commits a transaction that is conditional on holding the lock, and cancels <see cref="Lost"/> if that condition fails.
@@ -49,7 +49,7 @@ internal sealed class LockOwnership : IAsyncDisposable
         if (!result.Succeeded && !Lost.IsCancellationRequested
             && (transaction.If.Length == 1 || await ExistsAsync(cancellationToken).ConfigureAwait(false) == false))
         {
-            await _lost.CancelAsync().ConfigureAwait(false);
+            await _validity.LoseAsync().ConfigureAwait(false);
         }
 
         return result;
@@ -58,13 +58,13 @@ internal sealed class LockOwnership : IAsyncDisposable
     /// <summary>Stops monitoring before the lock is released.</summary>
     public async ValueTask DisposeAsync()
     {
+        _lease.Keeper?.Remove(_heartbeat);
         await _released.CancelAsync().ConfigureAwait(false);
         await _watching.ConfigureAwait(false);
-        _lostWithLease.Unregister();
-        _lost.CancelAfter(Timeout.InfiniteTimeSpan);
+        _validity.Stop();
     }
 
-    private async Task WatchAsync(long seen, CancellationToken stop)
+    private async Task WatchAsync(CancellationToken stop)
     {
         await Task.Delay(MonitorDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var polling = Task.CompletedTask;
@@ -74,10 +74,10 @@ internal sealed class LockOwnership : IAsyncDisposable
             {
                 // The watch starts before the first poll, so that no change can fall between them.
                 var changes = _doozer.WatchAsync(_path, cancellationToken: stop);
-                polling = polling.IsCompleted ? PollAsync(seen, stop) : polling;
+                polling = polling.IsCompleted ? PollAsync(stop) : polling;
                 await foreach (var _ in changes.ConfigureAwait(false))
                 {
-                    await _lost.CancelAsync().ConfigureAwait(false);
+                    await _validity.LoseAsync().ConfigureAwait(false);
                     break;
                 }
             }
@@ -92,10 +92,9 @@ internal sealed class LockOwnership : IAsyncDisposable
     }
 
     /// <summary>Polls the lock's file. Without a response, the lock is lost after the same time as an unrenewed lease.</summary>
-    private async Task PollAsync(long seen, CancellationToken stop)
+    private async Task PollAsync(CancellationToken stop)
     {
         var interval = PollIntervalOf(_lease);
-        _lost.CancelAfter(_lease.RemainingSince(seen));
         while (!stop.IsCancellationRequested && !Lost.IsCancellationRequested)
         {
             using var timeout = new CancellationTokenSource(interval, _time);
@@ -104,11 +103,11 @@ internal sealed class LockOwnership : IAsyncDisposable
             var exists = await ExistsAsync(either.Token).ConfigureAwait(false);
             if (exists == false)
             {
-                await _lost.CancelAsync().ConfigureAwait(false);
+                await _validity.LoseAsync().ConfigureAwait(false);
             }
             else if (exists == true)
             {
-                _lost.CancelAfter(_lease.RemainingSince(sent));
+                _validity.Confirm(sent);
             }
 
             await Task.Delay(exists is null ? MonitorDelay : interval, _time, stop)

@@ -31,6 +31,22 @@ internal static class ClusterAddress
     /// <exception cref="FormatException">A register's port would be out of range.</exception>
     public static IReadOnlyList<NodeAddress> RegistersOf(DoozerUri uri) => [.. uri.Addresses.Select(RegisterOf)];
 
+    /// <summary>Determines whether each address can have a register. A port that a container maps may be too high.</summary>
+    public static bool HasRegisters(DoozerUri uri) =>
+        uri.Addresses.All(address => address.Port + RegisterAddress.PortOffset <= IPEndPoint.MaxPort);
+
+    /// <summary>Converts the addresses of registers to the client addresses of their nodes.</summary>
+    public static IEnumerable<(string Node, string Address)> ClientAddressesOf(IEnumerable<(string, string)> registers)
+    {
+        foreach (var (node, register) in registers)
+        {
+            if (ServerAddress.TryParse(register, out var address) && address.Port > RegisterAddress.PortOffset)
+            {
+                yield return (node, $"{address with { Port = address.Port - RegisterAddress.PortOffset }}");
+            }
+        }
+    }
+
     private static NodeAddress RegisterOf(ServerAddress address)
     {
         var port = address.Port + RegisterAddress.PortOffset;

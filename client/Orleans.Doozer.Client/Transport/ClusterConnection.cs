@@ -35,6 +35,12 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Gets or sets the function that returns the latest revision that the client has seen.</summary>
     public Func<Revision> GetLatestRevision { get; set; } = () => default;
 
+    /// <summary>Gets or sets the cluster's client ports, or null if the client does not know them, as in a silo.</summary>
+    public ClientPorts? ClientPorts { get; set; }
+
+    /// <summary>Gets or sets the message that explains why the client uses TCP instead of Orleans, or null.</summary>
+    public string? FallbackNotice { get; set; }
+
     /// <summary>Gets the pauses between the attempts of a call.</summary>
     public RetrySchedule Retry { get; init; } = RetrySchedule.Default;
 

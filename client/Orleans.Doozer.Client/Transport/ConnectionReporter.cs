@@ -56,6 +56,17 @@ internal sealed partial class ConnectionReporter(ClusterConnection connection, s
         }
     }
 
+    /// <summary>Reports that the client uses TCP although the application did not request it.</summary>
+    public static void ReportFallback(ClusterConnection connection, string nodes, ILogger logger)
+    {
+        connection.FallbackNotice = $"The register port of the cluster at {nodes} is unreachable, so the client uses the TCP "
+            + "transport. Everything except directory grains works.";
+        LogFallback(logger, connection.FallbackNotice);
+    }
+
+    [LoggerMessage(6, LogLevel.Warning, "{Notice} Set SinglePort to select this transport without a warning.")]
+    private static partial void LogFallback(ILogger logger, string notice);
+
     [LoggerMessage(EventId = 4, Message = "{Reason}")]
     public static partial void LogOtherCluster(ILogger logger, LogLevel level, string reason);
 

@@ -31,6 +31,30 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Lock_AcquiredWithinARequest_IsRenewedAndCheckedWithoutItsContext()
+    {
+        var renewal = new TaskCompletionSource<object?>();
+        var check = new TaskCompletionSource<object?>();
+        var (renew, get) = (_store.OnLeases, _store.OnGet);
+        _store.OnLeases = request =>
+        {
+            renewal.TrySetResult(RequestContext.Get("tenant"));
+            return renew(request);
+        };
+        _store.OnGet = request =>
+        {
+            check.TrySetResult(RequestContext.Get("tenant"));
+            return get(request);
+        };
+        RequestContext.Set("tenant", "acme");
+        await using var held = await _client.AcquireLockAsync("x");
+
+        _time.Advance(Day / 4);
+
+        Assert.All(await Task.WhenAll(renewal.Task, check.Task).WaitAsync(TestTimes.Hang), Assert.Null);
+    }
+
+    [Fact]
     public async Task Lost_AGuardedWriteIsRefused_IsCancelledBeforeTheAnswer()
     {
         var held = await _client.AcquireLockAsync("x");

@@ -19,6 +19,7 @@ internal static class ScriptCommands
         CreateLocks(),
         CreateHolder(),
         CreateBlocked(),
+        StarvedProgram.CreateCommand(),
         CreateJobs(),
         CreateMidnight(),
         CreateStates(),

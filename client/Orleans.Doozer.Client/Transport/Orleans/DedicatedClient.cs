@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
@@ -11,7 +12,7 @@ namespace Orleans.Doozer;
 /// <summary>
 /// An Orleans client in its own service container. This lets any application use a store, including a silo of another cluster,
 /// whose container cannot hold a second client. It connects in the background without a time limit, and learns the cluster's
-/// name from the nodes.
+/// name from the nodes. If only their client ports are reachable, it opens the TCP transport instead.
 /// </summary>
 internal sealed class DedicatedClient : IAsyncDisposable
 {
@@ -26,6 +27,8 @@ internal sealed class DedicatedClient : IAsyncDisposable
     private static readonly TimeSpan InitialRefreshInterval = TimeSpan.FromMilliseconds(100);
     private readonly DoozerClientOptions _probing;
     private readonly ClusterIdentity? _identity;
+    private readonly DoozerUri _uri;
+    private readonly ILogger _logger;
     private readonly QuietLoggers _loggers;
     private readonly ConnectionReporter _reporter;
     private readonly ConnectionRetry _retry;
@@ -44,9 +47,12 @@ internal sealed class DedicatedClient : IAsyncDisposable
         (_identity, _loggers, _time) = (options.Identity.Open(), new(loggers), time);
         _probing = new() { Store = options.Store, Identity = options.Identity, RequestTimeout = ProbeTimeout };
         var logger = loggers.CreateLogger<DoozerClient>();
+        _logger = logger;
+        _uri = address with { Identity = _identity };
         _finder = GatewayFinder.Create(ClusterAddress.RegistersOf(address), _identity, address.ClusterName, logger);
         (_finder.GetRevisionAsync, _finder.Connector.Reported) = (GetRevisionAsync, OnReported);
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_finder}" };
+        Connection.ClientPorts = new(_uri, () => Fallback?.Cluster ?? _finder.DescribeCluster());
         _reporter = new(Connection, $"{_finder}", logger, time);
         _retry = new(Connection, _finder, loggers.CreateLogger<ConnectionRetry>(), time);
         _finder.Connector.GetSeenRevision = () => Connection.GetLatestRevision();
@@ -56,10 +62,15 @@ internal sealed class DedicatedClient : IAsyncDisposable
 
     public ClusterConnection Connection { get; }
 
+    /// <summary>Gets the transport that replaces Orleans, or null. It does not change after the first connection.</summary>
+    public TcpTransport? Fallback { get; private set; }
+
     /// <summary>Gets the cluster's grain factory. It is available once the client is connected.</summary>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
-    public IGrainFactory Grains =>
-        (_services ?? throw new ObjectDisposedException(nameof(DoozerClient))).GetRequiredService<IGrainFactory>();
+    /// <exception cref="NotSupportedException">The client uses TCP.</exception>
+    public IGrainFactory Grains => Fallback is null
+        ? (_services ?? throw new ObjectDisposedException(nameof(DoozerClient))).GetRequiredService<IGrainFactory>()
+        : throw new NotSupportedException($"{Connection.FallbackNotice} For those, open the register and gateway ports.");
 
     public async ValueTask DisposeAsync()
     {
@@ -71,6 +82,10 @@ internal sealed class DedicatedClient : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await CloseAsync().ConfigureAwait(false);
+        if (Fallback is not null)
+        {
+            await Fallback.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task CloseAsync()
@@ -115,6 +130,11 @@ internal sealed class DedicatedClient : IAsyncDisposable
             catch (Exception exception) when (!_stop.IsCancellationRequested)
             {
                 await CloseAsync().ConfigureAwait(false);
+                if (exception is IOException and not NodeNotReadyException && await TryFallBackAsync().ConfigureAwait(false))
+                {
+                    return;
+                }
+
                 if (!await _retry.ShouldRetryConnectionAttempt(exception, _stop.Token).ConfigureAwait(false))
                 {
                     // The cluster is the wrong one or has another secret. An operator may fix that, so retries continue.
@@ -123,6 +143,29 @@ internal sealed class DedicatedClient : IAsyncDisposable
                 }
             }
         }
+    }
+
+    /// <summary>Connects over TCP if a client port answers and no register does.</summary>
+    private async Task<bool> TryFallBackAsync()
+    {
+        if (!await TcpTransport.ProbeAsync(_uri, _probing.Store, _time, _stop.Token).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        // The cluster may have started since the registers were asked. A node opens its register before it serves clients.
+        var registers = await _finder.AskAsync(asksAll: true).WaitAsync(_stop.Token).ConfigureAwait(false);
+        if (registers.IsConnected || registers.Failures.Any(failure => failure.Kind != FailureKind.Unreachable))
+        {
+            return false;
+        }
+
+        Advance(ConnectionStep.Found);
+        ConnectionReporter.ReportFallback(Connection, $"{_finder}", _logger);
+        Fallback = TcpTransport.Open(_uri, _probing.Store, Connection, _logger, _time);
+        await Fallback.Opened.WaitAsync(_stop.Token).ConfigureAwait(false);
+        _opened.SetResult();
+        return true;
     }
 
     /// <summary>Reads a replacement cluster's revision through a separate client, before anything is written there.</summary>

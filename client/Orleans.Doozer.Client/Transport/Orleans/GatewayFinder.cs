@@ -90,6 +90,11 @@ internal sealed class GatewayFinder : IGatewayListProvider
         }
     }
 
+    /// <summary>Returns the latest response with the members' client addresses, or null if there is none.</summary>
+    public NodeInfo? DescribeCluster() => _known is { } table
+        ? table with { Members = [.. ClusterAddress.ClientAddressesOf(table.Members)] }
+        : null;
+
     /// <summary>Lists the nodes as the user specified them, for messages.</summary>
     public override string ToString() => _names;
 

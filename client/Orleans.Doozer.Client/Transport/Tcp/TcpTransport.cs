@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
@@ -16,15 +17,16 @@ internal interface INodeChannel : INodeLink, IStoreChannel, IWatchChannel
 internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
 {
     private readonly bool _isOnDemand;
+    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile NodeInfo? _cluster;
 
     public TcpTransport(
         DoozerUri uri, ConnectionSettings settings, Dialer<INodeChannel> dialer, RetrySchedule retry, ILogger logger,
-        TimeProvider time)
+        TimeProvider time, ClusterConnection? connection = null)
     {
-        var opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var names = string.Join(", ", uri.Addresses);
         _isOnDemand = settings.IsOnDemand;
-        Connection = new(opened.Task) { Problem = $"no node has answered yet at {names}", Retry = retry };
+        Connection = connection ?? new(_opened.Task) { Problem = $"no node has answered yet at {names}", Retry = retry };
         var seeds = uri.Addresses.Select(address => new NodeEndpoint($"{address}", $"{address}"));
         Connector = new(new(seeds, settings, retry.Random), dialer, logger, time)
         {
@@ -35,7 +37,8 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
         {
             if (status.IsConnected)
             {
-                opened.TrySetResult();
+                _cluster = Connector.Links.LastOrDefault()?.Node ?? _cluster;
+                _opened.TrySetResult();
             }
         };
         if (!_isOnDemand)
@@ -49,6 +52,12 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
 
     public Connector<INodeChannel> Connector { get; }
 
+    /// <summary>Gets a task that completes on this transport's first connection.</summary>
+    public Task Opened => _opened.Task;
+
+    /// <summary>Gets the cluster as the latest connection described it, or null before the first one.</summary>
+    public NodeInfo? Cluster => _cluster;
+
     public IStoreChannel this[int index] =>
         Pick(index) ?? throw new NotSentException(Connection.OutageReason ?? Connection.Problem);
 
@@ -57,9 +66,26 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
     public static TcpTransport Open(string text, DoozerClientOptions options, ILogger logger, TimeProvider time)
     {
         var uri = ClusterAddress.Parse(text) with { Identity = options.Identity.Open(acceptsToken: true) };
-        var store = uri with { Store = options.Store };
-        var dialer = new TcpDialer(uri, (wire, token) => TcpChannel.OpenAsync(wire, store, time, token), time);
-        return new(uri, new(IsOnDemand: false, uri.ClusterName), dialer.DialAsync, RetrySchedule.Default, logger, time);
+        var transport = Open(uri, options.Store, connection: null, logger, time);
+        transport.Connection.ClientPorts = new(uri, () => transport.Cluster);
+        return transport;
+    }
+
+    /// <summary>Creates an application's transport, optionally for a connection that calls already wait on.</summary>
+    public static TcpTransport Open(DoozerUri uri, string store, ClusterConnection? connection, ILogger log, TimeProvider time)
+    {
+        var settings = new ConnectionSettings(IsOnDemand: false, uri.ClusterName);
+        return new(uri, settings, CreateDialer(uri, store, time), RetrySchedule.Default, log, time, connection);
+    }
+
+    /// <summary>Determines whether a client port serves a store, or at least rejects the client's credentials.</summary>
+    public static async Task<bool> ProbeAsync(DoozerUri uri, string store, TimeProvider time, CancellationToken stop)
+    {
+        var probe = new TcpTransport(
+            uri, new(IsOnDemand: true), CreateDialer(uri, store, time), RetrySchedule.Default, NullLogger.Instance, time);
+        await using var closing = probe.ConfigureAwait(false);
+        var (status, _) = await probe.Connector.ConnectAsync([], asksAll: true).WaitAsync(stop).ConfigureAwait(false);
+        return status.IsConnected || status.Refusal?.Cause is NotAdmittedException;
     }
 
     public IWatchChannel GetWatchChannel(string node) => Array.Find(Connector.Links, channel => channel.Node.Node == node)
@@ -78,6 +104,9 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
         Connector.Dispose();
         return default;
     }
+
+    private static Dialer<INodeChannel> CreateDialer(DoozerUri uri, string store, TimeProvider time) =>
+        new TcpDialer(uri, (wire, token) => TcpChannel.OpenAsync(wire, uri with { Store = store }, time, token), time).DialAsync;
 
     /// <summary>Spreads the channel indexes over the connections, and skips a suspected node if another is open.</summary>
     private INodeChannel? Pick(int index)

@@ -1,0 +1,98 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Tracks how long a lease or a lock's file can be relied on, and cancels <see cref="Lost"/> after that time, even if the thread
+/// pool is starved. Confirmations may arrive from several threads and out of order.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Applications use the token after a release. Stop clears the only timer.")]
+internal sealed class Validity
+{
+    private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenSource _expired = new();
+    private readonly CancellationTokenRegistration _lostWithParent;
+    private readonly CancellationTokenRegistration _expiredWithParent;
+    private readonly TimeProvider _time;
+    private readonly TimeSpan? _duration;
+    private readonly ITimer _timer;
+    private long _confirmedAt = long.MinValue;
+    private bool _isExpiring;
+
+    /// <param name="duration">How long a confirmation lasts, or null if only the store decides about a loss.</param>
+    /// <param name="sent">The timestamp of the request that gave the first confirmation.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="parent">The validity of the lease, whose loss implies this one.</param>
+    public Validity(TimeSpan? duration, long sent, TimeProvider time, Validity? parent = null)
+    {
+        _duration = duration;
+        _time = time;
+        _timer = DedicatedTimers.For(time).CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        Confirm(sent);
+        if (parent is not null)
+        {
+            _lostWithParent = parent.Lost.UnsafeRegister(_ => _lost.Cancel(), null);
+            _expiredWithParent = parent._expired.Token.UnsafeRegister(_ => Expire(), null);
+        }
+    }
+
+    public CancellationToken Lost => _lost.Token;
+
+    /// <summary>Gets the time since the latest confirmed request was sent.</summary>
+    public TimeSpan Age => _time.GetElapsedTime(Volatile.Read(ref _confirmedAt));
+
+    /// <summary>Creates the validity of a file that is bound to this lease.</summary>
+    public Validity CreateChild(long sent) => new(_duration, sent, _time, this);
+
+    /// <summary>Records that the store confirmed a request that was sent at the given timestamp.</summary>
+    public void Confirm(long sent)
+    {
+        lock (_lock)
+        {
+            if (_isExpiring || sent < _confirmedAt)
+            {
+                return;
+            }
+
+            Volatile.Write(ref _confirmedAt, sent);
+            if (_duration - Age is { } remaining)
+            {
+                _timer.Change(TimeSpan.FromTicks(Math.Max(remaining.Ticks, 0)), Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    /// <summary>Cancels <see cref="Lost"/> through the timer, so that no callback can block the calling thread.</summary>
+    public void Expire()
+    {
+        lock (_lock)
+        {
+            _isExpiring = true;
+        }
+
+        _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Cancels <see cref="Lost"/>, and waits for its callbacks.</summary>
+    public Task LoseAsync()
+    {
+        _timer.Dispose();
+        return _lost.CancelAsync();
+    }
+
+    /// <summary>Stops tracking, without canceling <see cref="Lost"/>.</summary>
+    public void Stop()
+    {
+        _timer.Dispose();
+        _lostWithParent.Unregister();
+        _expiredWithParent.Unregister();
+    }
+
+    private void OnTimer()
+    {
+        // Each lock expires through its own timer, so that a callback that blocks does not delay the other locks.
+        _expired.Cancel();
+        _lost.Cancel();
+    }
+}

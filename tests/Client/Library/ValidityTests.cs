@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace Orleans.Doozer.Client.Tests;
+
+public sealed class ValidityTests
+{
+    [Fact]
+    public void Confirm_AnOlderRequestIsAnsweredLast_KeepsTheLaterDeadline()
+    {
+        var time = new FakeTimeProvider();
+        var first = time.GetTimestamp();
+        var validity = new Validity(TimeSpan.FromSeconds(8), first, time);
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        validity.Confirm(time.GetTimestamp());
+        validity.Confirm(first);
+
+        time.Advance(TimeSpan.FromSeconds(7));
+        Assert.False(validity.Lost.IsCancellationRequested);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(validity.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Expire_TheCallbackOfEachLockBlocks_CancelsAllLocksOutsideThePool()
+    {
+        var now = TimeProvider.System.GetTimestamp();
+        var lease = new Validity(TimeSpan.FromDays(1), now, TimeProvider.System);
+        var calls = Enumerable.Range(0, 5).Select(_ => new TaskCompletionSource<bool>()).ToList();
+        var all = Task.WhenAll(calls.Select(call => call.Task));
+        calls.ForEach(call => lease.CreateChild(now).Lost.Register(() =>
+        {
+            call.SetResult(Thread.CurrentThread.IsThreadPoolThread);
+            SpinWait.SpinUntil(() => all.IsCompleted, TestTimes.Hang);
+        }));
+
+        lease.Expire();
+
+        Assert.DoesNotContain(true, await all.WaitAsync(TestTimes.Hang));
+    }
+}
