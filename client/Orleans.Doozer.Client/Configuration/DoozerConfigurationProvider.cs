@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private readonly SettingsCache? _cache =
         source.LastCopy is { } path ? new(path, new(source.Directory, source.Addresses), source.Warn) : null;
 
-    private readonly HashSet<string> _reportedWarnings = [];
+    private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
     private volatile IDoozer? _client;
     private volatile string? _problem;
 
@@ -33,11 +34,11 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
-        var problem = _problem;
+        var problem = ReportIfDisposed() ?? _problem;
         try
         {
             // A watch waits through an outage without an error, and this client may use another cluster than the application.
-            if (problem is null && _client is { } client && !_stop.IsCancellationRequested)
+            if (problem is null && _client is { } client)
             {
                 await client.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             }
@@ -67,7 +68,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         var doozer = connect();
         (_client, _problem) = (doozer, "they have not been loaded yet");
-        _ = Task.Run(() => FollowAsync(doozer));
+        _ = Detached.Run(() => Task.Run(() => FollowAsync(doozer)));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
         var copy = _cache?.Read();
@@ -172,7 +173,28 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     }
 
     /// <summary>Sets the application's logger, or clears it when the host stops.</summary>
-    internal void SetLogger(ILogger? logger) => source.Logger = logger;
+    internal void SetLogger(ILogger? logger)
+    {
+        source.Logger = logger;
+        if (logger is not null)
+        {
+            ReportIfDisposed();
+        }
+    }
+
+    /// <summary>Warns once if a running host uses this provider after its disposal, and returns that problem.</summary>
+    private string? ReportIfDisposed()
+    {
+        if (!_stop.IsCancellationRequested)
+        {
+            return null;
+        }
+
+        const string Problem = "the configuration was disposed, so changes no longer arrive. Do not dispose a temporary service "
+            + "provider (BuildServiceProvider) that has resolved IConfiguration";
+        WarnOnce($"The settings below {source.Directory} may be stale: {Problem}.");
+        return Problem;
+    }
 
     private static string DescribeFailure(IDoozer doozer) => doozer is DoozerClient client ? $": {client.UnavailableReason}" : "";
 
@@ -226,6 +248,12 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         var glob = DoozerPath.Combine(source.Directory, "**");
         await foreach (var state in doozer.FollowTransactionsAsync(glob, _stop.Token).ConfigureAwait(false))
         {
+            // The source's own client has no log.
+            if (source.OwnsClient && doozer is DoozerClient { Connection.FallbackNotice: { } notice })
+            {
+                WarnOnce(notice);
+            }
+
             var settings = SettingFiles.Read(source.Directory, state.Files.Values, WarnOnce);
             if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
             {
@@ -246,7 +274,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
     private void WarnOnce(string message)
     {
-        if (_reportedWarnings.Add(message))
+        if (_reportedWarnings.TryAdd(message, true))
         {
             source.Warn(message);
         }

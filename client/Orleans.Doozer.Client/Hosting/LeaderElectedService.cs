@@ -39,10 +39,17 @@ internal sealed partial class LeaderElectedService<
         ],
         time ?? TimeProvider.System));
 
-    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
-        await _probe.Value.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
-            ? $"this process cannot become the leader of '{election}': {problem}"
-            : null;
+    private readonly RepeatedFailures _failures = new(time ?? TimeProvider.System);
+
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        if (await _probe.Value.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem)
+        {
+            return $"this process cannot become the leader of '{election}': {problem}";
+        }
+
+        return _failures.Describe() is { } failures ? $"the leader-elected service of '{election}' {failures}" : null;
+    }
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -52,7 +59,7 @@ internal sealed partial class LeaderElectedService<
             LogNameIsTaken(election, first.Name, typeof(T).Name);
         }
 
-        return base.StartAsync(cancellationToken);
+        return Detached.Run(() => base.StartAsync(cancellationToken));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -83,6 +90,7 @@ internal sealed partial class LeaderElectedService<
             catch (Exception exception)
             {
                 // This process has resigned. The delay lets another process, where the service may work, become the leader.
+                _failures.Add(exception);
                 LogFailed(exception, election);
                 await Task.Delay(RetryDelay, time ?? TimeProvider.System, shutdown.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
