@@ -1,72 +1,149 @@
-using Microsoft.Extensions.Caching.Hybrid;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.FeatureManagement;
-
 namespace Orleans.Doozer.Integration.Tests;
 
-/// <summary>The behavior that docs/guides/recipes.md describes.</summary>
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class RecipeTests(OverTcp shared) : IClassFixture<OverTcp>
+public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
 {
-    private const string Percentage = "FeatureManagement:Beta:EnabledFor:0";
-    private readonly string _directory = SharedCluster.NewDirectory();
+    private readonly string _name = SharedCluster.NewDirectory();
+    private readonly DoozerClient _first = shared.NewClient();
+    private readonly DoozerClient _second = shared.NewClient();
 
-    [Theory]
-    [InlineData("FeatureManagement/Beta", "false", true)]
-    [InlineData("FeatureManagement/Beta/EnabledFor/0/Parameters/Value", "0", false)]
-    public async Task FeatureFlag_DeployedWithAFilter_IsOffOnlyIfTheFilterIsOverridden(string path, string value, bool isOn)
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
-        var deployed = new Dictionary<string, string?>
-        {
-            [$"{Percentage}:Name"] = "Percentage",
-            [$"{Percentage}:Parameters:Value"] = "100",
-        };
-
-        Assert.Equal(isOn, await IsEnabledAsync(deployed, path, value));
-    }
-
-    [Theory]
-    [InlineData("FeatureManagement/Beta", true)]
-    [InlineData("feature_management/feature_flags/0/enabled", false)]
-    public async Task FeatureFlag_InMicrosoftsSchema_IsOffOnlyThroughItsListEntry(string path, bool isOn)
-    {
-        var deployed = new Dictionary<string, string?>
-        {
-            ["feature_management:feature_flags:0:id"] = "Beta",
-            ["feature_management:feature_flags:0:enabled"] = "true",
-        };
-
-        Assert.Equal(isOn, await IsEnabledAsync(deployed, path, "false"));
+        await _first.DisposeAsync();
+        await _second.DisposeAsync();
     }
 
     [Fact]
-    public async Task HybridCache_TagFileWritten_LoadsTheEntryAgain()
+    public async Task Election_ALeaderResigns_TheNextLeadsAndAllAreNotified()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<IDoozer>(shared.Client);
-        Snippets.UseHybridCache(builder);
-        using var host = builder.Build();
-        await host.StartAsync();
-        var cache = host.Services.GetRequiredService<HybridCache>();
-        await cache.SetAsync("book", "old", tags: ["products"]);
+        await using var leaders = _second.WatchLeaderAsync(_name).GetAsyncEnumerator();
+        Assert.Null(await NextAsync());
+        var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
+        Assert.Equal("first", (await NextAsync()).Text());
+        Assert.True(await leader.TryPublishAsync(Bytes.Of("first, busy")));
+        Assert.Equal("first, busy", (await NextAsync()).Text());
+        var next = _second.CampaignAsync(_name, Bytes.Of("second"));
 
-        await Snippets.InvalidateAsync(shared.Client);
+        await leader.DisposeAsync();
 
-        await Wait.UntilAsync(
-            async () => await cache.GetOrCreateAsync("book", _ => ValueTask.FromResult("new"), tags: ["products"]) == "new",
-            "the entry is loaded again");
-        await host.StopAsync();
+        Assert.Null(await NextAsync());
+        Assert.Equal("second", (await NextAsync()).Text());
+        await using var second = await next;
+        Assert.True(second.Lock.Token > leader.Lock.Token);
+        Assert.False(await leader.TryPublishAsync(Bytes.Of("still here")));
+
+        async Task<DoozerEntry?> NextAsync()
+        {
+            Assert.True(await leaders.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
+            return leaders.Current;
+        }
     }
 
-    private async Task<bool> IsEnabledAsync(Dictionary<string, string?> deployed, string path, string value)
+    [Fact]
+    public async Task Election_ItsLockIsBroken_RemovesOnlyItsOwnValue()
     {
-        await shared.Client.CreateAsync($"{_directory}/{path}", value);
-        using var settings = (ConfigurationRoot)new ConfigurationBuilder()
-            .AddInMemoryCollection(deployed).AddDoozer(shared.Client, _directory).Build();
-        await using var services = new ServiceCollection().AddSingleton<IConfiguration>(settings)
-            .AddFeatureManagement().Services.BuildServiceProvider();
-        return await services.GetRequiredService<IFeatureManager>().IsEnabledAsync("Beta");
+        var path = "/leader/" + DoozerPath.Escape(_name);
+        var leader = await _first.CampaignAsync(_name, Bytes.Of("first"));
+        await _second.DeleteAsync(
+            DoozerWrite.AppendedPath(LockFile.PathOf("leader/" + _name), leader.Lock.Token), Revision.Clobber);
+        await shared.Cluster.UntilAsync(
+            () => leader.Lost.IsCancellationRequested, "the leader did not detect the loss of its lock");
+
+        await leader.DisposeAsync();
+
+        Assert.Null(await _second.GetAsync(path));
+        await using var next = await _second.CampaignAsync(_name, Bytes.Of("second"));
+        await leader.DisposeAsync();
+        Assert.Equal("second", (await _second.GetAsync(path)).Text());
+    }
+
+    [Fact]
+    public async Task Locks_TakenTogether_AreAllHeldOrNone()
+    {
+        string[] names = [_name + "b", _name + "a", _name + "b"];
+        var both = await _first.TryAcquireLocksAsync(names, TestTimes.Hang);
+        Assert.Equal([_name + "a", _name + "b"], both!.Select(held => held.Name));
+        Assert.Null(await _second.TryAcquireLocksAsync([_name + "0", _name + "b"], TimeSpan.Zero));
+        await using var free = await _second.TryAcquireLockAsync(_name + "0", TimeSpan.Zero);
+        Assert.NotNull(free);
+        await both![0].DisposeAsync();
+        await both[1].DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Counter_ChangedByMany_LosesNothing()
+    {
+        var counters = new[] { new Counter(_first, _name + "/n"), new Counter(_second, _name + "/n") };
+
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(i => counters[i % 2].AddAsync(i)));
+
+        Assert.Equal(45, await counters[0].AddAsync(0));
+    }
+
+    [Fact]
+    public async Task Queue_WithManyConsumers_DeliversEachItemOnce()
+    {
+        var (left, right) = (new Backlog(_first, _name), new Backlog(_second, _name));
+        var taken = Enumerable.Range(0, 10).Select(i => (i % 2 == 0 ? left : right).TakeAsync()).ToList();
+
+        foreach (var item in Enumerable.Range(0, 10))
+        {
+            await left.AddAsync(new[] { (byte)item });
+        }
+
+        var items = await Task.WhenAll(taken).WaitAsync(TestTimes.Hang);
+        Assert.Equal(Enumerable.Range(0, 10), items.Select(item => (int)item.Span[0]).Order());
+    }
+
+    [Fact]
+    public async Task Barrier_Opened_ReleasesAllWaiters()
+    {
+        var barrier = new Barrier(_first, _name);
+        await barrier.CloseAsync();
+        var waiting = new Barrier(_second, _name).WaitAsync();
+        Assert.False(waiting.IsCompleted);
+
+        await barrier.OpenAsync();
+
+        await waiting.WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_OfThree_EntersAndLeavesTogether()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var barrier = new DoubleBarrier(_second, _name, 3);
+        var entering = new[] { barrier.EnterAsync(lease), barrier.EnterAsync(lease) };
+        await _first.NopAsync();
+        Assert.DoesNotContain(entering, each => each.IsCompleted);
+
+        var last = await barrier.EnterAsync(lease);
+        var places = await Task.WhenAll(entering).WaitAsync(TestTimes.Hang);
+
+        var leaving = places.Select(place => barrier.LeaveAsync(place)).ToList();
+        await _first.NopAsync();
+        Assert.DoesNotContain(leaving, each => each.IsCompleted);
+        await barrier.LeaveAsync(last);
+        await Task.WhenAll(leaving).WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_AFasterProcessHasEnteredTheNextRound_LetsTheOthersLeave()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var barrier = new DoubleBarrier(_first, _name, 2);
+        var places = await Task.WhenAll(barrier.EnterAsync(lease), barrier.EnterAsync(lease)).WaitAsync(TestTimes.Hang);
+        await _second.DeleteAsync(DoozerWrite.AppendedPath(_name + "/member", places[0]), Revision.Clobber);
+        await _second.Transaction().Append(_name + "/member", default, lease.Id).CommitAsync();
+
+        await barrier.LeaveAsync(places[1]).WaitAsync(TestTimes.Hang);
+
+        Assert.True(await barrier.EnterAsync(lease).WaitAsync(TestTimes.Hang) > places.Max());
     }
 }
+
+public sealed class RecipeTestsOverOrleans(OverOrleans shared) : RecipeTests(shared), IClassFixture<OverOrleans>;
+
+public sealed class RecipeTestsOverTcp(OverTcp shared) : RecipeTests(shared), IClassFixture<OverTcp>;

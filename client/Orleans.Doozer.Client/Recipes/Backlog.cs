@@ -1,6 +1,8 @@
 namespace Orleans.Doozer;
 
-/// <summary>Implements a FIFO queue that delivers each item once. It is intended for a few items per second.</summary>
+/// <summary>
+/// Implements a FIFO queue for a few items per second. Delivery is at-most-once: an item is deleted before it is returned.
+/// </summary>
 /// <param name="doozer">The store.</param>
 /// <param name="directory">The queue's directory, which must contain nothing else.</param>
 public sealed class Backlog(IDoozer doozer, string directory)
@@ -15,20 +17,37 @@ public sealed class Backlog(IDoozer doozer, string directory)
         while (true)
         {
             var read = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-            var items = doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken);
-            await foreach (var item in items.ConfigureAwait(false))
+            try
             {
-                // The conditional delete succeeds for only one consumer.
-                var deleted = await doozer.If(item.Path).IsAt(item.Revision)
-                    .Delete(item.Path)
-                    .CommitAsync(cancellationToken).ConfigureAwait(false);
-                if (deleted.Succeeded)
+                if (await TryTakeAsync(read, cancellationToken).ConfigureAwait(false) is { } item)
                 {
                     return item.Value;
                 }
-            }
 
-            await doozer.WaitForChangeAsync(directory + "/*", read.Next, cancellationToken).ConfigureAwait(false);
+                await doozer.WaitAsync(directory + "/*", read.Next, cancellationToken).ConfigureAwait(false);
+            }
+            catch (DoozerTooLateException)
+            {
+                // The revision has left the history, so the queue is read again.
+            }
         }
+    }
+
+    private async Task<DoozerEntry?> TryTakeAsync(Revision read, CancellationToken cancellationToken)
+    {
+        var items = doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken);
+        await foreach (var item in items.ConfigureAwait(false))
+        {
+            // The conditional delete succeeds for only one consumer.
+            var deleted = await doozer.If(item.Path).IsAt(item.Revision)
+                .Delete(item.Path)
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
+            if (deleted.Succeeded)
+            {
+                return item;
+            }
+        }
+
+        return null;
     }
 }

@@ -13,12 +13,40 @@ public sealed class Barrier(IDoozer doozer, string path)
     public Task OpenAsync(CancellationToken cancellationToken = default) =>
         doozer.Transaction().Delete(path).CommitAsync(cancellationToken);
 
-    /// <summary>Waits until the barrier is open.</summary>
+    /// <summary>Waits until the barrier is open, or has been opened since this call found it closed.</summary>
     public async Task WaitAsync(CancellationToken cancellationToken = default)
     {
-        while (await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false) is { } closed)
+        if (await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false) is not { } file)
         {
-            await doozer.WaitForChangeAsync(path, closed.Revision.Next, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        var closed = file.Revision;
+        var seen = closed;
+        while (true)
+        {
+            try
+            {
+                var change = await doozer.WaitAsync(path, seen.Next, cancellationToken).ConfigureAwait(false);
+                if (change.Kind == DoozerEventKind.Delete)
+                {
+                    return;
+                }
+
+                closed = change.Revision;
+                seen = closed;
+            }
+            catch (DoozerTooLateException)
+            {
+                seen = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+                var current = await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
+
+                // Closing writes only a missing file, so a newer one implies a deletion that has left the history.
+                if (current is null || current.Revision > closed)
+                {
+                    return;
+                }
+            }
         }
     }
 }
