@@ -163,6 +163,52 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Job_IgnoresItsTimeLimit_IsReportedKeepsItsClaimAndFails()
+    {
+        var hung = new TaskCompletionSource();
+        var host = await StartAsync((_, _) => hung.Task, options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
+
+        var asked = await TriggerAsync();
+
+        await _log.UntilAsync(line => line.Contains("has exceeded its time limit", StringComparison.Ordinal));
+        await shared.Cluster.UntilAsync(
+            () => Check(host).StartsWith($"Degraded: {_name} is still running after its time limit", StringComparison.Ordinal),
+            "the health check did not report the job");
+        Assert.NotNull(await shared.Client.GetAsync(JobFiles.ClaimOf(_name)));
+        hung.SetResult();
+        Assert.StartsWith("exceeded the time limit", (await EndAsync(asked)).Last!.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Job_FailsOnce_IsRetriedAndKeepsTheInnerException()
+    {
+        var failure = new InvalidOperationException("no report", new IOException("no paper"));
+        await StartAsync((run, _) => run.Attempt == 1 ? throw failure : Task.CompletedTask, options =>
+        {
+            options.MaxRetries = 1;
+            options.RetryDelay = TimeSpan.FromMilliseconds(1);
+        });
+
+        await TriggerAsync();
+
+        var history = JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Attempt == 2)).Value.Span)!.History!;
+        Assert.Equal([null, "InvalidOperationException: no report ---> IOException: no paper"], history.Select(run => run.Error));
+        Assert.Contains(nameof(Job_FailsOnce_IsRetriedAndKeepsTheInnerException), history[1].Exception, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Job_HostIsStartedWithinARequest_RunsWithoutItsContext()
+    {
+        object? tenant = "no run";
+        RequestContext.Set("tenant", "acme");
+        await StartAsync((_, _) => Task.FromResult(tenant = RequestContext.Get("tenant")));
+
+        await EndAsync(await TriggerAsync());
+
+        Assert.Null(tenant);
+    }
+
+    [Fact]
     public async Task Job_ApplicationFailsToStart_NeverStoresItsSchedule()
     {
         var before = await shared.Client.RevisionAsync();

@@ -157,7 +157,7 @@ internal sealed class CommandJob(
         }
         else if ((status == 0 || !wasInterrupted)
             && !await claim.TryCompleteAsync(
-                new JobEnd(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
+                new JobAttempt(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
         {
             // Without a recorded completion, another machine repeats the run, as it does after an interrupt.
             context.Console.WriteError("doozer: the run was lost before its completion was recorded, so another machine may "

@@ -12,8 +12,8 @@ public interface IScheduledJob
     /// </summary>
     /// <param name="run">The run. If this process crashes, pauses or loses the cluster, another process retries it.</param>
     /// <param name="stopping">
-    /// Canceled when this process shuts down, when the run exceeds its time limit, and when its claim is lost, before another
-    /// process retries it.
+    /// Canceled when this process shuts down, when the run exceeds its time limit or an operator cancels it, and when its claim
+    /// is lost, before another process retries it.
     /// </param>
     Task RunAsync(ScheduledRun run, CancellationToken stopping);
 }

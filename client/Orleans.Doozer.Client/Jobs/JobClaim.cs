@@ -7,6 +7,11 @@ namespace Orleans.Doozer;
 internal sealed class JobClaim : IAsyncDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+
+    // Most runs are short, and need no watch.
+    private static readonly TimeSpan CancellationWatchDelay = TimeSpan.FromMilliseconds(250);
+    private readonly CancellationTokenSource _canceled = new();
+    private readonly CancellationTokenSource _released = new();
     private readonly IDoozer _doozer;
     private readonly Lease _lease;
     private readonly LockOwnership _ownership;
@@ -20,6 +25,7 @@ internal sealed class JobClaim : IAsyncDisposable
         (_doozer, _lease, _time, State, Revision, Owner) = (doozer, lease, time, step.State, taken.Revision, owner);
         (_statePath, _claimPath, Token) = (JobFiles.StateOf(step.Name), JobFiles.ClaimOf(step.Name), taken.Found[1].Stat.Revision);
         _ownership = new(doozer, _claimPath, Token, lease, sent, time);
+        _ = WatchForCancellationAsync(_released.Token);
     }
 
     /// <summary>Gets the job's state as this process last wrote it.</summary>
@@ -37,6 +43,12 @@ internal sealed class JobClaim : IAsyncDisposable
     /// <summary>Gets a token that is canceled when another process may take over the run.</summary>
     public CancellationToken Lost => _ownership.Lost;
 
+    /// <summary>Gets a token that is canceled when an operator cancels the run. The claim remains.</summary>
+    public CancellationToken Canceled => _canceled.Token;
+
+    /// <summary>Gets the request behind <see cref="Canceled"/>, or null.</summary>
+    public JobCancellation? Cancellation { get; private set; }
+
     /// <summary>
     /// Claims a run. Returns null if the job's files changed after the step was decided, or if the response took so long that
     /// half of the lease is used up.
@@ -49,6 +61,7 @@ internal sealed class JobClaim : IAsyncDisposable
         var claim = JobFiles.ClaimOf(step.Name);
         var lease = LeaseId.Create();
         var sent = time.GetTimestamp();
+        step = step with { State = JobRules.RecordStart(step.State, now, owner, step.TimeLimit) };
 
         // The claim is written before the state, so that a watcher that has seen only one write does not consider the job free.
         var taken = await doozer.If(state).IsAt(new(step.Revision)).If(claim).IsMissing()
@@ -79,15 +92,22 @@ internal sealed class JobClaim : IAsyncDisposable
 
     /// <summary>Records the run's completion in the store and deletes the claim.</summary>
     /// <returns>False if the claim was lost, so that another process has taken over the run or will do so.</returns>
-    public async Task<bool> TryCompleteAsync(JobEnd end)
+    public async Task<bool> TryCompleteAsync(JobAttempt end, JobRetryPolicy retries = default)
     {
         // This uses the lease's token, because Lost is canceled as soon as the claim is deleted, even by this method.
         var (revision, lost) = (Revision, _lease.Lost);
+        var running = State;
+        var keepsHistory = true;
         while (!lost.IsCancellationRequested)
         {
             try
             {
-                State = JobRules.Complete(State, end);
+                State = JobRules.Complete(running, end, retries);
+                if (!keepsHistory)
+                {
+                    State = State with { History = null };
+                }
+
                 var result = await _doozer.If(_claimPath).IsBoundTo(_lease.Id).If(_statePath).IsAt(revision)
                     .Set(_statePath, State.Format()).Delete(_claimPath)
                     .Read(_statePath).Read(_claimPath).CommitAsync(lost).ConfigureAwait(false);
@@ -103,10 +123,15 @@ internal sealed class JobClaim : IAsyncDisposable
                 if (result.Found[1].Stat.Revision != Token || now is null)
                 {
                     // The claim is gone, or it belongs to another process.
-                    return now?.Last == end;
+                    return now?.Last?.Turn == end.Turn && now.Last.Ended == end.Ended;
                 }
 
-                State = now;
+                running = now;
+            }
+            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && keepsHistory)
+            {
+                // The history must not use up a quota that the completion needs, or the run would be repeated.
+                keepsHistory = false;
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
@@ -125,7 +150,40 @@ internal sealed class JobClaim : IAsyncDisposable
     /// <summary>Releases the claim, so that another process retries the run unless it was completed.</summary>
     public async ValueTask DisposeAsync()
     {
+        await _released.CancelAsync().ConfigureAwait(false);
         await _ownership.DisposeAsync().ConfigureAwait(false);
         await _lease.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task WatchForCancellationAsync(CancellationToken stop)
+    {
+        var turn = State.Turn;
+        await Task.Delay(CancellationWatchDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!stop.IsCancellationRequested && !Lost.IsCancellationRequested)
+        {
+            try
+            {
+                await _doozer.WaitUntilAsync(_statePath, IsCanceledAsync, stop).ConfigureAwait(false);
+                await _canceled.CancelAsync().ConfigureAwait(false);
+                return;
+            }
+            catch (Exception exception)
+                when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
+            {
+                // If the failure lasts, the ownership check fails too and cancels Lost.
+                await Task.Delay(RetryDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        async Task<bool> IsCanceledAsync()
+        {
+            var file = await _doozer.GetAsync(_statePath, cancellationToken: stop).ConfigureAwait(false);
+            if (file is not null && JobState.Parse(file.Value.Span) is { } state && state.Turn == turn)
+            {
+                Cancellation = JobRules.FindCancellation(state);
+            }
+
+            return Cancellation is not null;
+        }
     }
 }

@@ -4,9 +4,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Reports jobs that failed in their last run, are late or have another process's schedule, and a cluster that is
-/// unreachable or rejects the jobs' writes. The result is at worst degraded, because an application with a failed job can still
-/// serve requests.
+/// Reports jobs that failed in their last run, exceed their time limit, are late or have another process's schedule, and a
+/// cluster that is unreachable or rejects the jobs' writes. The result is at worst degraded, because an application with a failed
+/// job can still serve requests.
 /// </summary>
 internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
 {
@@ -26,6 +26,7 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
         var problems = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy)
             .Select(result => result.Description)
             .Concat(jobs.IsStartOverdue ? ["no job can start: the application has not finished starting"] : [])
+            .Concat(jobs.FindOverrunning().Select(job => $"{job.Job} is still running after its time limit of {job.Limit}"))
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {FormatDelay(job.Delay)}"))
             .Concat(jobs.FindReplanned().Select(job => $"{job.Job} has the schedule {job.Plan}, set by another process"))
             .Concat(failed.Select(job => $"{job.Job} failed: {job.Error}")).ToList();

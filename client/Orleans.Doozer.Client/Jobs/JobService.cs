@@ -60,6 +60,15 @@ internal sealed partial class JobService(
         }
     }
 
+    /// <summary>Returns the jobs that any process is running beyond their time limits.</summary>
+    public IReadOnlyList<(string Job, TimeSpan Limit)> FindOverrunning()
+    {
+        lock (_lock)
+        {
+            return [.. _scheduler.FindOverrunning(_storeClock.Now).Select(job => (_jobs[job.Name].Name, job.Limit))];
+        }
+    }
+
     /// <summary>Returns the jobs whose stored schedule differs from the one that this process registered.</summary>
     public IReadOnlyList<(string Job, JobPlan Plan)> FindReplanned()
     {
@@ -73,6 +82,8 @@ internal sealed partial class JobService(
         await _probe.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
             ? $"a job cannot run in this process: {problem}"
             : null;
+
+    public override Task StartAsync(CancellationToken cancellationToken) => Detached.Run(() => base.StartAsync(cancellationToken));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -287,6 +298,7 @@ internal sealed partial class JobService(
         var registration = stop.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).CancelAfter(ReleaseTimeout.Duration), timeout);
         await using var _ = registration.ConfigureAwait(false);
+        step = step with { TimeLimit = _jobs[step.Name].TimeLimit };
         var claim = await JobClaim
             .TryAcquireAsync(doozer, step, _storeClock.Now, client.Value.LeaseTime, client.Value.Owner, _clock, timeout.Token)
             .ConfigureAwait(false);

@@ -6,4 +6,6 @@ internal sealed record ScheduledJob(
 {
     /// <summary>Gets the name of the job's directory in the store.</summary>
     public string Directory { get; } = DoozerPath.Escape(Name);
+
+    public JobRetryPolicy Retries { get; init; }
 }

@@ -59,7 +59,7 @@ public static class ScheduledJobExtensions
         }
 
         var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
-        var added = new ScheduledJob(name, plan, options.TimeLimit, job);
+        var added = new ScheduledJob(name, plan, options.TimeLimit, job) { Retries = new(options.MaxRetries, options.RetryDelay) };
         if (added.Directory.Length > JobFiles.MaxNameLength)
         {
             throw new ArgumentException(
@@ -97,8 +97,9 @@ public static class ScheduledJobExtensions
     }
 
     /// <summary>
-    /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, is more than a
-    /// minute late or has another process's schedule, or if the cluster is unreachable or would reject a job's writes.
+    /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, exceeds its
+    /// time limit, is more than a minute late or has another process's schedule, or if the cluster is unreachable or would reject
+    /// a job's writes.
     /// </summary>
     public static IHealthChecksBuilder AddDoozerJobs(
         this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)

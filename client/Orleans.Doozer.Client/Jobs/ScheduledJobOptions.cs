@@ -16,10 +16,20 @@ public sealed class ScheduledJobOptions
     public TimeSpan? StartWithin { get; set; }
 
     /// <summary>
-    /// Gets or sets the maximum duration of a run. After it, the run's cancellation token is canceled, and a run that then throws
-    /// has failed. By default, there is no limit.
+    /// Gets or sets the maximum duration of a run. After it, the run's cancellation token is canceled, and the run counts as
+    /// failed. No other run starts until it returns. By default, there is no limit.
     /// </summary>
     public TimeSpan? TimeLimit { get; set; }
+
+    /// <summary>
+    /// Gets or sets how many times a failed run is retried, in any process. The next run supersedes a retry. The default is 0.
+    /// </summary>
+    public int MaxRetries { get; set; }
+
+    /// <summary>
+    /// Gets or sets the delay before the first retry. It doubles with each retry, up to one hour. The default is 30 s.
+    /// </summary>
+    public TimeSpan RetryDelay { get; set; } = JobRetryPolicy.DefaultDelay;
 
     internal string? FindProblem() => this switch
     {
@@ -27,6 +37,9 @@ public sealed class ScheduledJobOptions
         { StartWithin.Ticks: <= 0 } => $"{nameof(StartWithin)} must be more than zero",
         { TimeLimit: { } limit } when limit <= TimeSpan.Zero || limit > Doozer.CallDeadline.MaxTimeout =>
             $"{nameof(TimeLimit)} must be more than zero and at most {Doozer.CallDeadline.MaxTimeout.Days} days",
+        { MaxRetries: < 0 } => $"{nameof(MaxRetries)} must not be negative",
+        _ when RetryDelay <= TimeSpan.Zero || RetryDelay > JobRetryPolicy.MaxDelay =>
+            $"{nameof(RetryDelay)} must be more than zero and at most one hour",
         _ => null,
     };
 }

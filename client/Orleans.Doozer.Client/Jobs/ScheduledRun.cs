@@ -18,7 +18,7 @@ public sealed class ScheduledRun
     /// </summary>
     public int Count { get; init; } = 1;
 
-    /// <summary>Gets the attempt number, which is greater than 1 if an earlier attempt was interrupted.</summary>
+    /// <summary>Gets the attempt number, which is greater than 1 if an earlier attempt failed or was interrupted.</summary>
     public int Attempt { get; init; } = 1;
 
     /// <summary>

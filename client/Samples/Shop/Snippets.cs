@@ -89,6 +89,7 @@ internal static class Snippets
             job.TimeZone = "Europe/Berlin";                     // default: UTC
             job.StartWithin = TimeSpan.FromMinutes(5);          // skip a run that would start later
             job.TimeLimit = TimeSpan.FromMinutes(2);            // cancel and fail a longer run
+            job.MaxRetries = 3;                                 // after 30 s, 1 min and 2 min
         });
     }
 

@@ -50,27 +50,112 @@ internal static class JobRules
         state.Next > schedule.After(now + ClockTolerance);
 
     /// <summary>Returns when an unclaimed job may start, or null if it runs only on request.</summary>
-    public static DateTimeOffset? FindStart(JobState state, JobSchedule schedule, DateTimeOffset now) => state switch
+    public static DateTimeOffset? FindStart(JobState state, JobSchedule schedule, DateTimeOffset now)
     {
-        { Turn: { } turn } when !state.IsPaused || turn.Attempt == 0 => now,
-        { IsPaused: true } or { Next: null } => null,
-        { Next: { } next } when next > now => next,
-        _ => FindDue(state, schedule, now) is null ? schedule.After(now) : now,
-    };
-
-    /// <summary>Starts an attempt of the pending or due run.</summary>
-    public static JobState Begin(JobState state, JobSchedule schedule, DateTimeOffset now)
-    {
-        var turn = state.Turn ?? FindDue(state, schedule, now) ?? throw new InvalidOperationException("nothing is due");
-        return state with
+        var start = state switch
         {
-            Turn = turn with { Attempt = turn.Attempt + 1 },
-            Next = state.Turn is null ? schedule.After(now) : state.Next,
+            { Turn: { } turn } when !state.IsPaused || turn.Attempt == 0 => now,
+            { IsPaused: true } or { Next: null } => null,
+            { Next: { } next } when next > now => next,
+            _ => FindDue(state, schedule, now) is null ? schedule.After(now) : now,
         };
+        if (FindRetry(state) is not { } retry || start <= retry.At)
+        {
+            return start;
+        }
+
+        return retry.At > now ? retry.At : now;
     }
 
-    /// <summary>Completes the current run.</summary>
-    public static JobState Complete(JobState state, JobEnd end) => state with { Turn = null, Last = end };
+    /// <summary>Starts an attempt of the pending run, of the due run, or else of the run that waits for a retry.</summary>
+    public static JobState Begin(JobState state, JobSchedule schedule, DateTimeOffset now)
+    {
+        if (state.Turn is null && FindDue(state, schedule, now) is { } due)
+        {
+            state = state with { Turn = due, Next = schedule.After(now), Retry = null, Cancel = null };
+        }
+
+        var turn = state.Turn ?? FindRetry(state)?.Turn ?? throw new InvalidOperationException("nothing is due");
+        return state with { Turn = turn with { Attempt = turn.Attempt + 1 } };
+    }
+
+    /// <summary>Records the start of the current attempt, and the interruption of the previous one if it has no outcome.</summary>
+    public static JobState RecordStart(JobState state, DateTimeOffset now, string owner, TimeSpan? timeLimit)
+    {
+        if (state.Turn is not { } turn)
+        {
+            return state;
+        }
+
+        if (state.Started is { } earlier && turn.IsSameRun(earlier.Turn))
+        {
+            const string Cause = "its process stopped, crashed or lost the cluster";
+            var attempt = new JobAttempt(earlier.Turn, earlier.Began, now, earlier.Owner, Cause);
+            state = JobHistory.Add(state, attempt with { Outcome = JobAttempt.Interrupted });
+        }
+
+        return state with { Started = new(turn, now, owner, timeLimit) };
+    }
+
+    /// <summary>
+    /// Completes the current run, even if it will be retried: earlier versions would start a pending run without a delay.
+    /// </summary>
+    public static JobState Complete(JobState state, JobAttempt end, JobRetryPolicy retries = default) =>
+        JobHistory.Add(state, end) with
+        {
+            Turn = null,
+            Last = new(end.Turn, end.Began, end.Ended, end.Owner, end.Error),
+            Retry = PlanRetry(state, end, retries),
+            Started = null,
+            Cancel = null,
+        };
+
+    /// <summary>Returns the retry that the job waits for. A paused job retries only a manual run.</summary>
+    public static JobRetry? FindRetry(JobState state)
+    {
+        if (state is not { Turn: null, Retry: { Turn: { } failed } retry } || failed != state.Last?.Turn)
+        {
+            return null;
+        }
+
+        return state.IsPaused && failed.Count > 0 ? null : retry;
+    }
+
+    /// <summary>Returns the start of the pending run's latest attempt, or null if it is unknown.</summary>
+    public static JobStart? FindStarted(JobState state) =>
+        state.Turn is { } turn && state.Started?.Turn == turn ? state.Started : null;
+
+    /// <summary>Returns the time limit that a claimed job's attempt has exceeded, or null.</summary>
+    public static TimeSpan? FindExceededLimit(JobState state, DateTimeOffset now) =>
+        FindStarted(state) is { } started && now - started.Began >= started.TimeLimit ? started.TimeLimit : null;
+
+    /// <summary>Returns the request to cancel the pending run, or null.</summary>
+    public static JobCancellation? FindCancellation(JobState state) =>
+        state.Turn is { } turn && turn.IsSameRun(state.Cancel?.Turn) ? state.Cancel : null;
+
+    /// <summary>Requests that the pending run be canceled, or drops a waiting retry. Returns null if there is neither.</summary>
+    public static JobState? RequestCancellation(JobState state, string by)
+    {
+        if (state.Turn is { } turn)
+        {
+            return state with { Cancel = new(turn, by) };
+        }
+
+        return FindRetry(state) is null ? null : state with { Retry = null };
+    }
+
+    /// <summary>Completes an unclaimed job's canceled run, so that it is not repeated. Returns null if there is none.</summary>
+    public static JobState? CompleteCanceled(JobState state, DateTimeOffset now)
+    {
+        if (FindCancellation(state) is not { } request)
+        {
+            return null;
+        }
+
+        var started = FindStarted(state);
+        var attempt = new JobAttempt(state.Turn!, started?.Began ?? now, now, started?.Owner ?? "", null);
+        return Complete(state, attempt.AsCanceled(request));
+    }
 
     /// <summary>Pauses the job, so that it runs only on request.</summary>
     public static JobState Pause(JobState state) => state with { IsPaused = true };
@@ -79,8 +164,9 @@ internal static class JobRules
     /// Resumes the schedule from the next due time, which one of the job's processes computes. Runs that were due or interrupted
     /// during the pause are skipped.
     /// </summary>
-    public static JobState Resume(JobState state, bool isRunning) =>
-        state with { IsPaused = false, Next = null, Turn = isRunning ? state.Turn : null };
+    public static JobState Resume(JobState state, bool isRunning) => isRunning
+        ? state with { IsPaused = false, Next = null }
+        : state with { IsPaused = false, Next = null, Turn = null, Retry = null };
 
     /// <summary>Requests a manual run. Returns null if a run is already pending or in progress.</summary>
     public static JobState? RequestRun(JobState state, DateTimeOffset now) =>
@@ -97,5 +183,18 @@ internal static class JobRules
         // The plan may have changed since the first due time was computed.
         var last = schedule?.LastBetween(first, now) ?? first;
         return now - last > state.Plan.StartWithin ? null : new(first, last, 1 + (schedule?.CountBetween(first, last) ?? 0), 0);
+    }
+
+    private static JobRetry? PlanRetry(JobState state, JobAttempt end, JobRetryPolicy retries)
+    {
+        var used = end.Turn.IsSameRun(state.Retry?.Turn) ? state.Retry!.Number : 0;
+        if (end.Outcome != JobAttempt.Failed || used >= retries.MaxRetries || FindCancellation(state) is not null)
+        {
+            return null;
+        }
+
+        // The next scheduled run would supersede a later retry.
+        var at = end.Ended + retries.DelayBefore(used + 1);
+        return !state.IsPaused && state.Next <= at ? null : new(end.Turn, at, used + 1);
     }
 }

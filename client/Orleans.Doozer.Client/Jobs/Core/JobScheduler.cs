@@ -132,6 +132,11 @@ internal sealed class JobScheduler(
                     return rewind;
                 }
 
+                if (job is { IsClaimed: false, State: not null } && JobRules.CompleteCanceled(job.State, now) is { } canceled)
+                {
+                    return new JobStep.Save(job.Name, job.Revision, canceled, null);
+                }
+
                 job.IsDirty = false;
                 job.Start = job is { IsClaimed: false, State: { } state, Schedule: { } schedule }
                     ? JobRules.FindStart(state, schedule, now) + (random.NextDouble() * MaxJitter)
@@ -162,6 +167,14 @@ internal sealed class JobScheduler(
     /// <summary>Returns the jobs whose last run failed, with their errors.</summary>
     public IEnumerable<(string Name, string Error)> FindFailed() =>
         from job in _jobs.Values let error = job.State?.Last?.Error where error is not null select (job.Name, error);
+
+    /// <summary>Returns the jobs that any process is running beyond their time limits.</summary>
+    public IEnumerable<(string Name, TimeSpan Limit)> FindOverrunning(DateTimeOffset now) =>
+        from job in _jobs.Values
+        where job is { IsClaimed: true, State: not null }
+        let limit = JobRules.FindExceededLimit(job.State!, now)
+        where limit is not null
+        select (job.Name, limit.Value);
 
     /// <summary>
     /// Returns the jobs that another application or environment also registers. Each run happens in only one of the two.
@@ -339,5 +352,9 @@ internal abstract record JobStep
     }
 
     /// <summary>Write the state and a claim, provided that there is no claim yet, and then run the job.</summary>
-    public sealed record Run(string Name, long Revision, JobState State) : Write(Name, Revision, State);
+    public sealed record Run(string Name, long Revision, JobState State) : Write(Name, Revision, State)
+    {
+        /// <summary>The time limit that the claiming process applies.</summary>
+        public TimeSpan? TimeLimit { get; init; }
+    }
 }

@@ -14,6 +14,10 @@ internal sealed record JobPlan(string Cron, string Zone, TimeSpan? StartWithin =
 }
 
 /// <summary>The stored state of a job (<see cref="JobFiles.StateOf"/>).</summary>
+/// <remarks>
+/// Earlier versions preserve unknown properties only at this level, and do not update them. Each of the newer properties
+/// therefore names its run, and is void once that run is superseded.
+/// </remarks>
 internal sealed record JobState
 {
     /// <summary>The current plan.</summary>
@@ -36,6 +40,18 @@ internal sealed record JobState
 
     /// <summary>The outcome of the last run; null until a run completes.</summary>
     public JobEnd? Last { get; init; }
+
+    /// <summary>The latest attempt that was started and has no recorded outcome.</summary>
+    public JobStart? Started { get; init; }
+
+    /// <summary>The retry of a failed run. It remains while the retry runs, so that the count survives a crash.</summary>
+    public JobRetry? Retry { get; init; }
+
+    /// <summary>The request to cancel a run.</summary>
+    public JobCancellation? Cancel { get; init; }
+
+    /// <summary>The recent attempts, newest first. Read them through <see cref="JobHistory.Of"/>.</summary>
+    public IReadOnlyList<JobAttempt>? History { get; init; }
 
     /// <summary>Preserves the properties that newer versions have written.</summary>
     [JsonExtensionData]
@@ -64,12 +80,42 @@ internal sealed record JobState
 /// <param name="Due">The last due time that it covers, or the time of the request for a manual run.</param>
 /// <param name="Count">The number of due times that it covers, or 0 for a manual run.</param>
 /// <param name="Attempt">How many times it has been started.</param>
-internal sealed record JobTurn(DateTimeOffset First, DateTimeOffset Due, int Count, int Attempt);
+internal sealed record JobTurn(DateTimeOffset First, DateTimeOffset Due, int Count, int Attempt)
+{
+    /// <summary>Determines whether both turns are attempts of one run.</summary>
+    public bool IsSameRun(JobTurn? other) => other is not null && this == other with { Attempt = Attempt };
+}
+
+/// <summary>The start of an attempt. With it, any process can detect that the attempt exceeds its time limit.</summary>
+internal sealed record JobStart(JobTurn Turn, DateTimeOffset Began, string Owner, TimeSpan? TimeLimit);
+
+/// <summary>A retry of the failed attempt <paramref name="Turn"/>. <paramref name="Number"/> is 1 for a run's first.</summary>
+internal sealed record JobRetry(JobTurn Turn, DateTimeOffset At, int Number);
+
+/// <summary>A request to cancel a run, and its author.</summary>
+internal sealed record JobCancellation(JobTurn Turn, string By);
 
 /// <summary>
 /// A completed run. <paramref name="Owner"/> is the process that ran it, and <paramref name="Error"/> is null if it succeeded.
 /// </summary>
 internal sealed record JobEnd(JobTurn Turn, DateTimeOffset Began, DateTimeOffset Ended, string Owner, string? Error);
+
+/// <summary>An entry of a job's history. The outcome is text, so that a later version can add more.</summary>
+internal sealed record JobAttempt(JobTurn Turn, DateTimeOffset Began, DateTimeOffset Ended, string Owner, string? Error)
+{
+    public const string Succeeded = "succeeded";
+    public const string Failed = "failed";
+    public const string Canceled = "canceled";
+    public const string Interrupted = "interrupted";
+
+    public string Outcome { get; init; } = Error is null ? Succeeded : Failed;
+
+    /// <summary>The exception with its stack trace. Only the newest exception in the history keeps it.</summary>
+    public string? Exception { get; init; }
+
+    /// <summary>Marks the attempt as canceled. It has an error, because its work may be incomplete.</summary>
+    public JobAttempt AsCanceled(JobCancellation request) => this with { Outcome = Canceled, Error = $"canceled by {request.By}" };
+}
 
 /// <summary>Serializes job state without reflection.</summary>
 [JsonSourceGenerationOptions(
