@@ -4,7 +4,8 @@ namespace Orleans.Doozer.ClientSimulation;
 
 public sealed class ClientSimulationTests
 {
-    private const string FaultScenarios = "PartitionedHolder LostProbe LostQuorum JobStaleClock JobFailover JobDaylightSaving";
+    private const string FaultScenarios =
+        "PartitionedHolder LostProbe LostQuorum JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes";
 
     [Fact]
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection {FaultScenarios} --seeds 2");

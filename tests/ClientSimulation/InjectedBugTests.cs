@@ -30,6 +30,10 @@ public sealed class InjectedBugTests
         [InjectedBug.ClosedConnectionNotReported] = (nameof(ConnectionCheck), "did not reach a healthy node"),
         [InjectedBug.SentWriteReportedAsUnsent] = (nameof(ConnectionCheck), "was applied, although"),
         [InjectedBug.ClusterIdIgnored] = (nameof(ConnectionCheck), "mixes the clusters"),
+        [InjectedBug.RetryNotDelayed] = (nameof(RetryCheck), "before its backoff"),
+        [InjectedBug.RetryNotStored] = (nameof(RetryCheck), "was not retried"),
+        [InjectedBug.CancellationIgnored] = (nameof(RetryCheck), "ignored its cancellation"),
+        [InjectedBug.ItemTakenUnconditionally] = (nameof(RecipeCheck), "was delivered twice"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

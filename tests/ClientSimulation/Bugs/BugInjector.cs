@@ -20,6 +20,8 @@ internal sealed class BugInjector(InjectedBug bug)
             ScenarioName.JobFailover,
         InjectedBug.DeadlineNeverExpires or InjectedBug.ClosedConnectionNotReported or InjectedBug.SentWriteReportedAsUnsent
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
+        InjectedBug.RetryNotDelayed or InjectedBug.RetryNotStored or InjectedBug.CancellationIgnored => ScenarioName.JobRetry,
+        InjectedBug.ItemTakenUnconditionally => ScenarioName.Recipes,
         _ => ScenarioName.Mixed,
     };
 
@@ -59,6 +61,9 @@ internal sealed class BugInjector(InjectedBug bug)
             RunAsync = (run, token) => Task.WhenAny(job.RunAsync(run, token), Task.CompletedTask),
         },
         InjectedBug.CanceledRunRecordedAsEnded => job with { RunAsync = (run, token) => Task.WhenAny(job.RunAsync(run, token)) },
+        InjectedBug.RetryNotDelayed => job with { Retries = job.Retries with { FirstDelay = TimeSpan.Zero } },
+        InjectedBug.RetryNotStored => job with { Retries = default },
+        InjectedBug.CancellationIgnored => job with { RunAsync = (run, _) => job.RunAsync(run, CancellationToken.None) },
         _ => job,
     };
 
@@ -70,6 +75,9 @@ internal sealed class BugInjector(InjectedBug bug)
             request with { Transaction = transaction with { Then = [.. transaction.Then.Select(HalveTtl)] } },
         (InjectedBug.MissedDueTimesDropped, var transaction) =>
             request with { Transaction = transaction with { Then = [.. transaction.Then.Select(DropMissedDueTimes)] } },
+        (InjectedBug.ItemTakenUnconditionally, { If: [var item] } transaction)
+            when item.Path.StartsWith(RecipeCheck.Backlog, StringComparison.Ordinal) =>
+            request with { Transaction = transaction with { If = [] } },
         _ => request,
     };
 

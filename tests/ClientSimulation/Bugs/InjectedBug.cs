@@ -49,4 +49,16 @@ internal enum InjectedBug
 
     /// <summary>The policy does not learn a node's cluster.</summary>
     ClusterIdIgnored,
+
+    /// <summary>A failed run is retried immediately.</summary>
+    RetryNotDelayed,
+
+    /// <summary>A failed run is completed without its retry.</summary>
+    RetryNotStored,
+
+    /// <summary>A run's token is never canceled.</summary>
+    CancellationIgnored,
+
+    /// <summary>A backlog's consumer deletes an item without checking that it still exists.</summary>
+    ItemTakenUnconditionally,
 }

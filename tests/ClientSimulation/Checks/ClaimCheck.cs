@@ -39,19 +39,21 @@ internal sealed class ClaimCheck(World world)
             return;
         }
 
-        var (before, after) = (_turns.GetValueOrDefault(name), JobState.Parse(change.Value.Span)!.Turn);
+        var state = JobState.Parse(change.Value.Span)!;
+        var (before, after) = (_turns.GetValueOrDefault(name), state.Turn);
         _turns[name] = after;
         if (after is null)
         {
             return;
         }
 
-        var expected = before ?? after with { Attempt = 0 };
+        var retried = state.Last?.Turn.First == after.First ? state.Last.Turn : null;
+        var expected = before ?? retried ?? after with { Attempt = 0 };
         if (_claimant is { } claimant)
         {
             _claimant = null;
             expected = expected with { Attempt = expected.Attempt + 1 };
-            Claimed(name, expected, claimant);
+            Claimed(name, expected, claimant, isTakeover: before?.Attempt > 0);
         }
 
         if (after != expected)
@@ -77,9 +79,9 @@ internal sealed class ClaimCheck(World world)
         }
     }
 
-    private void Claimed(string name, JobTurn turn, AppProcess claimant)
+    private void Claimed(string name, JobTurn turn, AppProcess claimant, bool isTakeover)
     {
-        if (turn.Attempt > 1)
+        if (isTakeover)
         {
             world.Count("job takeovers");
             var (process, began) = _attempts[name];

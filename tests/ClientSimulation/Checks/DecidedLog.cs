@@ -51,6 +51,7 @@ internal sealed class DecidedLog
                 Changes.Add(change);
                 _world.Jobs.Changed(change);
                 _world.Claims.Changed(change);
+                _world.Retries.Changed(change);
                 _world.Locks.Changed(change);
             }
         }

@@ -41,7 +41,7 @@ internal sealed class JobCheck(World world)
         }
 
         var uncovered = before?.Next;
-        if (before is not null && after.Turn is { } begun && begun.First != before.Turn?.First)
+        if (before is not null && after.Turn is { } begun && begun.First != before.Turn?.First && begun.Attempt <= 1)
         {
             CheckCoverage(job, before, begun, now);
             uncovered = _schedules[before.Plan].After(begun.Due);
@@ -73,7 +73,8 @@ internal sealed class JobCheck(World world)
     private void CheckEnd(Job job, JobTurn turn, JobEnd? end)
     {
         world.Count("job runs");
-        if (!_completed.Contains((job.Name, turn)) || end?.Turn != turn)
+        var isCanceled = end?.Error is not null && world.Retries.IsCanceled(job.Name);
+        if (!(isCanceled || _completed.Contains((job.Name, turn))) || end?.Turn != turn)
         {
             Fail(job, $"the run due at {turn.Due:s} was recorded as ended, but its work is not complete");
         }

@@ -6,7 +6,6 @@ namespace Orleans.Doozer.ClientSimulation;
 /// </summary>
 internal class JobFailoverScenario(World world) : Scenario
 {
-    private static readonly TimeSpan Duration = TimeSpan.FromMinutes(15);
     private static readonly TimeSpan LongestFault = TimeSpan.FromSeconds(40);
     private readonly AppProcess[] _processes = new AppProcess[3];
 
@@ -14,6 +13,8 @@ internal class JobFailoverScenario(World world) : Scenario
     public override TimeSpan ConvergenceLimit => TimeSpan.FromSeconds(180);
 
     protected World World => world;
+
+    protected virtual TimeSpan Duration => TimeSpan.FromMinutes(15);
 
     /// <summary>The schedules of the application's two versions.</summary>
     protected virtual Schedule[] Versions => [Schedule.EveryTenSeconds, Schedule.EveryMinute];
@@ -34,11 +35,12 @@ internal class JobFailoverScenario(World world) : Scenario
         world.Scheduler.After(Duration + LongestFault, world.Heal);
     }
 
+    protected virtual JobUser CreateUser(AppProcess process) => new(world, process, () => Draw(TimeSpan.FromSeconds(20)));
+
     private void Launch(int slot)
     {
         var process = _processes[slot] = JobUser.Launch(world);
-        new JobUser(world, process, () => Draw(TimeSpan.FromSeconds(20)))
-            .Start([("a", Versions[0]), ("b", world.Pick<Schedule>(Versions))]);
+        CreateUser(process).Start([("a", Versions[0]), ("b", world.Pick<Schedule>(Versions))]);
     }
 
     private void Inject()

@@ -12,6 +12,8 @@ internal enum ScenarioName
     JobDaylightSaving,
     JobBalance,
     JobBurst,
+    JobRetry,
+    Recipes,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -47,6 +49,8 @@ internal abstract class Scenario
         ScenarioName.JobDaylightSaving => new JobDaylightSavingScenario(world),
         ScenarioName.JobBalance => new JobBalanceScenario(world),
         ScenarioName.JobBurst => new JobBurstScenario(world),
+        ScenarioName.JobRetry => new JobRetryScenario(world),
+        ScenarioName.Recipes => new RecipeScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 

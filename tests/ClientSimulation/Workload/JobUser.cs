@@ -10,6 +10,9 @@ internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> wo
     private static readonly IServiceScopeFactory Scopes =
         new ServiceCollection().BuildServiceProvider().GetRequiredService<IServiceScopeFactory>();
 
+    /// <summary>The probability that an attempt fails.</summary>
+    public double FailureRate { get; init; }
+
     /// <summary>Starts a process for jobs only. Its long polls return before they are probed.</summary>
     /// <remarks>Each probe follows a timeout exception, and those would take most of a long run's time.</remarks>
     public static AppProcess Launch(World world) => world.Launch(
@@ -21,17 +24,21 @@ internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> wo
         process.Host(new JobService(
             process.Client,
             Scopes,
-            [.. jobs.Select(job => process.Bugs.Apply(new ScheduledJob(job.Name, job.Schedule.Plan, null, RunAsync)))],
+            [.. jobs.Select(job => process.Bugs.Apply(Define(job.Name, job.Schedule)))],
             Options.Create(new ScheduledJobsOptions()),
             Options.Create(process.Options),
             NullLogger<JobService>.Instance,
             clock: process.Bugs.ApplyToJobClock(process.Machine)));
     }
 
+    private ScheduledJob Define(string name, Schedule schedule) =>
+        new(name, schedule.Plan, null, RunAsync) { Retries = new(RetryCheck.MaxRetries, RetryCheck.FirstDelay) };
+
     private async Task RunAsync(ScheduledRun run, CancellationToken stopping)
     {
         world.Note($"{process.Machine.Name} runs job {run.Job} due at {run.Due:s}, attempt {run.Attempt}");
         await process.SleepAsync(work(), stopping);
+        world.Retries.Stopped(run, process, stopping.IsCancellationRequested);
         if (stopping.IsCancellationRequested)
         {
             // Many libraries report a cancellation with an exception type of their own.
@@ -39,5 +46,9 @@ internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> wo
         }
 
         world.Jobs.Completed(run);
+        if (world.Chance(FailureRate))
+        {
+            throw new InvalidOperationException("the work failed");
+        }
     }
 }

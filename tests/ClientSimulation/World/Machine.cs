@@ -29,6 +29,9 @@ internal sealed class Machine(World world, string name) : TimeProvider
     /// <summary>The last time at which a fault may affect this process. It is in the future while the fault lasts.</summary>
     public TimeSpan LastFault { get; private set; }
 
+    /// <summary>The number of requests that this client has sent.</summary>
+    public int Requests { get; set; }
+
     public TimeSpan WallClockOffset { get; set; }
 
     /// <summary>The speed of both clocks and of the timers, relative to virtual time.</summary>

@@ -23,6 +23,7 @@ internal sealed class Network(World world)
     /// <summary>Calls a node from a client. The task never completes if the request or the reply is lost.</summary>
     public Task<T> CallAsync<T>(Machine client, Node node, Func<NodeProcess, Task<T>> call)
     {
+        client.Requests++;
         if (node.Process.Machine.IsDead && world.Chance(0.5))
         {
             return Task.FromException<T>(new NotSentException("connection refused"));

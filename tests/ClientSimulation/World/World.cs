@@ -22,6 +22,7 @@ internal sealed class World
         Network = new(this);
         Nodes = [.. ((string[])["A", "B", "C"]).Select(name => new Node(this, NodeId.Parse(name)))];
         (Locks, Watches, Jobs, Claims) = (new(this), new(this), new(this), new(this));
+        Retries = new(this);
         Log = new(this);
     }
 
@@ -57,6 +58,8 @@ internal sealed class World
     public JobCheck Jobs { get; }
 
     public ClaimCheck Claims { get; }
+
+    public RetryCheck Retries { get; }
 
     /// <summary>The wall clock time at which the faults ended, or null while they continue.</summary>
     public DateTimeOffset? HealedAt { get; private set; }
