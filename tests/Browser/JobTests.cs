@@ -11,24 +11,58 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync(
             "/job/a%20report/state",
-            """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2026-12-22T02:00:00+00:00","isPaused":false,"colour":"blue","last":{"turn":{"first":"2026-12-21T02:00:00+00:00","due":"2026-12-21T02:00:00+00:00","count":1,"attempt":1},"began":"2026-12-21T02:00:00+00:00","ended":"2026-12-21T02:00:00+00:00","owner":"db1","error":"no paper"}}""");
+            """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2126-12-22T02:00:00+00:00","isPaused":false,"colour":"blue","last":{"turn":{"first":"2026-12-21T02:00:00+00:00","due":"2026-12-21T02:00:00+00:00","count":1,"attempt":1},"began":"2026-12-21T02:00:00+00:00","ended":"2026-12-21T02:00:00+00:00","owner":"db1","error":"no paper"}}""");
         await site.Client.SetAsync("/job/%/state", "rubbish");
         var page = await site.OpenSignedInAsync("/jobs", Site.ReadWrite);
-        var job = page.GetByTestId("job");
-        await Assertions.Expect(job).ToContainTextAsync("next at 2026-12-22 02:00:00 UTC");
+        var job = page.GetByTestId("job").Filter(new() { HasText = "a report" });
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Failed");
+        await Assertions.Expect(job).ToContainTextAsync("0 2 * * *");
         await Assertions.Expect(job).ToContainTextAsync("failed: no paper");
 
         await job.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
-        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("paused");
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Paused");
         await job.GetByRole(AriaRole.Button, new() { Name = "Resume" }).ClickAsync();
-        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("waits");
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Failed");
         await job.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
-        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("begins");
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Pending");
         await site.Client.SetAsync("/job/a%20report/claim", "2026-12-21T12:00:00Z db2 shop");
 
-        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("runs");
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Running");
+        await job.GetByRole(AriaRole.Button, new() { Name = "a report" }).ClickAsync();
         await Assertions.Expect(job).ToContainTextAsync("db2 shop");
         Assert.Matches("^{\"plan\":{\"cron\":\"0 2 \\* \\* \\*\",\"zone\":\"UTC\"},\"isPaused\":false,\"colour\":\"blue\",.*\"turn\":{\"first\":", await site.Client.GetAsync("/job/a%20report/state"));
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Jobs_OneExceedsItsTimeLimit_IsAWarningAndCanBeCanceled()
+    {
+        await using var site = await node.VisitAsync(browser);
+        const string Time = "2020-01-01T02:00:00+00:00";
+        const string Turn = $$"""{"first":"{{Time}}","due":"{{Time}}","count":1,"attempt":2}""";
+        await site.Client.SetAsync("/job/hung/claim", "2020-01-01T02:00:00Z db2 shop");
+        await site.Client.SetAsync("/job/hung/state", $$"""
+            {"plan":{"cron":"0 2 * * *","zone":"UTC"},"turn":{{Turn}},
+            "started":{"turn":{{Turn}},"began":"{{Time}}","owner":"db2 shop","timeLimit":"00:05:00"},
+            "history":[null,{"turn":{{Turn}},"began":"{{Time}}","ended":"{{Time}}","owner":"db1","outcome":"failed",
+            "error":"<b>outer</b> ---> inner","exception":"at Report.Print()"}]}
+            """);
+        var page = await site.OpenSignedInAsync("/", Site.ReadWrite);
+        var warnings = page.GetByTestId("first-soon");
+        await Assertions.Expect(warnings).ToContainTextAsync("Job hung: Still running after its time limit of 5 min");
+
+        await warnings.GetByRole(AriaRole.Link, new() { Name = "hung" }).ClickAsync();
+
+        var job = page.GetByTestId("job").Filter(new() { HasText = "hung" });
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Timed out");
+        await Assertions.Expect(job.GetByTestId("job-attempt")).ToContainTextAsync("<b>outer</b> ---> inner");
+        await Assertions.Expect(job).ToContainTextAsync("at Report.Print()");
+        await job.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
+        await job.GetByRole(AriaRole.Button, new() { Name = "Force cancel" }).ClickAsync();
+        Assert.Contains($"\"cancel\":{{\"turn\":{Turn}", await site.Client.GetAsync("/job/hung/state"), StringComparison.Ordinal);
+        Assert.NotEmpty(await site.Client.GetAsync("/job/hung/claim"));
+        await page.GetByTestId("confirm-force").ClickAsync();
+        await Wait.UntilAsync(async () => await site.Client.GetAsync("/job/hung/claim") == "", "the claim is deleted");
         Assert.Empty(site.Faults);
     }
 }

@@ -58,7 +58,8 @@ internal sealed record TreeEntry(
 
 internal sealed record TreeReply(long At, string Path, int Count, bool More, IReadOnlyList<TreeEntry> Entries);
 
-internal sealed record FoundFile(string Path, long Revision, int Length, string? Encoding, string? Value, bool? Truncated);
+internal sealed record FoundFile(
+    string Path, long Revision, int Length, string? Encoding, string? Value, bool? Truncated, long? Time, string? Author);
 
 internal sealed record FindReply(long At, string Glob, bool More, string? Next, IReadOnlyList<FoundFile> Files);
 
@@ -98,7 +99,9 @@ internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenF
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 
-internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate);
+internal sealed record TokenRow(string Name, long Bytes, long? Quota, long? Rate, TokenPermissions? Permissions);
+
+internal sealed record TokenPermissions(IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates);
 
 internal sealed record TokensReply(IReadOnlyList<TokenRow> Tokens);
 

@@ -77,7 +77,10 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
             }
 
             ValuePreview? value = includeValues ? ValuePreview.Of(file.Value.Span, ValuePreview.ListBytes) : null;
-            files.Add(new(file.Path, file.Revision.Value, file.Value.Length, value?.Encoding, value?.Value, value?.Truncated));
+            var described = includeValues ? file : null;
+            files.Add(new(
+                file.Path, file.Revision.Value, file.Value.Length, value?.Encoding, value?.Value, value?.Truncated,
+                described?.Time?.ToUnixTimeMilliseconds(), described?.Author));
         }
 
         return new(view.Revision.Value, glob.Pattern, more, more ? files[^1].Path : null, files);

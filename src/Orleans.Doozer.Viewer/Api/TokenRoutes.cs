@@ -1,12 +1,14 @@
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>The route that reports the limits and the usage of access tokens, from this node's replica.</summary>
+/// <summary>The route that reports the permissions, limits and usage of access tokens, from this node's replica.</summary>
 internal sealed class TokenRoutes(ViewerNode node)
 {
     public void Map(IEndpointRouteBuilder routes) =>
@@ -14,9 +16,19 @@ internal sealed class TokenRoutes(ViewerNode node)
 
     private Task ListAsync(HttpContext context)
     {
-        var tokens = TokenUsage.List(node.Require(context).Store.Current, TokenAuthorization.CallerOf(context).Token)
-            .Select(static token => new TokenRow(token.Name, token.Bytes, token.Limits.Quota, token.Limits.Rate));
+        var view = node.Require(context).Store.Current;
+        var caller = TokenAuthorization.CallerOf(context).Token;
+        var tokens = TokenUsage.List(view, caller).Select(
+            token => new TokenRow(token.Name, token.Bytes, token.Limits.Quota, token.Limits.Rate, FindPermissions(token.Name)));
         return context.Response.WriteAsJsonAsync(
             new TokensReply([.. tokens]), ViewerJson.Shapes.TokensReply, cancellationToken: context.RequestAborted);
+
+        // During a renewal, a token has two entries, and the newer one will remain.
+        TokenPermissions? FindPermissions(string name) => AccessEntry.PathsOf(name)
+            .Where(path => caller?.AuthorizeRead(path) is null)
+            .Select(path => AccessEntry.Parse(Encoding.UTF8.GetString(view.Get(path).Value.Span)))
+            .OfType<AccessEntry>()
+            .Select(static entry => new TokenPermissions(entry.Reads, entry.Writes, entry.Operates))
+            .LastOrDefault();
     }
 }

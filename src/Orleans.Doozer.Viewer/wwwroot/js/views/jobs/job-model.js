@@ -4,7 +4,7 @@
 /**
  * @typedef {{ first: string, due: string, count: number, attempt: number }} Turn
  * @typedef {{ turn: Turn, began: string, ended: string, owner: string, error?: string }} End
- * @typedef {{ plan: { cron: string, zone: string }, next?: string, turn?: Turn, isPaused?: boolean, last?: End }} JobState
+ * @typedef {{ plan: { cron: string, zone: string }, next?: string, turn?: Turn, isPaused?: boolean, last?: End } & import('./job-status.js').RunFields} JobState
  * @typedef {{ name: string, path: string, revision: number, state: JobState | null, claim: string | null }} Job
  */
 
@@ -14,17 +14,29 @@ export const GLOB = '/job/*/*';
 export class JobModel {
     /** @type {Map<string, Job>} */
     #jobs = new Map();
+    /** Long values are fetched separately, and may arrive out of order. @type {Map<string, number>} */
+    #revisions = new Map();
 
     get jobs() {
         return [...this.#jobs.values()].filter((job) => job.state !== null).sort((left, right) => (left.path < right.path ? -1 : 1));
     }
 
+    /** @param {string} path @returns {number} */
+    revisionOf(path) {
+        return this.#revisions.get(path) ?? 0;
+    }
+
     clear() {
         this.#jobs.clear();
+        this.#revisions.clear();
     }
 
     /** @param {string} path @param {number} revision @param {string | null} value null when the file is gone */
     take(path, revision, value) {
+        if (revision < this.revisionOf(path)) {
+            return;
+        }
+        this.#revisions.set(path, revision);
         const [, , directory, file] = path.split('/');
         const job = this.#jobs.get(directory) ?? { name: nameOf(directory), path: `/job/${directory}/state`, revision: 0, state: null, claim: null };
         this.#jobs.set(directory, job);
@@ -48,8 +60,8 @@ export const pause = ({ state }) => ({ .../** @type {JobState} */ (state), isPau
 
 /** Runs it again from its next due time on, which a process finds out. @param {Job} job @returns {JobState} */
 export function resume({ state, claim }) {
-    const { next, turn, ...rest } = /** @type {JobState} */ (state);
-    return { ...rest, isPaused: false, ...(claim !== null && turn ? { turn } : {}) };
+    const { next, turn, retry, ...rest } = /** @type {JobState} */ (state);
+    return { ...rest, isPaused: false, ...(claim !== null && turn ? { turn, retry } : {}) };
 }
 
 /** What applications call it; whoever made the directory by hand may have called it anything. @param {string} directory */

@@ -4,9 +4,12 @@
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
+import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
-import { JobCard } from './job-card.js';
+import { confirmForce } from './force-dialog.js';
 import { JobFeed } from './job-feed.js';
+import { COLUMNS, JobRow } from './job-row.js';
+import { statusOf } from './job-status.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -16,13 +19,21 @@ import { JobFeed } from './job-feed.js';
 
 class JobsView {
     title = 'Jobs';
-    /** @type {Map<string, JobCard>} */
-    #cards = new Map();
+    /** @type {Map<string, JobRow>} */
+    #rows = new Map();
+    /** The names of the jobs whose details are shown. @type {Set<string>} */
+    #open = new Set();
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+    /** @type {Set<string>} */
+    #pinned = new Set();
 
     summary = h('p', { 'data-testid': 'jobs-summary' }, 'Loading the jobs.');
     problem = h('p', { class: 'notice warning', hidden: true });
-    cards = h('div', { class: 'locks' });
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.cards);
+    head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
+    table = h('table', { class: 'plain' });
+    card = h('div', { class: 'card jobs', hidden: true }, this.table);
+    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.card);
 
     /** @param {App} app */
     constructor(app) {
@@ -30,12 +41,39 @@ class JobsView {
         this.feed = new JobFeed(app, 'jobs', () => this.#draw(), (problem) => this.#tell(problem));
     }
 
-    show() {
+    /** @param {import('../../shell/router.js').Route} route */
+    show({ query }) {
+        query.getAll('job').forEach((name) => this.#open.add(name));
         this.feed.start();
     }
 
     hide() {
         this.feed.stop();
+        this.#pinned.clear();
+        clearTimeout(this.#timer);
+    }
+
+    /** @param {Job} job */
+    #toggle({ name }) {
+        if (!this.#open.delete(name)) {
+            this.#open.add(name);
+        }
+        this.#draw();
+    }
+
+    /** Deletes the claim that the user has seen, and never that of a later run. @param {Job} job */
+    #abandon(job) {
+        const path = job.path.replace(/state$/, 'claim');
+        const revision = this.feed.model.revisionOf(path);
+        confirmForce(job.name, () => void this.feed.guard(() => this.app.http.change('DELETE', '/api/file', { path, revision })));
+    }
+
+    #createRow() {
+        return new JobRow({
+            write: (job, state) => void this.#write(job, state),
+            abandon: (job) => this.#abandon(job),
+            toggle: (job) => this.#toggle(job),
+        });
     }
 
     /** @param {Job} job @param {JobState} state */
@@ -50,14 +88,30 @@ class JobsView {
     }
 
     #draw() {
-        const jobs = this.feed.model.jobs;
+        const now = Date.now();
+        const jobs = this.feed.model.jobs.map((job) => ({ job, status: statusOf(job, now) }));
+        const problems = jobs.filter(({ status }) => status.problem !== '');
+
+        // Jobs with problems come first. They stay there, so that a row does not move away while the user repairs its job.
+        problems.forEach(({ job }) => this.#pinned.add(job.name));
+        jobs.sort((left, right) => Number(this.#pinned.has(right.job.name)) - Number(this.#pinned.has(left.job.name)));
         if (jobs.length === 0) {
             fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
-            fill(this.summary, plural(jobs.length, 'job'));
+            fill(this.summary, plural(jobs.length, 'job'), problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`);
         }
         const canWrite = this.app.session.current.value?.access === 'write';
-        arrange(this.cards, this.#cards, jobs, (job) => job.path, () => new JobCard((job, state) => void this.#write(job, state)), (card, job) => card.draw(job, canWrite));
+        set(this.card, 'hidden', jobs.length === 0);
+        this.head.remove();
+        arrange(this.table, this.#rows, jobs, ({ job }) => job.path, () => this.#createRow(),
+            (row, { job, status }) => row.draw(job, status, { now, canWrite, isOpen: this.#open.has(job.name) }));
+        this.table.prepend(this.head);
+
+        // A run exceeds its time limit without any change in the store.
+        clearTimeout(this.#timer);
+        if (this.element.isConnected) {
+            this.#timer = setTimeout(() => this.#draw(), 1000);
+        }
     }
 }
 

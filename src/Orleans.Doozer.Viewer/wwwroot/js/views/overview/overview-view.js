@@ -7,6 +7,7 @@ import { about, bytes, integer, moment, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
+import { statusOf } from '../jobs/job-status.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -20,8 +21,7 @@ import { JobFeed } from '../jobs/job-feed.js';
 const ASK_MS = 2000;
 const CHANGES = 10;
 const LOCKS = 8;
-/** A job that is due for so long, and nobody runs it. */
-const LATE_MS = 60_000;
+const JOBS = 8;
 
 class OverviewView {
     title = 'Overview';
@@ -50,7 +50,7 @@ class OverviewView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
-        this.jobs = new JobFeed(app, 'overview-jobs', () => this.#drawWaiting(), () => {});
+        this.jobs = new JobFeed(app, 'overview-jobs', () => this.#drawWarnings(), () => {});
         app.health.current.follow((frame) => {
             if (frame && this.#shown) {
                 this.#drawHealth(frame);
@@ -104,9 +104,20 @@ class OverviewView {
         this.#put(this.nodes, JSON.stringify(nodes.map((node) => [node.node, stateOf(node, frame.at), node.role, bytes(node.freeBytes)])),
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
-        const soon = frame.nodes.flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
-        this.#put(this.soon, JSON.stringify(soon), () => (soon.length === 0 ? [h('p', { class: 'quiet' }, 'No certificate expires within two weeks.')]
-            : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))))]));
+        this.#drawWarnings();
+    }
+
+    #drawWarnings() {
+        const frame = this.app.health.current.value;
+        const soon = (frame?.nodes ?? []).flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
+        const jobs = this.jobs.model.jobs.map((job) => [job.name, statusOf(job, frame?.at ?? Date.now()).problem])
+            .filter(([, problem]) => problem !== '');
+        this.#put(this.soon, JSON.stringify([soon, jobs]), () => (soon.length + jobs.length === 0
+            ? [h('p', { class: 'quiet' }, 'No job has failed or is late, and no certificate expires within two weeks.')]
+            : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))),
+                ...jobs.slice(0, JOBS).map(([name, problem]) => h('li', { class: 'notice warning' },
+                    'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ': ', visible(problem))),
+                jobs.length > JOBS && h('li', {}, h('a', { href: '/jobs' }, plural(jobs.length - JOBS, 'more job'))))]));
     }
 
     async #ask() {
@@ -142,12 +153,8 @@ class OverviewView {
     #drawWaiting() {
         const locks = (this.#locks?.locks ?? []).filter((lock) => (lock.waiting ?? 0) > 0).slice(0, LOCKS);
         const now = this.#locks?.at ?? Date.now();
-        const jobs = this.jobs.model.jobs.map((job) => ({ job, state: describeJob(job, now) })).filter(({ state }) => state !== '').slice(0, LOCKS);
-        const rows = [
-            ...locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` })),
-            ...jobs.map(({ job, state }) => ({ name: job.name, href: '/jobs', text: state })),
-        ];
-        this.#put(this.waiting, JSON.stringify(rows), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, 'No process is waiting for a lock, and no job is overdue.')]
+        const rows = locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` }));
+        this.#put(this.waiting, JSON.stringify(rows), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, 'No process is waiting for a lock.')]
             : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))))]));
     }
 }
@@ -181,14 +188,6 @@ function holder({ queue }, now) {
     const first = queue[0];
     return first?.state === 'holds' || first?.state === 'shares'
         ? `${first.owner || 'an unknown owner'} holds it${first.since === undefined ? '' : ` and asked for it ${about(Math.floor((now - first.since) / 10_000) * 10_000)} ago`}` : 'it has no holder yet';
-}
-
-/** Empty for a job that is well. @param {import('../jobs/job-model.js').Job} job @param {number} now */
-function describeJob({ state, claim }, now) {
-    const due = Date.parse(state?.turn?.due ?? state?.next ?? '');
-    return claim !== null || state?.isPaused ? ''
-        : now - due > LATE_MS ? `due since ${moment(due)}, and no process is running it`
-        : state?.last?.error ? `the last run failed: ${state.last.error}` : '';
 }
 
 /** @param {App} app */

@@ -1,10 +1,11 @@
 // @ts-check
-// The services in discovery, with the addresses of their instances.
+// The services in discovery, with the address, owner and age of their instances.
 
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
-import { plural } from '../../lib/format.js';
+import { about, moment, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
+import { tableHead } from '../../lib/table.js';
 import { visible, visibleText } from '../../lib/visible.js';
 import { PolledPage } from '../polled-page.js';
 
@@ -16,14 +17,19 @@ import { PolledPage } from '../polled-page.js';
 const ADDRESSES_MAX = 1000;
 
 class AddressRow {
-    address = h('a', { class: 'lock-name' });
-    element = h('li', { 'data-testid': 'instance' }, this.address);
+    address = h('a', { class: 'lock-name', 'data-testid': 'instance' });
+    owner = h('td', { 'data-testid': 'instance-owner' });
+    age = h('td', { 'data-testid': 'instance-age' });
+    element = h('tr', {}, h('td', { class: 'code' }, this.address), this.owner, this.age);
 
     /** @param {FoundFile} file */
     draw(file) {
         const text = file.encoding === 'text' ? visibleText(file.value ?? '') : '(not text)';
         set(this.address, 'href', link('tree', file.path));
         setText(this.address, file.truncated ? `${text}...` : text);
+        setText(this.owner, visibleText(file.author ?? 'Unknown'));
+        setText(this.age, file.time === undefined ? 'Unknown' : about(Math.max(Date.now() - file.time, 0)));
+        set(this.age, 'title', file.time !== undefined && `Announced at ${moment(file.time)}`);
     }
 }
 
@@ -33,9 +39,10 @@ class ServiceCard {
 
     name = h('h2', {});
     count = h('span', { class: 'badge' });
-    addresses = h('ul', { class: 'places addresses' });
+    addresses = h('tbody', {});
     element = h('article', { class: 'card lock', 'data-testid': 'service' },
-        h('div', { class: 'lock-head' }, this.name, this.count), this.addresses);
+        h('div', { class: 'lock-head' }, this.name, this.count),
+        h('table', { class: 'plain instances' }, tableHead('Address', 'Owner', 'Age'), this.addresses));
 
     /** @param {[string, FoundFile[]]} service The name of the service's directory, and its files. */
     draw([directory, files]) {

@@ -1,5 +1,5 @@
 // @ts-check
-// The access tokens, with their limits and their usage.
+// The access tokens, with their permissions, limits and usage.
 
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
@@ -7,21 +7,33 @@ import { bytes, plural } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
 import { PolledPage } from '../polled-page.js';
 
-/** @typedef {{ name: string, bytes: number, quota?: number, rate?: number }} Token */
+/**
+ * @typedef {{ reads: string[], writes: string[], operates: boolean }} Permissions
+ * @typedef {{ name: string, bytes: number, quota?: number, rate?: number, permissions?: Permissions }} Token
+ */
 
 const NEARLY_FULL = 0.9;
 
 class TokenCard {
+    #drawnPermissions = '';
+
     name = h('h2', {});
     warning = h('span', { class: 'lock-waiting' });
+    permissions = h('dl', { class: 'permissions', 'data-testid': 'token-permissions' });
     usage = h('p', { 'data-testid': 'token-usage' });
     meter = h('meter', { class: 'quota', 'aria-label': 'Used part of the quota', high: NEARLY_FULL, optimum: 0 });
     rate = h('p', { class: 'lock-published' });
     element = h('article', { class: 'card lock', 'data-testid': 'token' },
-        h('div', { class: 'lock-head' }, this.name, this.warning), this.usage, this.meter, this.rate);
+        h('div', { class: 'lock-head' }, this.name, this.warning), this.permissions, this.usage, this.meter, this.rate);
 
     /** @param {Token} token */
-    draw({ name, bytes: used, quota, rate }) {
+    draw({ name, bytes: used, quota, rate, permissions }) {
+        // Drawing the same patterns again would clear the user's selection.
+        const key = JSON.stringify([permissions]);
+        if (key !== this.#drawnPermissions) {
+            this.#drawnPermissions = key;
+            fill(this.permissions, ...describePermissions(permissions));
+        }
         const share = shareOf(used, quota);
         fill(this.name, visible(name));
         setText(this.warning, share >= NEARLY_FULL ? `${Math.floor(share * 100)}% of the quota` : '');
@@ -30,6 +42,20 @@ class TokenCard {
         set(this.meter, 'value', share);
         setText(this.rate, rate === undefined ? 'No rate limit.' : `At most ${plural(rate, 'change')} per second at each node.`);
     }
+}
+
+/**
+ * @param {Permissions | undefined} permissions
+ * @returns {HTMLElement[]}
+ */
+function describePermissions(permissions) {
+    if (permissions === undefined) {
+        return [h('dt', {}, 'Permissions'), h('dd', {}, 'None, because the entry is invalid.')];
+    }
+    const { reads, writes, operates } = permissions;
+    return Object.entries({ Read: reads, 'Read and write': writes, Operate: operates ? ['/ctl/**'] : [] })
+        .filter(([, globs]) => globs.length > 0)
+        .flatMap(([right, globs]) => [h('dt', {}, right), h('dd', {}, ...globs.map((glob) => h('code', {}, visible(glob))))]);
 }
 
 /**
