@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Tests processes in which no pool thread runs. A lease's TTL passes in real time here, so the tests must wait.</summary>
+/// <summary>Tests processes in which no pool thread runs. A lease's TTL passes in real time, so the tests wait.</summary>
 public abstract class StarvedProcesses : IDisposable
 {
     protected static readonly string[] Transports = ["tcp", "orleans", "cluster-client"];
@@ -117,7 +117,7 @@ public sealed class StarvedPoolDrillTests(ITestOutputHelper output) : StarvedPro
             string[] losses = [await ReadAsync(holder), await ReadAsync(holder)];
             var line = Assert.Single(losses, loss => loss.StartsWith("lost lock ", StringComparison.Ordinal));
             var lost = long.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture);
-            output.WriteLine($"{transport}: lost {Stopwatch.GetElapsedTime(lost, acquired).TotalSeconds:0.00} s before the handover");
+            output.WriteLine($"{transport}: lost {Stopwatch.GetElapsedTime(lost, acquired).TotalSeconds:0.00} s earlier");
             Assert.InRange(lost, cut, acquired);
         }));
     }

@@ -3,11 +3,11 @@ namespace Orleans.Doozer;
 /// <summary>Formats an application's exceptions with a bounded length.</summary>
 internal static class ExceptionText
 {
-    private const int MaxSummaryLength = 600;
+    private const int MaxSummaryLength = 460;
     private const int MaxDetailLength = 2000;
     private const int MaxCauses = 4;
 
-    /// <summary>Lists the types and messages of an exception and its inner exceptions. The innermost is always included.</summary>
+    /// <summary>Lists the types and messages of an exception and its inner exceptions, always with the innermost.</summary>
     public static string Summarize(Exception exception)
     {
         List<Exception> chain = [];

@@ -83,7 +83,8 @@ internal sealed partial class JobService(
             ? $"a job cannot run in this process: {problem}"
             : null;
 
-    public override Task StartAsync(CancellationToken cancellationToken) => Detached.Run(() => base.StartAsync(cancellationToken));
+    public override Task StartAsync(CancellationToken cancellationToken) =>
+        Detached.Run(() => base.StartAsync(cancellationToken));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -59,7 +59,8 @@ public static class ScheduledJobExtensions
         }
 
         var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
-        var added = new ScheduledJob(name, plan, options.TimeLimit, job) { Retries = new(options.MaxRetries, options.RetryDelay) };
+        var retries = new JobRetryPolicy(options.MaxRetries, options.RetryDelay);
+        var added = new ScheduledJob(name, plan, options.TimeLimit, job) { Retries = retries };
         if (added.Directory.Length > JobFiles.MaxNameLength)
         {
             throw new ArgumentException(

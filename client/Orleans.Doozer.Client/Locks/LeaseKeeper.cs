@@ -59,7 +59,7 @@ internal sealed class LeaseKeeper : IDisposable
             _heartbeats.Clear();
             if (!_isWorking)
             {
-                _caller.Disconnect();
+                _caller.Dispose();
             }
         }
     }

@@ -9,7 +9,8 @@ internal static class JobHistory
     /// <summary>Returns the attempts, newest first. Of an earlier version's runs, only the last one is known.</summary>
     public static IReadOnlyList<JobAttempt> Of(JobState state)
     {
-        var known = (state.History ?? []).Where(attempt => attempt is { Turn: not null, Owner: not null, Outcome: not null }).ToList();
+        var known = (state.History ?? [])
+            .Where(attempt => attempt is { Turn: not null, Owner: not null, Outcome: not null }).ToList();
 
         // Interrupted attempts of the pending run may have displaced the last completed one.
         var isCurrent = known is [var newest, ..] && newest.Turn.IsSameRun(state.Turn);

@@ -79,7 +79,7 @@ internal static class JobRules
         return state with { Turn = turn with { Attempt = turn.Attempt + 1 } };
     }
 
-    /// <summary>Records the start of the current attempt, and the interruption of the previous one if it has no outcome.</summary>
+    /// <summary>Records the start of the current attempt, and the interruption of a previous one without an outcome.</summary>
     public static JobState RecordStart(JobState state, DateTimeOffset now, string owner, TimeSpan? timeLimit)
     {
         if (state.Turn is not { } turn)

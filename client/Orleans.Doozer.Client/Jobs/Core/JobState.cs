@@ -114,7 +114,8 @@ internal sealed record JobAttempt(JobTurn Turn, DateTimeOffset Began, DateTimeOf
     public string? Exception { get; init; }
 
     /// <summary>Marks the attempt as canceled. It has an error, because its work may be incomplete.</summary>
-    public JobAttempt AsCanceled(JobCancellation request) => this with { Outcome = Canceled, Error = $"canceled by {request.By}" };
+    public JobAttempt AsCanceled(JobCancellation request) =>
+        this with { Outcome = Canceled, Error = $"canceled by {request.By}" };
 }
 
 /// <summary>Serializes job state without reflection.</summary>

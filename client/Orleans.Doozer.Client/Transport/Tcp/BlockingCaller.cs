@@ -14,7 +14,7 @@ internal sealed record ClientPorts(DoozerUri Uri, Func<NodeInfo?> GetCluster);
 /// Calls any node without the thread pool, by performing the <see cref="ConnectionPolicy"/>'s actions synchronously. It uses only
 /// the cluster that the client's other calls use. Only one thread at a time may call it.
 /// </summary>
-internal sealed class BlockingCaller(ClientPorts ports, string store)
+internal sealed class BlockingCaller(ClientPorts ports, string store) : IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
@@ -58,6 +58,8 @@ internal sealed class BlockingCaller(ClientPorts ports, string store)
             Disconnect();
         }
     }
+
+    public void Dispose() => Disconnect();
 
     public void Disconnect()
     {

@@ -68,7 +68,8 @@ internal sealed class BlockingConnection(ServerAddress address) : IDisposable
         catch (Exception exception) when (exception is IOException or SocketException or InvalidOperationException
             or AuthenticationException or CryptographicException or ArgumentException)
         {
-            throw new IOException(_hasTimedOut ? $"no answer within {timeout.TotalSeconds:0.##} s" : exception.Message, exception);
+            var reason = _hasTimedOut ? $"no answer within {timeout.TotalSeconds:0.##} s" : exception.Message;
+            throw new IOException(reason, exception);
         }
     }
 

@@ -59,7 +59,8 @@ public sealed class JobRetryTests
     [Fact]
     public void History_ManyFailures_IsBoundedAndKeepsOneStackTrace()
     {
-        var state = Enumerable.Range(0, 30).Select(day => Two.AddDays(day)).Aggregate(Due, (job, now) => Fail(Begin(job, now), now));
+        var state = Enumerable.Range(0, 30).Select(day => Two.AddDays(day))
+            .Aggregate(Due, (job, now) => Fail(Begin(job, now), now));
 
         Assert.Equal(JobHistory.MaxLength, state.History!.Count);
         Assert.Equal(Two.AddDays(29), Assert.Single(state.History, attempt => attempt.Exception is not null).Turn.Due);
@@ -80,7 +81,7 @@ public sealed class JobRetryTests
         var error = Enumerable.Range(0, 50).Aggregate(new IOException("root"), (inner, _) => new(new string('x', 9000), inner));
 
         Assert.EndsWith("IOException: root", ExceptionText.Summarize(error), StringComparison.Ordinal);
-        Assert.InRange(ExceptionText.Summarize(error).Length, 0, 700);
+        Assert.InRange(ExceptionText.Summarize(error).Length, 0, 500);
     }
 
     private static JobState Begin(JobState state, DateTimeOffset now) =>
