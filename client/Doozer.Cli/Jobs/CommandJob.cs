@@ -22,6 +22,8 @@ internal sealed class CommandJob(
     private bool isSharingReported;
     private JobPlan? reportedPlan;
 
+    internal JobRetryPolicy Retries { get; init; }
+
     /// <summary>Runs the job on its schedule until interrupted.</summary>
     /// <returns>The exit code of the command that was running at the interrupt.</returns>
     /// <exception cref="OperationCanceledException">No command was running at the interrupt.</exception>
@@ -139,25 +141,31 @@ internal sealed class CommandJob(
         DateTimeOffset began = clock.Now;
         var variables = new Dictionary<string, string>
         {
-            ["DOOZER_JOB_DUE"] = turn.Due.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+            ["DOOZER_JOB_DUE"] = JobText.Format(turn.Due),
             ["DOOZER_JOB_COUNT"] = turn.Count.ToString(CultureInfo.InvariantCulture),
             ["DOOZER_JOB_ATTEMPT"] = turn.Attempt.ToString(CultureInfo.InvariantCulture),
         };
-        using var lost = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, locks.Refused);
+        using var lost = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, claim.Canceled, locks.Refused);
         int? status = await LockedCommand.RunAsync(
             context, signals, claim.Token, JobFiles.ClaimOf(name), variables, () => leaseTime / 10, lost.Token, interrupted);
         signals.Receiver = null;
 
         // Read this now: an interrupt that arrives after the command has exited did not affect it.
         bool wasInterrupted = interrupted.IsCancellationRequested;
-        if (status is null)
+        var attempt = new JobAttempt(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}");
+        if (status is null && claim.Cancellation is { } request)
+        {
+            // If this write fails, the next process that sees the unclaimed run records the cancellation.
+            context.Console.WriteError($"doozer: the run of {JobText.Format(turn.Due)} was canceled, so the command was "
+                + "terminated");
+            await claim.TryCompleteAsync(attempt.AsCanceled(request));
+        }
+        else if (status is null)
         {
             context.Console.WriteError($"doozer: the run of {variables["DOOZER_JOB_DUE"]} was lost, so the command was "
-                + "terminated; another machine will retry it");
+                + "terminated; another machine will retry it unless it was canceled");
         }
-        else if ((status == 0 || !wasInterrupted)
-            && !await claim.TryCompleteAsync(
-                new JobAttempt(turn, began, clock.Now, claim.Owner, status == 0 ? null : $"exit code {status}")))
+        else if ((status == 0 || !wasInterrupted) && !await claim.TryCompleteAsync(attempt, Retries))
         {
             // Without a recorded completion, another machine repeats the run, as it does after an interrupt.
             context.Console.WriteError("doozer: the run was lost before its completion was recorded, so another machine may "

@@ -18,7 +18,13 @@ internal sealed class JobStore(IDoozer doozer)
         return new JobEntry(parsed, state?.Revision ?? Revision.Missing, owner, revision);
     }
 
-    /// <summary>Replaces a job's state with the result of <paramref name="change"/>, or deletes it if that is null.</summary>
+    internal static ExitException NotFound(string name) =>
+        new($"there is no job {name}; 'doozer jobs' lists them", ExitCode.NoFile);
+
+    /// <summary>
+    /// Replaces a job's state with the result of <paramref name="change"/>, or deletes it if that is null. A change that
+    /// completes the current run also deletes its claim.
+    /// </summary>
     /// <exception cref="OutcomeUnknownException">The call was canceled during the write.</exception>
     internal async Task ChangeAsync(
         string name, Func<JobEntry, JobState, DateTimeOffset, JobState?> change, CancellationToken cancellationToken)
@@ -29,14 +35,20 @@ internal sealed class JobStore(IDoozer doozer)
             JobEntry job = await ReadAsync(name, cancellationToken);
             if (job.State is not { } state)
             {
-                throw new ExitException(
-                    $"there is no job {Uri.UnescapeDataString(name)}; 'doozer jobs' lists them", ExitCode.NoFile);
+                throw NotFound(Uri.UnescapeDataString(name));
             }
 
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await TrySaveAsync(name, job.Revision, change(job, state, now), cancellationToken))
+                JobState? changed = change(job, state, now);
+                TransactionBuilder transaction = Save(name, job.Revision, changed);
+                if (job.Owner is not null && state.Turn is not null && changed?.Turn is null)
+                {
+                    transaction = transaction.Delete(JobFiles.ClaimOf(name));
+                }
+
+                if ((await transaction.CommitAsync(cancellationToken)).Succeeded)
                 {
                     return;
                 }
@@ -48,13 +60,15 @@ internal sealed class JobStore(IDoozer doozer)
         }
     }
 
-    /// <summary>Writes a job's state if its file still has the given revision. A null state deletes the file.</summary>
-    internal async Task<bool> TrySaveAsync(string name, Revision revision, JobState? state, CancellationToken cancellationToken)
+    /// <summary>Writes a job's state if its file still has the given revision.</summary>
+    internal async Task<bool> TrySaveAsync(string name, Revision revision, JobState state, CancellationToken cancellationToken) =>
+        (await Save(name, revision, state).CommitAsync(cancellationToken)).Succeeded;
+
+    private TransactionBuilder Save(string name, Revision revision, JobState? state)
     {
         string path = JobFiles.StateOf(name);
         TransactionBuilder unchanged = doozer.If(path).IsAt(revision);
-        var transaction = state is null ? unchanged.Delete(path) : unchanged.Set(path, state.Format());
-        return (await transaction.CommitAsync(cancellationToken)).Succeeded;
+        return state is null ? unchanged.Delete(path) : unchanged.Set(path, state.Format());
     }
 }
 

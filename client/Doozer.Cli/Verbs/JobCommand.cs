@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Jobs;
@@ -11,6 +10,10 @@ namespace Doozer.Cli.Verbs;
 internal sealed class JobCommand : Verb
 {
     private static readonly TimeSpan DefaultLease = TimeSpan.FromSeconds(20);
+    private static readonly VerbOption<TimeSpan?> LeaseTime = VerbOption.Duration("--lease");
+    private static readonly VerbOption<string?> Zone = VerbOption.Text("--zone");
+    private static readonly VerbOption<long?> Retries = VerbOption.Integer("--retries", 0);
+    private static readonly VerbOption<TimeSpan?> RetryDelay = VerbOption.Duration("--retry-delay");
 
     internal override string Name => "job";
 
@@ -33,15 +36,19 @@ internal sealed class JobCommand : Verb
                         a Windows name (default UTC)
           --lease TIME  how long the others wait if this machine crashes, from 1s to 24h
                         (default 20s)
+          --retries N   how many times a failed run is retried (default 0)
+          --retry-delay TIME
+                        the delay before the first retry; it doubles each time, up to
+                        1h (default 30s)
 
         Due times missed while no machine was running are covered by one run. If a machine
         crashes or loses the cluster, another one retries the command. As with
-        'doozer lock', the command is terminated when its run is lost, and receives
-        signals, DOOZER_LOCK_TOKEN and DOOZER_LOCK_FILE. Its environment also contains:
+        'doozer lock', the command is terminated when its run is lost or canceled, and
+        receives signals, DOOZER_LOCK_TOKEN and DOOZER_LOCK_FILE. It also receives:
           DOOZER_JOB_DUE      the due time, such as 2026-01-31T02:00:00Z
           DOOZER_JOB_COUNT    the number of due times that this run covers; 0 for a
                               manual run
-          DOOZER_JOB_ATTEMPT  greater than 1 if an earlier attempt was interrupted
+          DOOZER_JOB_ATTEMPT  greater than 1 if an earlier attempt failed or was interrupted
 
         An interrupt is forwarded to the command. The exit code is then that of the
         command, or 0 if none is running. Other exit codes:
@@ -58,18 +65,25 @@ internal sealed class JobCommand : Verb
 
     internal override bool HandlesTimeout => true;
 
-    internal override IEnumerable<Option> OptionsOf(Options options) => [options.LeaseTime, options.Zone];
+    internal override IEnumerable<VerbOption> OwnOptions => [LeaseTime, Zone, Retries, RetryDelay];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string name = context.Arguments[0];
-        var plan = new JobPlan(context.Arguments[1], JobZone.Normalize(context.Options.Zone ?? "UTC"));
-        TimeSpan leaseTime = context.Options.LeaseTime ?? DefaultLease;
+        var plan = new JobPlan(context.Arguments[1], JobZone.Normalize(context.Get(Zone) ?? "UTC"));
+        TimeSpan leaseTime = context.Get(LeaseTime) ?? DefaultLease;
         if (leaseTime < TimeSpan.FromSeconds(1) || leaseTime > TimeSpan.FromHours(24)
             || name.Length == 0 || DoozerPath.Escape(name).Length > JobFiles.MaxNameLength)
         {
             throw new UsageException($"the name must have 1 to {JobFiles.MaxNameLength} characters, and --lease must be from 1s "
                 + "to 24h", Name);
+        }
+
+        var retries = new JobRetryPolicy(
+            (int)(context.Get(Retries) ?? 0), context.Get(RetryDelay) ?? JobRetryPolicy.DefaultDelay);
+        if (retries.FirstDelay <= TimeSpan.Zero || retries.FirstDelay > JobRetryPolicy.MaxDelay)
+        {
+            throw new UsageException("--retry-delay must be more than 0 and at most 1h", Name);
         }
 
         try
@@ -99,7 +113,7 @@ internal sealed class JobCommand : Verb
             };
             await using LockClient store =
                 await LockClient.OpenAsync(session, context.Console, options, "jobs", cancellationToken);
-            var job = new CommandJob(context, store, DoozerPath.Escape(name), plan, leaseTime, signals);
+            var job = new CommandJob(context, store, DoozerPath.Escape(name), plan, leaseTime, signals) { Retries = retries };
             return await job.RunAsync(cancellationToken);
         }
         catch (Exception exception) when (

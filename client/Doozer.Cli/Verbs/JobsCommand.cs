@@ -1,6 +1,5 @@
-using System.Globalization;
 using Doozer.Cli.Calls;
-using Doozer.Cli.Cluster;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Jobs;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
@@ -11,32 +10,40 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer jobs</c></summary>
 internal sealed class JobsCommand : Verb
 {
-    private const string Time = "yyyy-MM-dd'T'HH:mm:ss'Z'";
-    private const string Remedy = "Start a process that has the job; if it was removed or renamed, use 'doozer jobs forget'";
-    private static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(2);
+    private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+    private static readonly TimeSpan EffectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     internal override string Name => "jobs";
 
-    internal override string Arguments => "[run|pause|resume|forget <name>]";
+    internal override string Arguments => "[show|run|cancel|pause|resume|forget <name>]";
 
-    internal override string Summary => "list scheduled jobs, or run, pause, resume or forget one";
+    internal override string Summary => "list scheduled jobs, or inspect or control one";
 
     internal override string Details => """
         Prints each job's schedule, next due time, current state and last result. Jobs
-        come from applications (AddScheduledJob) and from 'doozer job'. A job that is more
-        than a minute late gets a warning on standard error.
+        come from applications (AddScheduledJob) and from 'doozer job'. A job that fails,
+        exceeds its time limit or is over a minute late gets a warning on standard error.
 
+          show    prints the job's last 10 attempts, and its latest stack trace
           run     runs the job now, in one of its processes; warns if none starts it
                   within 2 s
+          cancel  cancels the current run, or a waiting retry; warns if the run does not
+                  stop within 2 s
           pause   stops scheduled runs; 'run' still works, and a current run continues
           resume  resumes the schedule at the next due time
           forget  deletes the state of a job that no program has anymore; a program that
                   still has the job recreates it
 
-        Exit codes: 1 the job is already running, so 'run' and 'forget' do nothing; 3 there
-        is no such job.
+          --json   print the list, or the job of 'show', as JSON. A status is idle,
+                   pending, running, timedOut, canceling, retrying, paused, failed,
+                   canceled or interrupted
+          --force  with 'cancel': free the job even if its run does not stop. The hung
+                   code may then overlap with the next run
+
+        Exit codes: 1 the job is already running ('run', 'forget') or has nothing to cancel;
+        3 there is no such job.
 
         """;
 
@@ -44,119 +51,129 @@ internal sealed class JobsCommand : Verb
 
     internal override int ArgumentsMax => 2;
 
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Force];
+
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        if (context.Arguments.Count == 1
-            || (context.Arguments.Count == 2 && context.Arguments[0] is not ("run" or "pause" or "resume" or "forget")))
+        string action = context.Arguments switch
         {
-            throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name);
+            [] => "list",
+            [var word, _] when Choices.Contains(word) => word,
+            _ => throw new UsageException($"{Name}: wrong arguments, usage: doozer {Usage}", Name),
+        };
+        bool isQuery = action is "list" or "show";
+        if ((context.Get(Json) && !isQuery) || (context.Get(Force) && action != "cancel"))
+        {
+            throw new UsageException($"{Name}: --json applies to the list and to 'show', and --force to 'cancel'", Name);
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        if (context.Arguments.Count == 0)
+        if (action == "list")
         {
-            context.Output.Write(await ListAsync(new CurrentToken(session, context.Console), context.Console, cancellationToken));
+            await ListAsync(context, session, cancellationToken);
             return ExitCode.Success;
         }
 
-        string name = context.Arguments[1];
         await using LockClient store = await LockClient.OpenAsync(
             session, context.Console, new() { RequestTimeout = session.OutageTimeout }, "jobs", cancellationToken);
         var jobs = new JobStore(store.Client);
-        string directory = name.Length == 0 ? "%" : DoozerPath.Escape(name);
-        await jobs.ChangeAsync(directory, (job, state, now) => context.Arguments[0] switch
+        await (isQuery ? ShowAsync(context, jobs, cancellationToken) : ControlAsync(context, jobs, cancellationToken));
+        return ExitCode.Success;
+    }
+
+    private static string DirectoryOf(string name) => name.Length == 0 ? "%" : DoozerPath.Escape(name);
+
+    private static async Task ShowAsync(VerbContext context, JobStore jobs, CancellationToken cancellationToken)
+    {
+        string name = context.Arguments[1];
+        JobEntry job = await jobs.ReadAsync(DirectoryOf(name), cancellationToken);
+        var report = new JobReport(name, job.State ?? throw JobStore.NotFound(name), job.Owner, context.Console.Time.GetUtcNow());
+        context.Output.Write(context.Get(Json) ? report.ToJson() : JobText.Details(report));
+    }
+
+    private static async Task ControlAsync(VerbContext context, JobStore jobs, CancellationToken cancellationToken)
+    {
+        string action = context.Arguments[0];
+        string name = context.Arguments[1];
+        await jobs.ChangeAsync(DirectoryOf(name), (job, state, now) => action switch
         {
             "run" => JobRules.RequestRun(state, now) ?? throw Busy(name, job),
+            "cancel" => Cancel(name, state, now, completes: job.Owner is null || context.Get(Force)),
             "pause" => JobRules.Pause(state),
             "resume" => JobRules.Resume(state, job.Owner is not null),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
-        if (context.Arguments[0] == "run" && !await HasStartedAsync(jobs, directory, context.Console, cancellationToken))
+        if (action == "run" && !await WaitAsync(state => state.Turn is not { Attempt: 0 }))
         {
-            context.Console.WriteError($"doozer: no process has started the job {name} yet; the run stays requested. {Remedy}");
+            context.Console.WriteError(
+                $"doozer: no process has started the job {name} yet; the run stays requested. {JobReport.NoProcessRemedy}");
         }
 
-        return ExitCode.Success;
-    }
-
-    private static async Task<bool> HasStartedAsync(
-        JobStore jobs, string name, CliConsole console, CancellationToken cancellationToken)
-    {
-        try
+        if (action == "cancel" && !await WaitAsync(state => JobRules.FindCancellation(state) is null))
         {
-            for (TimeSpan waited = default; waited < StartTimeout; waited += PollInterval)
+            context.Console.WriteError($"doozer: the run of {name} has not stopped yet; the cancellation stays requested. If it "
+                + "hangs, restart its process, or add --force, which lets the next run overlap with it");
+        }
+
+        async Task<bool> WaitAsync(Predicate<JobState> hasEffect)
+        {
+            try
             {
-                await console.DelayAsync(PollInterval, cancellationToken);
-                if ((await jobs.ReadAsync(name, cancellationToken)).State?.Turn is not { Attempt: 0 })
+                for (TimeSpan waited = default; waited < EffectTimeout; waited += PollInterval)
                 {
-                    return true;
+                    await context.Console.DelayAsync(PollInterval, cancellationToken);
+                    if ((await jobs.ReadAsync(DirectoryOf(name), cancellationToken)).State is not { } state || hasEffect(state))
+                    {
+                        return true;
+                    }
                 }
             }
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or DoozerException or CommandException)
-        {
-            // The request is stored, so the command has succeeded. The caller reports that no start was seen.
-        }
+            catch (Exception exception) when (exception is OperationCanceledException or DoozerException or CommandException)
+            {
+                // The request is stored, so the command has succeeded. The caller reports that no effect was seen.
+            }
 
-        return false;
+            return false;
+        }
     }
 
-    /// <summary>Uses this machine's clock, because reading the cluster's clock takes a write.</summary>
-    private static void WarnIfLate(string name, JobState job, CliConsole console)
+    private static JobState Cancel(string name, JobState state, DateTimeOffset now, bool completes)
     {
-        DateTimeOffset now = console.Time.GetUtcNow();
-        JobTurn? waiting = job.Turn is { } turn && (!job.IsPaused || turn.Attempt == 0) ? turn : JobRules.FindDue(job, null, now);
-        if (waiting is not null && now - waiting.First > LateAfter)
-        {
-            console.WriteError($"doozer: the job {ServerError.Printable(name)} is late: it has been due since "
-                + $"{Format(waiting.First)}, and no process is running it. {Remedy}");
-        }
+        JobState requested = JobRules.RequestCancellation(state, StampText.CurrentAuthor)
+            ?? throw new ExitException($"the job {name} has no run or retry to cancel", ExitCode.RevisionMismatch);
+        return completes ? JobRules.CompleteCanceled(requested, now) ?? requested : requested;
     }
 
     private static ExitException Busy(string name, JobEntry job) => new(
         job.Owner is { } owner ? $"the job {name} is already running: {owner}" : $"the job {name} already has a pending run",
         ExitCode.RevisionMismatch);
 
-    private static async Task<string> ListAsync(CurrentToken token, CliConsole console, CancellationToken cancellationToken)
+    private static async Task ListAsync(VerbContext context, Session session, CancellationToken cancellationToken)
     {
-        var table = new TextTable("JOB", "DUE", "NEXT", "NOW", "LAST", "ENDED");
-        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken))
+        var files = (await new CurrentToken(session, context.Console).ListAsync($"{JobFiles.Directory}/**", cancellationToken))
             .ToDictionary(file => file.Path, file => file.Value);
+        List<JobReport> jobs = [];
         foreach ((string path, Google.Protobuf.ByteString content) in files)
         {
-            if (JobFiles.Find(path) is not var (name, isState) || !isState || JobState.Parse(content.Span) is not { } job)
+            if (JobFiles.Find(path) is (var name, IsState: true) && JobState.Parse(content.Span) is { } state)
             {
-                continue;
+                string? owner = files.TryGetValue(JobFiles.ClaimOf(name), out var claim) ? LockList.Split(claim).Owner : null;
+                jobs.Add(new(Uri.UnescapeDataString(name), state, owner, context.Console.Time.GetUtcNow()));
             }
-
-            Google.Protobuf.ByteString? claim = files.GetValueOrDefault(JobFiles.ClaimOf(name));
-            string now = claim is not null ? $"runs: {LockList.Split(claim).Owner}"
-                : job.IsPaused ? "paused"
-                : job.Turn is not null ? "begins"
-                : "waits";
-            if (claim is null)
-            {
-                WarnIfLate(Uri.UnescapeDataString(name), job, console);
-            }
-
-            string ended = job.Last switch
-            {
-                null => "",
-                { Error: { } error } => $"failed: {error}",
-                { } last => string.Create(
-                    CultureInfo.InvariantCulture, $"well, after {(last.Ended - last.Began).TotalSeconds:0.0} s"),
-            };
-            table.Add(
-                Uri.UnescapeDataString(name),
-                $"{job.Plan.Cron} {job.Plan.Zone}",
-                job.IsPaused ? "" : Format(job.Next),
-                now,
-                Format(job.Last?.Turn.Due),
-                ended);
         }
 
-        return table.ToString();
-    }
+        if (context.Get(Json))
+        {
+            context.Output.Write(JobReport.ToJson(jobs));
+            return;
+        }
 
-    private static string Format(DateTimeOffset? time) => time?.UtcDateTime.ToString(Time, CultureInfo.InvariantCulture) ?? "";
+        // The warnings follow the table, so that a long list does not scroll them away.
+        context.Output.Write(JobText.List(jobs));
+        await context.Output.FlushAsync(cancellationToken);
+        foreach (JobReport job in jobs.Where(job => job.Problem is not null))
+        {
+            context.Console.WriteError(ServerError.Printable($"doozer: the job {job.Name} {job.Problem}"));
+        }
+    }
 }

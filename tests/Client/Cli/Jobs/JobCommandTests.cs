@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Doozer.Cli.Tests.Support;
 using Orleans.Doozer.Gateway.Tests.Support;
 
@@ -73,6 +74,57 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Job_FailsAndItsRetryIsCanceled_TerminatesTheCommandAndShowsBothAttempts()
+    {
+        const string Script = "test $DOOZER_JOB_ATTEMPT = 2 || exit 7; echo up; exec sleep 600";
+        string[] arguments = ["-a", Uri, "job", "x", Never, "--retries", "5", "--retry-delay", "1ms", "--", "sh", "-c", Script];
+        using var job = Programs.Start(Program, arguments, Path.GetTempPath());
+        try
+        {
+            await WaitAsync("waits");
+            await RunAsync("jobs", "run", "x");
+            Assert.Equal("up", await job.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
+
+            await RunAsync("jobs", "cancel", "x");
+
+            await WaitAsync("failed: canceled by ");
+            Assert.Matches(@"Z  canceled .*\n.*Z  failed .* exit code 7\n$", (await RunAsync("jobs", "show", "x")).Output);
+            Assert.Equal(1, (await RunAsync("jobs", "cancel", "x")).ExitCode);
+        }
+        finally
+        {
+            job.Kill();
+        }
+    }
+
+    [SkippableFact]
+    public async Task Jobs_RunHangsBeyondItsTimeLimit_WarnsAndKeepsTheClaimUntilForced()
+    {
+        const string Time = "1999-01-01T02:00:00+00:00";
+        const string Turn = $$"""{"first":"{{Time}}","due":"{{Time}}","count":1,"attempt":1}""";
+        await RunAsync("put", "/job/x/claim", "1999-01-01T02:00:00Z db2");
+        await RunAsync("put", "/job/x/state", $$"""
+            {"plan":{"cron":"0 2 * * *","zone":"UTC"},
+            "started":{"turn":{{Turn}},"began":"{{Time}}","owner":"db2","timeLimit":"00:05:00"},"turn":{{Turn}} }
+            """);
+        Assert.Contains("after its time limit of 00:05:00, in db2", (await RunAsync("jobs")).Error, StringComparison.Ordinal);
+        Assert.Equal(("timedOut", "db2"), await ReadAsync());
+
+        Assert.Contains("add --force", (await RunAsync("jobs", "cancel", "x")).Error, StringComparison.Ordinal);
+        Assert.Equal(("canceling", "db2"), await ReadAsync());
+
+        Assert.Equal("", (await RunAsync("jobs", "cancel", "x", "--force")).Error);
+        Assert.Equal(("canceled", null), await ReadAsync());
+
+        async Task<(string?, string?)> ReadAsync()
+        {
+            JsonNode job = JsonNode.Parse((await RunAsync("jobs", "--json")).Output)!["jobs"]![0]!;
+            return ((string?)job["status"], (string?)job["running"]?["owner"]);
+        }
+    }
+
+    [SkippableFact]
     public async Task Job_QuartzExpressionAndWindowsZone_WarnsAndStoresTheIanaName()
     {
         Task<CommandResult> job = new CommandRun().RunAsync(
@@ -107,6 +159,8 @@ public sealed class JobCommandTests : IAsyncLifetime
     [InlineData("unknown time zone 'Nowhere'", "job", "x", Never, "--zone", "Nowhere", "--", "true")]
     [InlineData("wrong number of arguments", "job", "x", "--", "true")]
     [InlineData("wrong arguments", "jobs", "stop", "x")]
+    [InlineData("--force to 'cancel'", "jobs", "run", "x", "--force")]
+    [InlineData("at most 1h", "job", "x", Never, "--retry-delay", "2h", "--", "true")]
     public async Task Job_UsageError_IsReported(string expected, params string[] arguments)
     {
         CommandResult result = await CommandRun.OfAsync(arguments);

@@ -1,0 +1,102 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Jobs;
+
+/// <summary>
+/// Describes a job for <c>doozer jobs</c>. It uses this machine's clock, because reading the cluster's clock takes a write.
+/// </summary>
+internal sealed class JobReport(string name, JobState state, string? owner, DateTimeOffset now)
+{
+    internal const string NoProcessRemedy =
+        "Start a process that has the job; if it was removed or renamed, use 'doozer jobs forget'";
+
+    private static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(1);
+
+    public string Name => name;
+
+    public string Status => this switch
+    {
+        _ when JobRules.FindCancellation(state) is not null => "canceling",
+        { ExceededLimit: not null } => "timedOut",
+        { Running: not null } => "running",
+        { IsPending: true } => "pending",
+        { RetryAt: not null } => "retrying",
+        { Paused: true } => "paused",
+        { History: [{ Error: not null } last, ..] } => last.Outcome,
+        _ => "idle",
+    };
+
+    /// <summary>Gets why the job needs attention, as a predicate of the job, or null.</summary>
+    public string? Problem => ExceededLimit is { } limit
+        ? $"is still running after its time limit of {limit}, in {owner}; 'doozer jobs cancel' stops it"
+        : DescribeDelay() ?? DescribeFailures();
+
+    public string Cron => state.Plan.Cron;
+
+    public string Zone => state.Plan.Zone;
+
+    public bool Paused => state.IsPaused;
+
+    public DateTimeOffset? Next => state.IsPaused ? null : state.Next;
+
+    public DateTimeOffset? RetryAt => JobRules.FindRetry(state)?.At;
+
+    public CurrentRun? Running =>
+        owner is null ? null : new(state.Turn?.Due, state.Turn?.Attempt, JobRules.FindStarted(state)?.Began, owner);
+
+    public IReadOnlyList<PastRun> History { get; } = [.. JobHistory.Of(state).Select(run => new PastRun(
+        run.Turn.Due, run.Turn.Count == 0, run.Turn.Attempt, run.Began, run.Ended, run.Owner, run.Outcome, run.Error,
+        run.Exception))];
+
+    internal JobState State => state;
+
+    private bool IsPending => state.Turn is { } turn && (!state.IsPaused || turn.Attempt == 0);
+
+    private TimeSpan? ExceededLimit => owner is null ? null : JobRules.FindExceededLimit(state, now);
+
+    internal static string ToJson(IReadOnlyList<JobReport> jobs) =>
+        JsonSerializer.Serialize(new(jobs), JobReportJson.Default.JobList) + "\n";
+
+    internal string ToJson() => JsonSerializer.Serialize(this, JobReportJson.Default.JobReport) + "\n";
+
+    private string? DescribeDelay()
+    {
+        JobTurn? waiting = IsPending && owner is null ? state.Turn : JobRules.FindDue(state, null, now);
+        if (waiting is null || now - waiting.First <= LateAfter)
+        {
+            return null;
+        }
+
+        string cause = owner is null ? $"no process is running it. {NoProcessRemedy}" : "its previous run has not finished";
+        return $"is late: it has been due since {JobText.Format(waiting.First)}, and {cause}";
+    }
+
+    // A failure needs no attention if its retry succeeded, or if it is the only one and a later run succeeded.
+    private string? DescribeFailures()
+    {
+        var repaired = History.Where(run => run.Outcome == JobAttempt.Succeeded).Select(run => run.Due);
+        var failures = History.Where(run => run.Outcome == JobAttempt.Failed && !repaired.Contains(run.Due)).ToList();
+        if (failures.Count > 1)
+        {
+            return $"failed in {failures.Count} of its last {History.Count} runs: {failures[0].Error}";
+        }
+
+        return History is [{ Outcome: JobAttempt.Failed } last, ..] ? $"failed in its last run: {last.Error}" : null;
+    }
+
+    internal sealed record CurrentRun(DateTimeOffset? Due, int? Attempt, DateTimeOffset? Started, string Owner);
+
+    internal sealed record PastRun(
+        DateTimeOffset Due, bool Manual, int Attempt, DateTimeOffset Started, DateTimeOffset Ended, string Owner, string Outcome,
+        string? Error, string? Exception);
+}
+
+/// <summary>The document that <c>doozer jobs --json</c> prints.</summary>
+internal sealed record JobList(IReadOnlyList<JobReport> Jobs);
+
+/// <summary>The source-generated serializer, which Native AOT requires.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(JobList))]
+internal sealed partial class JobReportJson : JsonSerializerContext;
