@@ -7,6 +7,18 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class TimeTests(Browser browser, SharedNode node)
 {
     [SkippableFact]
+    public async Task History_OfADirectory_ListsTheChangesOfItsFiles()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/typed/limit", "5", "ann@web-3");
+
+        var page = await site.OpenAsync("/history/typed");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Show who changed what" }).ClickAsync();
+
+        await Assertions.Expect(page.GetByTestId("pane")).ToContainTextAsync("ann@web-3");
+    }
+
+    [SkippableFact]
     public async Task History_FileChangedThreeTimes_ShowsVersionsAndLineDiffs()
     {
         await using var site = await node.VisitAsync(browser);

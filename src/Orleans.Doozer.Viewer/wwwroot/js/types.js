@@ -54,7 +54,8 @@
  * @typedef {{ type: 'events', id: string, next: number, at: number, events: StoreEvent[] }} EventsFrame
  *
  * @typedef {{ at: number, path: string, count: number, more: boolean, entries: Entry[] }} TreeAnswer
- * @typedef {{ path: string, revision: number, length: number, changedAt?: number, time?: number, author?: string } & Partial<Value>} FoundFile
+ * @typedef {{ path: string, revision: number, length: number, changedAt?: number, time?: number, author?: string }
+ *     & Partial<Value>} FoundFile
  * @typedef {{ at: number, glob: string, more: boolean, next?: string, files: FoundFile[] }} FindAnswer
  *
  * @typedef {object} ClusterNode

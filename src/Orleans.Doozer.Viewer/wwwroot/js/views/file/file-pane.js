@@ -118,7 +118,7 @@ export class FilePane {
         if (this.#editor) {
             this.#editor.seen(content.kind === 'file' ? content.file : null, content.kind === 'missing');
             this.#put(this.#editor.element);
-        } else if (this.#tab === 'history') {
+        } else if (this.#tab === 'history' && content.kind !== 'directory') {
             this.history.show(this.#path, content.kind === 'file' ? content.file.revision : 0);
             this.#put(this.history.element);
         } else if (content.kind === 'file') {

@@ -4,7 +4,8 @@
 /**
  * @typedef {{ first: string, due: string, count: number, attempt: number }} Turn
  * @typedef {{ turn: Turn, began: string, ended: string, owner: string, error?: string }} End
- * @typedef {{ plan: { cron: string, zone: string }, next?: string, turn?: Turn, isPaused?: boolean, last?: End } & import('./job-status.js').RunFields} JobState
+ * @typedef {{ plan: { cron: string, zone: string }, next?: string, turn?: Turn, isPaused?: boolean, last?: End }
+ *     & import('./job-status.js').RunFields} JobState
  * @typedef {{ name: string, path: string, revision: number, state: JobState | null, claim: string | null }} Job
  */
 

@@ -62,6 +62,7 @@ export class JobRow {
         setText(this.name, visibleText(job.name));
         setText(this.badge, status.badge.label);
         set(this.badge, 'data-tone', status.badge.tone);
+        set(this.note, 'data-tone', status.problem === '' ? 'neutral' : 'bad');
         set(this.note, 'title', visibleText(status.problem));
         setText(this.schedule, visibleText(state.plan.cron));
         set(this.schedule, 'title', visibleText(`${state.plan.zone}`));
@@ -89,7 +90,7 @@ export class JobRow {
         const { turn, isPaused } = stateOf(job);
         const { write, abandon, toggle } = this.actions;
         const canCancel = Boolean(turn) || !Number.isNaN(retryAt);
-        set(this.run, 'hidden', canCancel);
+        set(this.run, 'hidden', Boolean(turn));
         set(this.cancel, 'hidden', !canCancel);
         set(this.cancel, 'disabled', isCanceling && !running);
         setText(this.cancel, isCanceling && running ? 'Force cancel' : 'Cancel');

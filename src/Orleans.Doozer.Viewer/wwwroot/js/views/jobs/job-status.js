@@ -174,12 +174,13 @@ function describeDelay(state, isRunning, now) {
 }
 
 /**
- * A single failure that a later run has made up for needs no attention.
+ * A failure needs no attention if its retry succeeded, or if it is the only one and a later run succeeded.
  * @param {Attempt[]} attempts
  * @returns {string}
  */
 function describeFailures(attempts) {
-    const failures = attempts.filter((attempt) => attempt.outcome === 'failed');
+    const repaired = attempts.filter(({ outcome }) => outcome === 'succeeded').map(({ turn }) => turn.due);
+    const failures = attempts.filter(({ outcome, turn }) => outcome === 'failed' && !repaired.includes(turn.due));
     if (failures.length > 1) {
         return `${failures.length} of the last ${attempts.length} runs failed: ${failures[0].error}`;
     }

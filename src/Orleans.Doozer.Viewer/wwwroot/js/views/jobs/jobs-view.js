@@ -98,7 +98,8 @@ class JobsView {
         if (jobs.length === 0) {
             fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
-            fill(this.summary, plural(jobs.length, 'job'), problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`);
+            fill(this.summary, plural(jobs.length, 'job'),
+                problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`);
         }
         const canWrite = this.app.session.current.value?.access === 'write';
         set(this.card, 'hidden', jobs.length === 0);

@@ -109,7 +109,8 @@ class OverviewView {
 
     #drawWarnings() {
         const frame = this.app.health.current.value;
-        const soon = (frame?.nodes ?? []).flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
+        const soon = (frame?.nodes ?? [])
+            .flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
         const jobs = this.jobs.model.jobs.map((job) => [job.name, statusOf(job, frame?.at ?? Date.now()).problem])
             .filter(([, problem]) => problem !== '');
         this.#put(this.soon, JSON.stringify([soon, jobs]), () => (soon.length + jobs.length === 0
