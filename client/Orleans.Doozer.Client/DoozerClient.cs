@@ -115,7 +115,7 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         ArgumentNullException.ThrowIfNull(uri);
         try
         {
-            return Detached.Run(
+            return EmptyContext.Run(
                 () => Open(uri, Validate(options), loggers ?? ErrorStreamLoggers.Instance, time ?? TimeProvider.System));
         }
         catch (FormatException exception)

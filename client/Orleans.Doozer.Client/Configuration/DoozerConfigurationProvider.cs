@@ -68,7 +68,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         var doozer = connect();
         (_client, _problem) = (doozer, "they have not been loaded yet");
-        _ = Detached.Run(() => Task.Run(() => FollowAsync(doozer)));
+        _ = EmptyContext.StartAsync(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
         var copy = _cache?.Read();

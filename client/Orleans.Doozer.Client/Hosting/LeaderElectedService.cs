@@ -59,7 +59,7 @@ internal sealed partial class LeaderElectedService<
             LogNameIsTaken(election, first.Name, typeof(T).Name);
         }
 
-        return Detached.Run(() => base.StartAsync(cancellationToken));
+        return EmptyContext.Run(() => base.StartAsync(cancellationToken));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -84,7 +84,7 @@ internal sealed partial class JobService(
             : null;
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
-        Detached.Run(() => base.StartAsync(cancellationToken));
+        EmptyContext.Run(() => base.StartAsync(cancellationToken));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -34,7 +34,7 @@ internal sealed class Lease : IDoozerLease
         // The keeper's timestamps mean nothing to another clock.
         Keeper = time == TimeProvider.System ? (doozer as ILockStore)?.Keeper : null;
         Keeper?.Add(_heartbeat);
-        _renewing = Detached.Run(() => RenewAsync(sent));
+        _renewing = EmptyContext.Run(() => RenewAsync(sent));
     }
 
     public LeaseId Id { get; }

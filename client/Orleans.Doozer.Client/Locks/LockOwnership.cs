@@ -29,7 +29,7 @@ internal sealed class LockOwnership : IAsyncDisposable
         _validity = lease.Validity.CreateChild(seen);
         _heartbeat = new Heartbeat.Ownership(path, token, _validity, PollIntervalOf(lease));
         lease.Keeper?.Add(_heartbeat);
-        _watching = Detached.Run(() => WatchAsync(_released.Token));
+        _watching = EmptyContext.Run(() => WatchAsync(_released.Token));
     }
 
     /// <summary>Returns the interval at which a lock's file is polled.</summary>

@@ -72,8 +72,8 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         {
             // The lock may have passed on by now, so the next waiter checks the queue for itself.
             entry.WasHolder = false;
-            _ = Detached.Run(() => RememberAsync(remnant));
-            _ = Detached.Run(() => appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry));
+            _ = EmptyContext.Run(() => RememberAsync(remnant));
+            _ = EmptyContext.Run(() => appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry));
         }
 
         await leases.ReturnAsync(lease, isGone || lease.Lost.IsCancellationRequested).ConfigureAwait(false);
