@@ -28,7 +28,7 @@ internal sealed class CommandTree
         {
             var command = new Command(verb.Name);
             command.Arguments.Add(arguments);
-            foreach (Option option in verb.OptionsOf(options))
+            foreach (Option option in verb.CreateOptions())
             {
                 command.Options.Add(option);
             }
@@ -117,7 +117,7 @@ internal sealed class CommandTree
         if (given[..^trailingCount].FirstOrDefault(FreeText.IsOption) is { } option)
         {
             // If the verb takes free text, the argument may be a misplaced password, so the message does not echo it.
-            string suggestion = Suggest(option, verb.OptionsOf(options).Concat(options.All));
+            string suggestion = Suggest(option, verb.CreateOptions().Concat(options.All));
             string detail = verb.FreeTextIndex is null
                 ? $": {option}{suggestion}"
                 : $"{suggestion}; write -- before a value that begins with a dash";

@@ -24,10 +24,6 @@ internal sealed class Options
 
     internal Option<bool> Version { get; } = Flag("-v", "-version", "--version");
 
-    internal Option<string?> LeaseTime { get; } = Value("--lease");
-
-    internal Option<string?> Zone { get; } = Value("--zone");
-
     internal IEnumerable<Option> All => [Uri, BootUri, Store, Revision, Timeout, Help, Version];
 
     /// <summary>Reads the values, falling back to the environment and defaults. An invalid value is a usage error.</summary>
@@ -39,8 +35,6 @@ internal sealed class Options
     {
         Store = parsed.GetValue(Store) is { } store ? ParseStore(store, verb) : null,
         HasTimeout = parsed.GetValue(Timeout) is not null,
-        LeaseTime = parsed.GetValue(LeaseTime) is { } lease ? VerbOption.ParseDuration(LeaseTime.Name, lease, verb) : null,
-        Zone = parsed.GetValue(Zone),
         HasUri = NotEmpty(parsed.GetValue(Uri)) is not null,
         HasBootUri = NotEmpty(parsed.GetValue(BootUri)) is not null,
     };
@@ -96,10 +90,4 @@ internal sealed record OptionValues(string Uri, string? BootUri, long Revision, 
 
     /// <summary>Distinguishes a timeout of 0 from no timeout.</summary>
     internal bool HasTimeout { get; init; }
-
-    /// <summary>The lease TTL for <c>job</c>; null for the default.</summary>
-    internal TimeSpan? LeaseTime { get; init; }
-
-    /// <summary>The time zone of a job; null for the default.</summary>
-    internal string? Zone { get; init; }
 }

@@ -66,7 +66,7 @@ internal static class Completer
             }
 
             verb = Verb.All.FirstOrDefault(verb => verb.Name == word);
-            known.AddRange(verb?.OptionsOf(options) ?? []);
+            known.AddRange(verb?.CreateOptions() ?? []);
         }
 
         if (pending is null && current.StartsWith('-'))

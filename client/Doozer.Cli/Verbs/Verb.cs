@@ -56,7 +56,7 @@ internal abstract class Verb
     internal virtual IEnumerable<VerbOption> OwnOptions => [];
 
     /// <summary>Creates the parser's symbols for <see cref="OwnOptions"/>.</summary>
-    internal virtual IEnumerable<Option> OptionsOf(Options options) => OwnOptions.Select(option => option.CreateSymbol());
+    internal IEnumerable<Option> CreateOptions() => OwnOptions.Select(option => option.CreateSymbol());
 
     internal VerbOption? FindOption(string name) => OwnOptions.FirstOrDefault(option => option.Name == name);
 
