@@ -102,8 +102,8 @@ public sealed class DoozerMetrics : IDisposable
             IsWritable);
         Gauge("doozer.disk.healthy", "0 if the node's disk is slow or reports errors.",
             status => status.DiskProblem is null && status.CanWrite ? 1 : 0);
-        Flag("doozer.disk.damaged", "1 while the node's journal has damage that is not repaired.",
-            status => status.IsDiskDamaged || status.IsRepairing);
+        Gauge("doozer.disk.damaged", "1 while the node's journal has damage that is not repaired.",
+            status => status.IsDiskDamaged || status.IsRepairing ? 1 : 0);
         Gauge("doozer.disk.repairs", "Repairs of damaged data since the silo started.", status => status.Repairs);
         Meter.CreateObservableGauge(
             DiskFree,
