@@ -5,12 +5,12 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer;
 
-/// <summary>The default policy. It spreads each store's acceptors across zones, then across hosts, and then prefers the nodes
-/// with the fewest votes so far. The acceptor that leads the fewest stores so far becomes the preferred leader.</summary>
+/// <summary>The default policy. It spreads each store's acceptors across zones, then across hosts, and then evenly across
+/// the nodes, as it does the leaders. A node that joins or leaves moves little more than its own share of the votes.</summary>
 public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
 {
     /// <inheritdoc/>
-    public string Name => "balanced-2";
+    public string Name => "balanced-3";
 
     /// <inheritdoc/>
     public IReadOnlyList<StorePlacement> Place(PlacementRequest request)
@@ -22,21 +22,20 @@ public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
         var zoned = request.Nodes.Where(node => node.Zone.Length > 0).ToList();
         var zones = zoned.DistinctBy(node => node.Zone).Count();
         var nodes = (zones >= request.AcceptorCount ? zoned : request.Nodes).Select(node => node.Id).ToList();
-        var votes = nodes.ToDictionary(node => node, _ => 0);
-        var leads = nodes.ToDictionary(node => node, _ => 0);
-        var placements = new List<StorePlacement>();
-        foreach (var store in request.Stores)
+        var acceptors = request.Stores
+            .Select(store => planner.Choose([], nodes, request.AcceptorCount, node => Affinity(store, node))).ToList();
+        var leaders = new List<List<NodeId>>();
+        var leveler = new LoadLeveler(request.Stores, nodes);
+        leveler.Level(acceptors, (store, from, to) => planner.OverlapChange(acceptors[store], from, to).CompareTo((0, 0)) <= 0);
+        foreach (var (store, voters) in request.Stores.Zip(acceptors))
         {
-            var acceptors = planner.Choose([], nodes, request.AcceptorCount, node => (votes[node], Affinity(store, node)));
-            var leader = acceptors.MinBy(node => (leads[node], Affinity(store, node)));
-            acceptors.ForEach(node => votes[node]++);
-            leads[leader]++;
-            placements.Add(new(acceptors, leader));
+            leaders.Add([voters.MinBy(node => Affinity(store, node))]);
         }
 
-        return placements;
+        leveler.Level(leaders, (store, _, to) => acceptors[store].Contains(to));
+        return [.. acceptors.Zip(leaders, (voters, leader) => new StorePlacement(voters, leader[0]))];
     }
 
-    // Breaking ties by a hash of the pair, as in rendezvous hashing, keeps more votes in place when a node joins or leaves.
-    private static ulong Affinity(string store, NodeId node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{store}/{node}"));
+    /// <summary>Ranks a node for a store, independently of all other nodes (rendezvous hashing). Less is better.</summary>
+    internal static ulong Affinity(string store, NodeId node) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{store}/{node}"));
 }

@@ -25,6 +25,28 @@ public sealed class PlacementPolicyTests
     }
 
     [Theory]
+    [InlineData(10, 5)]
+    [InlineData(20, 10)]
+    [InlineData(100, 30)]
+    public void BalancedPolicy_NodeJoins_MovesAtMostTwiceItsShare(int storeCount, int nodeCount)
+    {
+        var random = new DeterministicRandom(1);
+        string[] stores = [.. Enumerable.Range(0, storeCount).Select(number => $"s{number:000}")];
+
+        var moved = Enumerable.Range(0, 10).Average(_ =>
+        {
+            var nodes = Enumerable.Range(0, nodeCount + 1)
+                .Select(_ => new PlacementNode(NodeId.Parse($"N{random.Next()}"), "", "")).ToList();
+            return Place(nodes).Zip(Place(nodes[1..]), (after, before) => after.Acceptors.Except(before.Acceptors).Count()).Sum();
+        });
+
+        Assert.InRange(moved / (3.0 * storeCount / (nodeCount + 1)), 0.8, 2);
+
+        IReadOnlyList<StorePlacement> Place(List<PlacementNode> nodes) =>
+            new BalancedPlacementPolicy().Place(new(stores, [.. nodes.OrderBy(node => node.Id)], 3));
+    }
+
+    [Theory]
     [InlineData("a a a b c", "1 2 3 4 5", 3, 3)]
     [InlineData("a a a a a", "1 1 1 2 3", 1, 3)]
     [InlineData("a a b b c", "1 2 1 2 1", 3, 2)]

@@ -1,0 +1,69 @@
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>
+/// Evens out the load that rendezvous hashing leaves. It always makes the move that departs least from the hash order, so nearly
+/// the same moves result when a node joins or leaves.
+/// </summary>
+internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nodes)
+{
+    // Among many nodes, an exact balance needs long chains of moves, which triple the votes that a join moves.
+    private const int NodesPerToleratedRole = 7;
+
+    private readonly Dictionary<NodeId, int> _indexOf = nodes.Index().ToDictionary(node => node.Item, node => node.Index);
+    private readonly long[][] _costs =
+        [.. stores.Select(store => nodes.Select(node => (long)(BalancedPlacementPolicy.Affinity(store, node) >> 2)).ToArray())];
+
+    /// <summary>Moves roles to nodes that have clearly fewer. Each move lowers the sum of the squared loads.</summary>
+    /// <param name="holders">The nodes that have the role in each store.</param>
+    /// <param name="mayMove">Whether the role in the store with this index may move from one node to another.</param>
+    public void Level(List<List<NodeId>> holders, Func<int, NodeId, NodeId, bool> mayMove)
+    {
+        var loads = new int[nodes.Count];
+        foreach (var holder in holders.SelectMany(store => store))
+        {
+            loads[_indexOf[holder]]++;
+        }
+
+        var tolerance = Math.Max(1, Math.Min(nodes.Count / NodesPerToleratedRole, loads.Sum() / nodes.Count / 2));
+        var allowed = Enumerable.Range(0, stores.Count).Select(ListMoves).ToArray();
+        while (FindCheapest(allowed, loads, tolerance) is { } move)
+        {
+            holders[move.Store].Remove(nodes[move.From]);
+            holders[move.Store].Add(nodes[move.To]);
+            loads[move.From]--;
+            loads[move.To]++;
+            allowed[move.Store] = ListMoves(move.Store);
+        }
+
+        Move[] ListMoves(int store) =>
+        [
+            .. from source in holders[store]
+               from target in nodes
+               where !holders[store].Contains(target) && mayMove(store, source, target)
+               let cost = _costs[store][_indexOf[target]] - _costs[store][_indexOf[source]]
+               orderby cost
+               select new Move(store, _indexOf[source], _indexOf[target], cost),
+        ];
+    }
+
+    private static Move? FindCheapest(Move[][] allowed, int[] loads, int tolerance)
+    {
+        Move? best = null;
+        foreach (var moves in allowed)
+        {
+            for (var i = 0; i < moves.Length && (best is null || moves[i].Cost < best.Cost); i++)
+            {
+                if (loads[moves[i].From] - loads[moves[i].To] > tolerance)
+                {
+                    best = moves[i];
+                }
+            }
+        }
+
+        return best;
+    }
+
+    private sealed record Move(int Store, int From, int To, long Cost);
+}
