@@ -23,6 +23,8 @@ namespace Doozer.Silo;
 internal sealed class SiloRun(
     NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ClientListener clients)
 {
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan GracefulShutdownTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan FencedShutdownTimeout = TimeSpan.FromSeconds(1);
     private volatile IStoreNode? _store;
 
@@ -144,6 +146,11 @@ internal sealed class SiloRun(
             // A fenced node must not finish the requests in flight, so there is nothing to wait for.
             silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = FencedShutdownTimeout;
         }
+        else if (fault.Reason is null && !fatal.IsDeclaredDead)
+        {
+            // The node may have to hand over its vote first.
+            silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = GracefulShutdownTimeout;
+        }
 
         lifecycle.StopServing(
             restarts: fatal.IsDeclaredDead && !isFenced,
@@ -161,7 +168,7 @@ internal sealed class SiloRun(
         builder.Services.AddSingleton<FailedStartCleanup>().AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
             services.GetRequiredService<FailedStartCleanup>());
         builder.Services.AddSingleton<IHostLifetime, PassiveLifetime>();
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(10));
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = ShutdownTimeout);
         builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
             .AddIncomingGrainCallFilter<ShutdownDrain>()

@@ -18,6 +18,9 @@ internal static class ControlPaths
     /// <summary>Records the voter slots that a client wrote, which rebalancing leaves alone.</summary>
     public const string Pinned = Root + "/pinned";
 
+    /// <summary>One file per standby that the cluster has forgotten, so that it is a standby again if it returns.</summary>
+    public const string Removed = Root + "/removed";
+
     /// <summary>One directory per node, with the files of <see cref="NodeFileNames"/>.</summary>
     public const string Nodes = Root + "/node";
 
@@ -66,6 +69,12 @@ internal static class NodeFileNames
 
     /// <summary>Contains <c>true</c> if an operator keeps the node from voting.</summary>
     public const string Standby = "standby";
+
+    /// <summary>Has content from the beginning of a graceful stop until the next start.</summary>
+    public const string Leaving = "leaving";
+
+    /// <summary>Exists if the node loses its votes when it stops.</summary>
+    public const string InMemory = "in-memory";
 
     /// <summary>Contains <c>true</c> while the node is a voter.</summary>
     public const string Writable = "writable";

@@ -43,8 +43,14 @@ public static class StoreFormat
     /// </summary>
     public const int VoteReports = Versions;
 
+    /// <summary>
+    /// The first format in which a stopping node hands over its vote (<see cref="Departures"/>), and in which embedded silos
+    /// publish the address of their membership register.
+    /// </summary>
+    public const int Handover = 6;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Newest = Versions;
+    public const int Newest = Handover;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;

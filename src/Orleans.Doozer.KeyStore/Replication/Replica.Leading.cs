@@ -18,6 +18,21 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>Determines whether this node may stop, after it has marked itself as leaving.</summary>
+    /// <param name="mark">The revision of its mark, or null while that is undecided.</param>
+    /// <param name="mayBeRunning">False only for nodes that are known to have stopped.</param>
+    public bool MayStop(Revision? mark, Predicate<NodeId> mayBeRunning)
+    {
+        if (_machine?.Current is not { } view)
+        {
+            return true;
+        }
+
+        return view.Revision.Value >= mark?.Value
+            ? Departures.MayStop(view, _self, isSettled: Applied >= _schedule!.Latest.From, mayBeRunning)
+            : Departures.MayStopUnmarked(view, _self, isChanging: Applied.Next < _schedule!.Latest.From, mayBeRunning);
+    }
+
     private void OnLeaderLost(long nowMs, Effects effects)
     {
         _election.OnLeaderLost(nowMs);

@@ -14,6 +14,16 @@ internal sealed partial class VoterReconciler
     {
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
+        if (voters.Any(voter => Departures.IsLeaving(view, voter)))
+        {
+            return null;
+        }
+
+        if (!voters.All(voter => Departures.IsInMemory(view, voter)))
+        {
+            candidates = candidates.FindAll(node => !Departures.IsInMemory(view, node));
+        }
+
         var movable = candidates.Count > 0 && !voters.Any(_badDiskMs.ContainsKey) && MayMove(voters, self, nowMs)
             ? voters.Where(voter => slots.Count(slot => slot.Voter == voter) == 1).ToList()
             : [];

@@ -31,6 +31,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         _seen.Clear();
         _demoted.Clear();
         _badDiskMs.Clear();
+        _newestMark = 0;
         _sinceMs = _plannedMs = nowMs;
     }
 
@@ -114,11 +115,16 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
         var ordered = planner.Choose(stay, candidates, candidates.Count, _ => 0);
-        var writes = VoterPlan.Make(slots, answering, silent, ordered, options.Count);
+        var writes = Departures.Guard(view, VoterPlan.Make(slots, answering, silent, ordered, options.Count));
+        if (writes.Count == 0)
+        {
+            writes = PlanHandover(view, registered, self, nowMs);
+        }
+
         writes.AddRange(UpdatePlacementFiles(view, self, nowMs));
         if (writes.Count == 0 && Rebalance(view, planner, candidates, self, nowMs) is var (from, to))
         {
-            writes.Add(VoterPlan.Move(slots, from, to));
+            writes = Departures.Guard(view, [VoterPlan.Move(slots, from, to)]);
         }
 
         _demoted.UnionWith(slots
@@ -128,6 +134,11 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             && (ShouldDeregister(view, node, nowMs) || IsReplaced(view, node, registered, nowMs)));
         if (!gone.IsNone)
         {
+            if (ControlFiles.IsStandby(view, gone) && StoreFormat.Of(view) >= StoreFormat.Handover)
+            {
+                writes.AddRange(Departures.RecordRemoval(view, gone));
+            }
+
             writes.AddRange(ControlFiles.Deregister(view, gone));
         }
 
@@ -180,7 +191,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         var requiredMs = _demoted.Contains(node) && !isBack ? options.SilenceMs : steadyMs;
         return IsAnswering(node, nowMs) && _seen[node] is { IsCaughtUp: true } seen
             && nowMs - seen.SteadySinceMs >= requiredMs && ControlFiles.Address(view, node) is not null
-            && !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node);
+            && !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node) && !Departures.IsLeaving(view, node);
     }
 
     // A node that has not replied to a new leader has not timed out yet, but no plan may rely on it. The same holds for a node
@@ -198,8 +209,18 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         options.SilenceMs > 0 && !IsAnswering(gone, nowMs) && ControlFiles.Address(view, gone) is { } address
         && registered.Any(node => node != gone && IsAnswering(node, nowMs) && ControlFiles.Address(view, node) == address);
 
-    private bool ShouldDeregister(StoreView view, NodeId node, long nowMs) =>
-        IsSilent(node, options.DeregisterMs, nowMs) && !ControlFiles.IsStandby(view, node);
+    private bool ShouldDeregister(StoreView view, NodeId node, long nowMs)
+    {
+        var hasTimedOut = IsSilent(node, options.DeregisterMs, nowMs);
+        if (!ControlFiles.IsStandby(view, node))
+        {
+            return hasTimedOut;
+        }
+
+        // An older version that returns would not restore its standby file.
+        var hasStopped = Departures.IsLeaving(view, node) && IsSilent(node, times.LeaderSilenceMs, nowMs);
+        return (hasTimedOut || hasStopped) && StoreFormat.Of(view) >= StoreFormat.Handover;
+    }
 
     private bool IsSilent(NodeId node, long limitMs, long nowMs) => limitMs > 0 && SilenceMs(node, nowMs) > limitMs;
 

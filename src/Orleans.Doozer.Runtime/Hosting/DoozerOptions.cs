@@ -74,6 +74,10 @@ public sealed class DoozerOptions
     /// reassignment. Use the same value on all nodes. The default is 60 seconds.</summary>
     public TimeSpan VoterTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>Gets or sets whether a graceful stop first moves votes to other nodes, for up to 15 seconds, if a quorum would
+    /// otherwise be lost. The default is true.</summary>
+    public bool HandOverVotes { get; set; } = true;
+
     /// <summary>Gets or sets the node's failure zone, such as a rack or data center. Voters are spread across zones first. The
     /// default is none.</summary>
     public string? Zone { get; set; }

@@ -30,7 +30,9 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     private readonly CancellationTokenSource _stop = new();
     private readonly PlacementMonitor _placement = new(host.Store, services.Options.Placement, services.Time, services.Logger);
+    private readonly StoreDeparture _departure = new(host, node, services);
     private Task _loop = Task.CompletedTask;
+    private volatile bool _isRegistered;
     private long _appliedPublishedAt = services.Time.GetTimestamp();
     private int _nextPeer;
     private bool _hasProblem;
@@ -56,7 +58,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         // The format is written before the first client arrives, so that client writes get timestamps.
-        await WriteFormatAsync(cancellationToken);
+        await WriteCapabilitiesAsync(cancellationToken);
     }
 
     public void Start() => _loop = Task.Run(RunAsync);
@@ -76,6 +78,15 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
     }
 
+    /// <summary>Waits until the store keeps its quorum without this node, if other nodes can ensure that.</summary>
+    public async Task DepartAsync(CancellationToken cancellationToken)
+    {
+        // The loop would clear the mark.
+        await _stop.CancelAsync();
+        await _loop;
+        await _departure.RunAsync(cancellationToken);
+    }
+
     /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
     /// lose its majority permanently.</summary>
     public static bool MustTransferVote(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
@@ -83,13 +94,14 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         && active.Any(node => !voters.Contains(node))
         && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
 
-    /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. The leader would do
-    /// the same, but only after it has known the other node for a while.</summary>
+    /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. This is for
+    /// stores without <see cref="StoreDeparture"/>.</summary>
     public async Task TransferVoteAsync(CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(VoteTransferTimeout);
         while (services.Options.InMemory
+            && !_departure.IsEnabled
             && !timeout.IsCancellationRequested
             && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
         {
@@ -120,6 +132,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     {
         var status = host.Status;
         return host.Machine is null
+            || !_isRegistered
             || (!status.IsVoter
                 && !ControlFiles.IsStandby(node.Current, host.Self)
                 && status.Voters.Except(services.Locator.ActiveNodes()).Any());
@@ -242,6 +255,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         await RegisterAsync(status.IsVoter, cancellationToken);
+        _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
     }
 
@@ -271,7 +285,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     private async Task RegisterAsync(bool isVoter, CancellationToken cancellationToken)
     {
-        await WriteFormatAsync(cancellationToken);
+        await WriteCapabilitiesAsync(cancellationToken);
+        await UndoDepartureAsync(cancellationToken);
         await WriteOwnAsync(NodeFileNames.Address, Address, cancellationToken);
         await WriteOwnAsync(NodeFileNames.HostName, Environment.MachineName, cancellationToken);
         await WriteOwnAsync(NodeFileNames.Version, Version, cancellationToken);
@@ -325,8 +340,32 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         return hasLasted;
     }
 
-    private Task WriteFormatAsync(CancellationToken cancellationToken) =>
-        WriteOwnAsync(StoreFormat.FileName, StoreFormat.Newest.ToString(CultureInfo.InvariantCulture), cancellationToken);
+    private async Task UndoDepartureAsync(CancellationToken cancellationToken)
+    {
+        var removed = $"{ControlPaths.Removed}/{host.Self}";
+        if (!node.Current.Get(removed).Value.IsEmpty)
+        {
+            // The new revision protects the file from a deletion that the leader has already planned.
+            var standby = ControlFiles.NodeFile(host.Self, NodeFileNames.Standby);
+            await SetAsync(standby, "true"u8.ToArray(), Revision.Clobber, cancellationToken);
+            await WriteAsync(removed, "", cancellationToken);
+        }
+
+        if (!node.Current.Get(ControlFiles.NodeFile(host.Self, NodeFileNames.Leaving)).Value.IsEmpty)
+        {
+            await WriteOwnAsync(NodeFileNames.Leaving, "", cancellationToken);
+        }
+    }
+
+    /// <summary>Writes what the leader must know before the node is a member.</summary>
+    private async Task WriteCapabilitiesAsync(CancellationToken cancellationToken)
+    {
+        await WriteOwnAsync(StoreFormat.FileName, StoreFormat.Newest.ToString(CultureInfo.InvariantCulture), cancellationToken);
+        if (services.Options.InMemory)
+        {
+            await WriteOwnAsync(NodeFileNames.InMemory, "true", cancellationToken);
+        }
+    }
 
     private Task WriteOwnAsync(string name, string text, CancellationToken cancellationToken) =>
         WriteAsync(ControlFiles.NodeFile(host.Self, name), text, cancellationToken);

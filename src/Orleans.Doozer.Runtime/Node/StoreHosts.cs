@@ -25,6 +25,11 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     // therefore finds its stores open and registered.
     private const int OpenStage =
         (ServiceLifecycleStage.RuntimeGrainServices + ServiceLifecycleStage.AfterRuntimeGrainServices) / 2;
+    // Stages stop in reverse order. The handover comes first, because the later steps depend on whether a quorum remains.
+    private const int HandoverStage = ServiceLifecycleStage.Active + 3;
+
+    private static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(15);
+
     private readonly Dictionary<string, StoreHost> _hosts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoreNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoreInspector> _inspectors = new(StringComparer.Ordinal);
@@ -104,6 +109,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         lifecycle.Subscribe(nameof(StoreHosts), OpenStage, OpenAsync, _ => DisposeAsync().AsTask());
         lifecycle.Subscribe(nameof(NodeAgent), ServiceLifecycleStage.Active, StartAgentsAsync, StopAgentsAsync);
+        lifecycle.Subscribe(nameof(StoreDeparture), HandoverStage, _ => Task.CompletedTask, HandOverAsync);
     }
 
     public async ValueTask DisposeAsync()
@@ -243,6 +249,13 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
         _agents.ForEach(agent => agent.Start());
         await Task.WhenAll(_joining.Select(agent => agent.AwaitVoteAsync(cancellationToken)));
+    }
+
+    private async Task HandOverAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(HandoverTimeout);
+        await Task.WhenAll(_agents.Select(agent => agent.DepartAsync(timeout.Token)));
     }
 
     private async Task StopAgentsAsync(CancellationToken cancellationToken)

@@ -66,7 +66,8 @@ internal sealed class Rebalancing(World world)
             // A move is the only command of a node that compares several slots.
             if (outcome.Error == DoozerErrorCode.None
                 && CommandCodec.Decode(bytes, World.Newer)
-                    is { Request: null, Transaction: { If.Length: > 1, Then: [var write] } }
+                    is { Request: null, Transaction: { If: var conditions, Then: [var write] } }
+                && conditions.Count(condition => ModelTree.IsVote(condition.Path)) > 1
                 && ModelTree.IsVote(write.Path))
             {
                 SimFailure.Require(
