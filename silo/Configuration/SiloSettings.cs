@@ -138,7 +138,6 @@ internal sealed record SiloSettings(
         options.Times = Times;
         options.Zone = Zone;
         options.RefuseOtherGrains = true;
-        options.NodeFiles[RegisterReconciler.AddressFile] = RegisterAddress;
     }
 
     /// <summary>

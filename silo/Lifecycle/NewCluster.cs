@@ -1,4 +1,3 @@
-using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
@@ -24,15 +23,4 @@ internal static class NewCluster
         CancellationToken cancellationToken) =>
         IdentityRules.AwaitsClaim(isNew, hasSource: settings is not { Attach.Count: 0, Boot: null })
             ? Task.Delay(IdentityMonitor.Interval * 2, time, cancellationToken) : Task.CompletedTask;
-
-    /// <summary>Determines the age of the cluster, or null if it is unknown.</summary>
-    /// <param name="store">The store, or null until it is open.</param>
-    /// <param name="isNew">Whether this process created the cluster or found no data.</param>
-    public static TimeSpan? AgeOf(StoreView? store, bool isNew, TimeProvider time) =>
-        store is not null && BootstrappedAt(store) is { } start ? time.GetUtcNow() - start : isNew ? TimeSpan.Zero : null;
-
-    // Bootstrap entries have no timestamp, but the first node writes this file once, right after them.
-    private static DateTimeOffset? BootstrappedAt(StoreView view) =>
-        ControlFiles.Voters(view) is [var first]
-            ? view.GetEntry(ControlFiles.NodeFile(first, NodeFileNames.Writable))?.Time : null;
 }

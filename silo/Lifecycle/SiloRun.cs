@@ -10,7 +10,6 @@ using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Viewer;
 using Orleans.Runtime.MembershipService;
 using Orleans.Serialization;
@@ -171,7 +170,6 @@ internal sealed class SiloRun(
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = ShutdownTimeout);
         builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
-            .AddIncomingGrainCallFilter<ShutdownDrain>()
             .AddDoozer(options =>
             {
                 settings.Apply(options);
@@ -195,15 +193,13 @@ internal sealed class SiloRun(
             CodecServices.Add(builder.Services);
         }
 
-        builder.Services.AddHostedService<RegisterReconciler>()
-            .AddHostedService(services => ActivatorUtilities.CreateInstance<SecurityMonitor>(services, settings.Node));
+        builder.Services.AddSingleton(settings.Node);
+        NodeAssembly.AddTo(builder.Services, store => NewCluster.WarningsOf(settings, store).Concat(lifecycle.AddressWarnings));
         if (names is not null)
         {
             builder.Services.AddSingleton(names).AddHostedService<NamePublisher>();
         }
 
-        builder.Services.AddSingleton<IResumeCheck>(new RegisterResumeCheck(register));
-        AddHostHooks(builder, register);
         builder.Services.AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
     }
@@ -230,27 +226,6 @@ internal sealed class SiloRun(
             _ => false,
         };
 
-    private void AddHostHooks(HostApplicationBuilder builder, RegisterNode register)
-    {
-        // Both 'doozer status' and the web UIs of other nodes query these hooks.
-        builder.Services.AddSingleton(services =>
-        {
-            // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
-            var stores = new Lazy<IStoreNodes>(services.GetRequiredService<IStoreNodes>);
-            return new HostHooks(
-                () => NodeNotices.Of(settings.Node, stores.Value.Get("default"))
-                    .Concat(NewCluster.WarningsOf(settings, stores.Value.Get("default")))
-                    .Concat(lifecycle.AddressWarnings),
-                () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
-            {
-                FindReplaced = async cancellationToken => (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced,
-                IsUnresponsive = register.IsUnresponsive,
-                GetRejectionReason = register.GetRejectionReason,
-                OtherClusterAt = register.OtherClusterAt,
-            };
-        });
-    }
-
     private RegisterNodeOptions CreateRegisterOptions(NodeIdentity identity, NodeJournal journal, NameService? names, bool isNew)
     {
         var options = new RegisterNodeOptions
@@ -266,7 +241,7 @@ internal sealed class SiloRun(
                 return identity.ClusterId!;
             },
             ClusterAge = () =>
-                NewCluster.AgeOf(_store is { HasJoined: true } store ? store.Current : null, isNew, TimeProvider.System),
+                ClusterAge.Of(_store is { HasJoined: true } store ? store.Current : null, isNew, TimeProvider.System),
             Identity = settings.ClusterIdentity,
             Storage = new RecordedVotes(journal),
             Discover = names is null ? null : cancellationToken => names.FindRegistersAsync(

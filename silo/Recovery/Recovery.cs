@@ -138,7 +138,7 @@ internal static class Recovery
     }
 
     private static string? RegisterOf(StoreView view, NodeId node) =>
-        ControlFiles.Text(view, ControlFiles.NodeFile(node, RegisterReconciler.AddressFile));
+        ControlFiles.Text(view, ControlFiles.NodeFile(node, NodeFileNames.Register));
 
     private static string DescribeRefusal(IdentityDecision decision, SiloSettings settings)
     {

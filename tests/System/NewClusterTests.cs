@@ -1,6 +1,3 @@
-extern alias doozerd;
-
-using doozerd::Doozer.Silo;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
@@ -25,7 +22,7 @@ public sealed class NewClusterTests
         time.Advance(TimeSpan.FromHours(hours ?? 0));
         var self = new NodeFacts(new(ClusterIncarnation.Parse("own"), 1, IsSoleAcceptor: true, HasQuorum: true), "db1:23046", [])
         {
-            Age = NewCluster.AgeOf(hours is null ? null : store.Current, isNew, time),
+            Age = Server.ClusterAge.Of(hours is null ? null : store.Current, isNew, time),
         };
 
         Assert.Equal(expected, IdentityRules.WhenClaimed(self,

@@ -7,10 +7,11 @@ namespace Orleans.Doozer.Hosting;
 
 /// <summary>
 /// Maintains the register's acceptor set in an application's own cluster: each active silo adds itself while there are too few
-/// acceptors. doozerd uses the voters of its store instead.
+/// acceptors. A cluster with a store uses its voters instead.
 /// </summary>
 internal sealed class AcceptorReconciler(
-    RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger)
+    RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger,
+    IMembershipRegister shared)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
@@ -77,6 +78,11 @@ internal sealed class AcceptorReconciler(
 
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
+        if (shared.FollowsStore)
+        {
+            return;
+        }
+
         var (self, wanted) = (new RegisterPeer(register.Self, register.Address), options.Value.Acceptors);
         var isSoleAcceptor = register.Acceptors is [var only] && only == self;
         if (register.Acceptors.Contains(self) && (!isSoleAcceptor || wanted == 1))
@@ -133,7 +139,14 @@ internal sealed class AcceptorReconciler(
         using var timeout = new CancellationTokenSource(LeaveTimeout, time);
         try
         {
-            await register.LeaveAsync(timeout.Token);
+            if (!shared.FollowsStore)
+            {
+                await register.LeaveAsync(timeout.Token);
+            }
+            else if (shared.Acceptors.Contains(shared.Self))
+            {
+                await register.UpdateAsync(state => AcceptorChanges.Drop(state, register.Self), timeout.Token);
+            }
         }
         catch (Exception exception) when (exception is RegisterUnavailableException or OperationCanceledException)
         {

@@ -8,9 +8,16 @@ public sealed class DoozerClusteringOptions : RegisterNodeOptions
     /// <summary>
     /// Gets or sets the maximum number of acceptors: 1, 3 or 5. The register has one acceptor until three silos exist, because
     /// two tolerate no failure. A starting silo becomes an acceptor if there are too few, or replaces one that lost its disk or
-    /// has been unresponsive for <see cref="ReplaceAfter"/>.
+    /// has been unresponsive for <see cref="ReplaceAfter"/>. With <c>AddDoozer</c>, the acceptors are the voters of the
+    /// default store instead, unless this property is set to another number.
     /// </summary>
-    public int Acceptors { get; set; } = 3;
+    public int Acceptors
+    {
+        get => ExplicitAcceptors ?? 3;
+        set => ExplicitAcceptors = value;
+    }
+
+    internal int? ExplicitAcceptors { get; set; }
 
     /// <summary>
     /// Gets or sets how long an acceptor must be unresponsive before it is replaced. The default is one minute. A silo that

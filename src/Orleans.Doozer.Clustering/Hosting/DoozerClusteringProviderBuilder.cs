@@ -44,7 +44,7 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
             options.AdvertisedAddress = advertise;
             options.Identity = identity;
             options.ClusterName = section.ClusterName ?? builder.Configuration["Orleans:ClusterId"] ?? options.ClusterName;
-            options.Acceptors = acceptors ?? options.Acceptors;
+            options.ExplicitAcceptors = acceptors ?? options.ExplicitAcceptors;
             options.CreateCluster = _ => Task.FromResult(NewClusterId());
             foreach (var address in attach)
             {

@@ -36,6 +36,9 @@ internal sealed class ClusterState
     /// <summary>Gets whether the nodes are silos of an application.</summary>
     internal bool IsEmbedded => Nodes.Any(node => node.Entry?.EmbeddedAs is not null);
 
+    /// <summary>Gets whether the leader moves the membership register, which older embedded silos do not support.</summary>
+    internal bool MovesRegister => Nodes.All(node => node.Entry?.HasRegister != false);
+
     /// <summary>Gets the revision of the node with the highest applied slot.</summary>
     internal long Revision { get; }
 

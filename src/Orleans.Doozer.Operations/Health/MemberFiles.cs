@@ -30,6 +30,9 @@ internal sealed record NodeEntry(string Id)
     /// </summary>
     internal string? EmbeddedAs { get; init; }
 
+    /// <summary>Gets whether the node has published the address of its membership register.</summary>
+    internal bool HasRegister { get; init; }
+
     /// <summary>Gets whether an operator demoted the node, so that it is never assigned a slot automatically.</summary>
     internal bool IsStandby { get; init; }
 
@@ -75,6 +78,7 @@ internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots,
                 NodeFileNames.Version => node with { Version = file.Text },
                 NodeFileNames.Zone => node with { Zone = file.Text },
                 NodeFileNames.Embedded => node with { EmbeddedAs = file.Text },
+                NodeFileNames.Register => node with { HasRegister = true },
                 NodeFileNames.Standby => node with { IsStandby = file.Text == "true", StandbyRevision = file.Revision },
                 _ => node,
             };

@@ -74,6 +74,12 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return acceptors.ToHashSet().SetEquals(state.Voters) ? null : $"the membership register is still stored on {hosts}";
         }
 
+        if (state.MovesRegister && state.Store == "default" && acceptors.Count - state.Voters.Count is 0 or 1
+            && !acceptors.ToHashSet().SetEquals(state.VoterNodes.Select(voter => voter.Entry?.EmbeddedAs ?? "")))
+        {
+            return "the membership register is still moving to the voters";
+        }
+
         int reachable = state.Nodes.Count(node => node.IsReachable && acceptors.Contains(node.Entry?.EmbeddedAs));
         int majority = (acceptors.Count / 2) + 1;
         return reachable > majority ? null : $"only {reachable} of the reachable silos store the membership register";

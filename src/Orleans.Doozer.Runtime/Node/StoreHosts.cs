@@ -52,6 +52,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly IResumeCheck? _resumeCheck;
     private readonly StoreBootstrap _bootstrap;
     private readonly MemoryBudget _memory;
+    private readonly IMembershipRegister? _register;
+    private RegisterReconciler? _reconciler;
 
     public StoreHosts(
         NodeIdentity identity,
@@ -69,7 +71,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         ILogger<StoreHosts> logger,
         ISiloList? silos = null,
         HostHooks? hooks = null,
-        IResumeCheck? resumeCheck = null)
+        IResumeCheck? resumeCheck = null,
+        IMembershipRegister? register = null)
     {
         _identity = identity;
         _journal = journal;
@@ -89,6 +92,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _silos = silos;
         _hooks = hooks;
         _resumeCheck = resumeCheck;
+        _register = register;
         _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
     }
 
@@ -116,6 +120,11 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         _metrics.ObserveStores(null);
         _metrics.Tokens = null;
+        if (Interlocked.Exchange(ref _reconciler, null) is { } reconciler)
+        {
+            await reconciler.DisposeAsync();
+        }
+
         foreach (var host in _hosts.Values)
         {
             _fault.Reported -= host.Stop;
@@ -158,6 +167,13 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
                 host.StartClock();
                 await agent.BootstrapAsync(cancellationToken);
             }
+        }
+
+        if (_register is not null)
+        {
+            var primary = _hosts.GetValueOrDefault("default") ?? _hosts[_hosts.Keys.Min(StringComparer.Ordinal)!];
+            _reconciler = new(primary, _register, _locator, _options, _logger);
+            _reconciler.Start();
         }
 
         _metrics.IsMissing = voter => voter != Self && (_locator.Find(voter.Value) is null || _hooks?.IsUnresponsive(voter) == true);
@@ -256,6 +272,10 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(HandoverTimeout);
         await Task.WhenAll(_agents.Select(agent => agent.DepartAsync(timeout.Token)));
+        if (_reconciler is { } reconciler)
+        {
+            await reconciler.AwaitHandoverAsync(timeout.Token);
+        }
     }
 
     private async Task StopAgentsAsync(CancellationToken cancellationToken)

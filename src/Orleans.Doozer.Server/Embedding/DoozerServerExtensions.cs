@@ -6,10 +6,7 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Operations.Health;
-using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
 using Orleans.Doozer.Viewer.Health;
@@ -30,12 +27,11 @@ public static class DoozerServerExtensions
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedIdentityMonitor>());
-        services.AddHostedService<SecurityMonitor>();
-        services.TryAddSingleton(CreateHooks);
-        services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
+        NodeAssembly.AddTo(services, _ => []);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>
             {
+                store.NodeFiles[NodeFileNames.Embedded] = "";
                 if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo.Value.AdvertisedIPAddress) is { } address)
                 {
                     store.Address = address;
@@ -91,21 +87,5 @@ public static class DoozerServerExtensions
         store.SiloEndpoint ??= provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
         return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity);
-    }
-
-    private static HostHooks CreateHooks(IServiceProvider provider)
-    {
-        var settings = provider.GetRequiredService<NodeSettings>();
-        var register = provider.GetService<RegisterNode>();
-
-        // The register depends on the node's options, so its ID cannot be added while those are configured.
-        provider.GetRequiredService<IOptions<DoozerOptions>>().Value.NodeFiles[NodeFileNames.Embedded] =
-            register?.Self.Value ?? "";
-
-        // The stores depend on the hooks, so they are resolved lazily.
-        var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
-        return new(
-            () => NodeNotices.Of(settings, stores.Value.Get(settings.Stores[0])),
-            () => register?.Acceptors.Select(acceptor => acceptor.Node.Value) ?? []);
     }
 }

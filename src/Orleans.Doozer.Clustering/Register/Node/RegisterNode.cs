@@ -66,6 +66,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>Gets the register's acceptors as this node knows them.</summary>
     public IReadOnlyList<RegisterPeer> Acceptors => _peers.Acceptors;
 
+    internal RegisterNodeOptions Options => _options;
+
     /// <summary>Gets a task that completes with the reason when an identity rule stops this node.</summary>
     internal Task<RegisterConfigurationException> Stopped => _monitor.Stopped;
 
