@@ -138,12 +138,16 @@ internal static class IdentityRules
         // The state may predate the row. A row of another cluster means that two stores have met.
         (null, _) when self.HasState => StoreStep.Register,
         ({ } found, _) when self.HasState => found.ClusterId == self.ClusterId ? StoreStep.Open : StoreStep.Refuse,
-        _ when row is { IsInMemory: false } || row?.BootstrapNode == self.Node || self.MustJoin => StoreStep.Open,
+        ({ IsInMemory: false } found, _) when found.BootstrapNode.Value != self.Abandoned => StoreStep.Open,
+        _ when row?.BootstrapNode == self.Node || self.MustJoin => StoreStep.Open,
 
         // A row can outlive an in-memory store, and a store can predate its row, so only the other silos know.
         (_, null) => StoreStep.AskOthers,
         (_, { HasStore: true }) => StoreStep.Open,
         (_, { IsAnySilent: true } or { IsBootstrapNodeAlive: true }) when others.Silence <= SilenceTimeout => StoreStep.Wait,
+
+        // A canary that created the store alone would take the only copy with it, and leave the row behind.
+        (null, _) when others.ListedBy < self.RequiredSilos => StoreStep.Open,
         _ => StoreStep.Bootstrap,
     };
 

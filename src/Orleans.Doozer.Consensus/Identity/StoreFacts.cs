@@ -9,6 +9,12 @@ internal sealed record StoreFacts(NodeId Node, string? ClusterId, bool HasState,
 {
     /// <summary>Gets whether the silo has opened another store since it started, and so belongs to that store's cluster.</summary>
     public bool HasOpenedStore { get; init; }
+
+    /// <summary>Gets how many silos must list a new store before this one creates it beside silos that do not.</summary>
+    public int RequiredSilos { get; init; }
+
+    /// <summary>Gets the bootstrap node whose store the operator has given up, if any.</summary>
+    public string? Abandoned { get; init; }
 }
 
 /// <summary>A store's row in Orleans' membership table.</summary>
@@ -30,7 +36,11 @@ internal sealed record RowDecision(StoreStep Step, string? ClusterId = null);
 /// <param name="IsAnySilent">Whether one of them did not answer. It may have the store on its disk.</param>
 /// <param name="IsBootstrapNodeAlive">Whether a row exists and its node is not declared dead. It may still be starting.</param>
 /// <param name="Silence">The time since the first question, or since the latest heartbeat of a silent silo.</param>
-internal sealed record StoreSurvey(bool HasStore, bool IsAnySilent, bool IsBootstrapNodeAlive, TimeSpan Silence);
+internal sealed record StoreSurvey(bool HasStore, bool IsAnySilent, bool IsBootstrapNodeAlive, TimeSpan Silence)
+{
+    /// <summary>Gets the number of silos that list the store, including this one; null if all do.</summary>
+    public int? ListedBy { get; init; }
+}
 
 /// <summary>The next step of a silo that opens a store.</summary>
 internal enum StoreStep

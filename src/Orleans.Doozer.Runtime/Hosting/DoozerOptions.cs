@@ -30,6 +30,10 @@ public sealed class DoozerOptions
     /// of several stores are spread over the silos while all silos have the same list.</summary>
     public IList<string> Stores { get; } = ["default"];
 
+    /// <summary>Gets the stores to create again, empty, because all their copies are permanently lost. Each name maps to the ID
+    /// of the node that created the lost store, which the log reports. An entry takes effect only once.</summary>
+    public IDictionary<string, string> AbandonedStores { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
     /// <summary>Gets or sets the address that the node publishes in <c>/ctl/node/ID/addr</c>: its TCP endpoint, if it has one. It
     /// must be unique, because a node with the address of an unresponsive voter takes over that vote. The default is the silo's
     /// endpoint.</summary>

@@ -44,6 +44,9 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
     public bool IsBootstrapped => node.Current.Revision.Value >= BootstrapCommands().Count;
 
+    /// <summary>Gets the handler for a store that this node has no state of, if it may create one.</summary>
+    public MissingStore? Missing { get; init; }
+
     private string Address => services.Options.Address;
 
     /// <summary>Writes the first entries of a store that this node bootstraps. No other write can precede the last of them, so
@@ -61,7 +64,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await WriteCapabilitiesAsync(cancellationToken);
     }
 
-    public void Start() => _loop = Task.Run(RunAsync);
+    public void Start() => _loop = Task.WhenAll(Task.Run(RunAsync), Task.Run(HandleMissingAsync));
 
     /// <summary>
     /// Delays the startup of a node without data until it has a vote, if one is available. A rolling update stops the next node
@@ -143,6 +146,16 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         .. ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version),
         ControlFiles.VersionConfiguration(),
     ];
+
+    private async Task HandleMissingAsync()
+    {
+        var handling = Missing?.RunAsync(BootstrapCommands(), _stop.Token) ?? Task.CompletedTask;
+        await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (handling.Exception?.InnerException is { } failure)
+        {
+            host.Fault(failure);
+        }
+    }
 
     private async Task RunAsync()
     {
@@ -226,6 +239,12 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         if (host.Machine is null)
         {
             RequestState();
+            if (Missing is { HasNoRow: true })
+            {
+                // A silo that does not list the store logs an error for each request.
+                await Task.WhenAny(host.NextApplied, Task.Delay(10 * Interval, services.Time, cancellationToken));
+            }
+
             return;
         }
 

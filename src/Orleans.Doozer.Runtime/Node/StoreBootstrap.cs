@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
@@ -22,14 +23,22 @@ internal sealed class StoreBootstrap(
     // This type is internal to Orleans, so it is matched by name.
     private const string DevelopmentTableType = "SystemTargetBasedMembershipTable";
 
+    private const string NewcomerRecord = "newcomer";
+    private const int InitialSilos = 3;
+
+    private readonly bool _isFirstStart = identity.ClusterId is null;
     private bool _hasOpenedStore;
 
     private enum Answer
     {
+        NotListed,
         HasNone,
         HasStore,
         Silent,
     }
+
+    /// <summary>Gets the records in which a new silo notes its stores, so that a restart does not let it create them.</summary>
+    public INodeRecords? Records { get; init; }
 
     /// <summary>Finds or inserts the row of a store, waiting for as long as the table is unavailable.</summary>
     /// <param name="store">The store.</param>
@@ -43,10 +52,18 @@ internal sealed class StoreBootstrap(
     {
         var silentSince = time.GetTimestamp();
         var lastHeartbeat = DateTime.MinValue;
+        var isNewcomer = false;
         for (; ; await Task.Delay(RetryDelay, time, cancellationToken))
         {
             var rows = await ReadAsync(store, cancellationToken);
+            if (StoreRows.IsAbandoned(rows, store, identity.Self))
+            {
+                throw new JournalException($"This node cannot open the store '{store}', because its copy was abandoned and the "
+                    + "store was created again. Start this node with an empty data directory.");
+            }
+
             var row = StoreRows.Find(rows, store);
+            isNewcomer = row is null && !options.InMemory && HasJoinedWith(store) && StoreRows.FindAll(rows).Count > 0;
             var step = IdentityRules.OpenStore(OwnFacts(), row);
             if (step == StoreStep.AskOthers)
             {
@@ -66,6 +83,13 @@ internal sealed class StoreBootstrap(
 
             if (step == StoreStep.Open)
             {
+                if (row is null && isNewcomer && _isFirstStart && Records is { } records
+                    && records.GetRecord(NewcomerRecord) is null)
+                {
+                    var stores = Encoding.UTF8.GetBytes(string.Join('/', options.Stores));
+                    await records.PutRecordAsync(NewcomerRecord, stores, cancellationToken);
+                }
+
                 ReportSplit(rows);
                 _hasOpenedStore = true;
                 return row;
@@ -75,12 +99,14 @@ internal sealed class StoreBootstrap(
         StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, MustJoin: options.Join && !isBootstrapNode)
         {
             HasOpenedStore = _hasOpenedStore,
+            RequiredSilos = isNewcomer ? options.FirstVoters ?? InitialSilos : 0,
+            Abandoned = options.AbandonedStores.TryGetValue(store, out var lost) ? lost : null,
         };
 
         async Task<(StoreStep Step, StoreRow? Row)> CreateRowAsync(MembershipTableData rows, StoreRow? replaced, NodeId node)
         {
             var existing = StoreRows.FindAll(rows);
-            var decision = IdentityRules.DecideRow(OwnFacts(), replaced, existing);
+            var decision = IdentityRules.DecideRow(OwnFacts(), replaced is { IsInMemory: true } ? replaced : null, existing);
             if (decision.Step != StoreStep.Bootstrap)
             {
                 return (decision.Step, existing.LastOrDefault());
@@ -101,8 +127,12 @@ internal sealed class StoreBootstrap(
                 (lastHeartbeat, silentSince) = (heartbeat, time.GetTimestamp());
             }
 
-            var isAlive = found is not null && !HasDied(rows, found.BootstrapNode);
-            return new(answers.ContainsValue(Answer.HasStore), silent.Count > 0, isAlive, time.GetElapsedTime(silentSince));
+            var listedBy = 1 + answers.Count(peer => peer.Value == Answer.HasNone);
+            var isAlive = found is { IsInMemory: true } && !HasDied(rows, found.BootstrapNode);
+            return new(answers.ContainsValue(Answer.HasStore), silent.Count > 0, isAlive, time.GetElapsedTime(silentSince))
+            {
+                ListedBy = answers.ContainsValue(Answer.NotListed) ? listedBy : null,
+            };
         }
     }
 
@@ -134,6 +164,9 @@ internal sealed class StoreBootstrap(
     // Only the Dead status counts. A starting silo does not respond until it is active, and is briefly missing from the table.
     private static bool HasDied(MembershipTableData rows, NodeId node) =>
         rows.Members.Any(row => row.Item1.SiloName == node.Value && row.Item1.Status == SiloStatus.Dead);
+
+    private bool HasJoinedWith(string store) =>
+        _isFirstStart || Encoding.UTF8.GetString(Records?.GetRecord(NewcomerRecord) ?? []).Split('/').Contains(store);
 
     private async Task<MembershipTableData> ReadAsync(string store, CancellationToken cancellationToken)
     {
@@ -215,7 +248,7 @@ internal sealed class StoreBootstrap(
         {
             // The silo does not host this store, or hosts no store at all.
             StoreLogMessages.HasNoStore(logger, store, node, exception.Message);
-            return Answer.HasNone;
+            return Answer.NotListed;
         }
     }
 }

@@ -93,7 +93,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _hooks = hooks;
         _resumeCheck = resumeCheck;
         _register = register;
-        _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger);
+        _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger) { Records = journal };
     }
 
     public NodeId Self => _identity.Self;
@@ -154,7 +154,8 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             _inspectors.Add(store, new StoreInspector(host, node, services, _hooks));
             host.Start();
             _connections.Closed += new LeaderFailureDetector(host, services).Probe;
-            var agent = new NodeAgent(host, node, services);
+            var mayCreate = host.Machine is null && !_options.Join && !_options.InMemory;
+            var agent = new NodeAgent(host, node, services) { Missing = mayCreate ? new(host, services, _bootstrap, _journal) : null };
             _agents.Add(agent);
             if (host.Machine is null)
             {

@@ -23,6 +23,12 @@ internal static class StoreRows
     /// <summary>Returns the newest row of each store, in the order of their insertion.</summary>
     public static List<StoreRow> FindAll(MembershipTableData table) => [.. CurrentEntries(table).Reverse().Select(Parse)];
 
+    /// <summary>Determines whether a node created a store on its disk that was abandoned and created again.</summary>
+    public static bool IsAbandoned(MembershipTableData table, string store, NodeId node) =>
+        Entries(table).Where(entry => entry.SiloName == NamePrefix + store)
+            .OrderByDescending(entry => entry.SiloAddress.Generation).Skip(1).Select(Parse)
+            .Any(row => row.BootstrapNode == node && !row.IsInMemory);
+
     /// <summary>Creates the entry to insert.</summary>
     public static MembershipEntry Encode(MembershipTableData table, string store, StoreRow row) => new()
     {

@@ -90,6 +90,37 @@ public sealed class StoreBootstrapTests
         Assert.Equal(node.Self, (await DecideAsync(node))!.BootstrapNode);
     }
 
+    [Fact]
+    public async Task Decide_NewSiloListsANewStore_CreatesItOnlyWhenThreeSilosListIt()
+    {
+        await BootstrapAsync(Node());
+        _active["OLD"] = null;
+        _active["SECOND"] = false;
+        var canary = Node();
+        Assert.Null(await DecideAsync(canary, "new"));
+
+        _active["THIRD"] = false;
+
+        Assert.Equal(canary.Self, (await DecideAsync(canary, "new"))!.BootstrapNode);
+    }
+
+    [Fact]
+    public async Task Decide_StoreIsAbandoned_IsCreatedOnceUnlessASiloHasItAndItsCreatorIsRefused()
+    {
+        var canary = Node();
+        var lost = await BootstrapAsync(canary);
+        var options = new DoozerOptions { AbandonedStores = { ["default"] = canary.Self.Value } };
+        _active["OTHER"] = true;
+        Assert.Equal(lost, await DecideAsync(Node(), options: options));
+
+        _active["OTHER"] = false;
+        var node = Node();
+
+        Assert.Equal(lost with { BootstrapNode = node.Self }, await DecideAsync(node, options: options));
+        Assert.Equal(node.Self, (await DecideAsync(Node(), options: options))!.BootstrapNode);
+        await Assert.ThrowsAsync<JournalException>(() => DecideAsync(canary, hasState: true));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
