@@ -23,6 +23,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     private long _sinceMs;
     private long _plannedMs;
     private long _nowMs;
+    private (Revision Revision, IReadOnlyList<NodeId> Members)? _settled;
     private long _intervalMs = IntervalMs;
 
     /// <summary>Starts a leadership term. The silence of a node that has not replied yet is measured from now.</summary>
@@ -32,6 +33,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         _demoted.Clear();
         _badDiskMs.Clear();
         _newestMark = 0;
+        _settled = null;
         _sinceMs = _plannedMs = nowMs;
     }
 
@@ -90,6 +92,12 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     public List<Command> Plan(StoreView view, NodeId self, long nowMs)
     {
         (_plannedMs, Successor) = (nowMs, NodeId.None);
+        if (_settled is { } settled && settled.Revision == view.Revision && AreSteady(settled.Members, self, nowMs))
+        {
+            return [];
+        }
+
+        _settled = null;
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
         var isBootstrapping = voters.Count == 1 && options.InitialCount > 1 && nowMs - _sinceMs < options.InitialWaitMs;
@@ -149,8 +157,19 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             Successor = answering.Find(voter => voter != self && IsSteady(voter, options.SteadyMs, nowMs));
         }
 
+        // Without a running timeout, the plan stays empty until the store changes or a member falters.
+        if (isIdle && !isBootstrapping && _badDiskMs.Count == 0 && _demoted.Count == 0 && voters.All(registered.Contains)
+            && AreSteady(registered, self, nowMs)
+            && !registered.Any(node => PlacementFiles.HasDeparted(view, node) || Departures.IsLeaving(view, node)))
+        {
+            _settled = (view.Revision, registered);
+        }
+
         return writes;
     }
+
+    private bool AreSteady(IReadOnlyList<NodeId> members, NodeId self, long nowMs) =>
+        members.All(node => node == self || (IsAnswering(node, nowMs) && IsSteady(node, options.SuccessorSteadyMs, nowMs)));
 
     private bool ShouldLoseVote(StoreView view, NodeId voter, IReadOnlyList<NodeId> registered, long nowMs) =>
         IsSilent(voter, options.SilenceMs, nowMs) || IsReplaced(view, voter, registered, nowMs) || HasDiskTimedOut(voter, nowMs);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime;
@@ -27,7 +28,7 @@ internal sealed class MemoryBudget
     private readonly DoozerOptions _options;
     private readonly DoozerOptions _defaults = new();
     private readonly int _stores;
-    private volatile Func<StateMachine?>[] _machines = [];
+    private Func<StateMachine?>[] _machines = [];
 
     /// <summary>Creates the budget of a heap of <paramref name="memory"/> bytes, by default this process's.</summary>
     public MemoryBudget(DoozerOptions options, long? memory = null)
@@ -144,7 +145,8 @@ internal sealed class MemoryBudget
     public MemoryAccount CreateTokenAccount() => new(PendingBytes / 4, PendingWrites);
 
     /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>. Stores open one at a time.</summary>
-    public void Track(Func<StateMachine?> machine) => _machines = [.. _machines, machine];
+    public void Track(Func<StateMachine?> machine) =>
+        ImmutableInterlocked.Update(ref _machines, machines => [.. machines, machine]);
 
     /// <summary>Sets the limits of one store's replica, on a disk of the given size.</summary>
     public ReplicaOptions Limit(ReplicaOptions replica, long diskBytes)

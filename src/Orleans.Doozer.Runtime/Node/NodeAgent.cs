@@ -38,6 +38,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private bool _hasProblem;
     private bool _hasPublishedProblem;
     private bool _isFull;
+    private bool _isIdle;
     private string _disk = "ok";
     private long _diskSince;
 
@@ -64,7 +65,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await WriteCapabilitiesAsync(cancellationToken);
     }
 
-    public void Start() => _loop = Task.WhenAll(Task.Run(RunAsync), Task.Run(HandleMissingAsync));
+    public void Start(DiskMonitor disk) => _loop = Task.WhenAll(Task.Run(() => RunAsync(disk)), Task.Run(HandleMissingAsync));
 
     /// <summary>
     /// Delays the startup of a node without data until it has a vote, if one is available. A rolling update stops the next node
@@ -157,9 +158,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(DiskMonitor disk)
     {
-        using var timer = new PeriodicTimer(Interval, services.Time);
         try
         {
             if (host.Machine is null)
@@ -167,16 +167,33 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
                 await FetchFirstStateAsync();
             }
 
-            do
+            while (true)
             {
+                var applied = host.NextApplied;
+                var leader = host.Leader;
+                var status = host.Status;
+                _isIdle = false;
                 await TryStepAsync();
+
+                // The delay also limits the steps of a busy store.
+                await Task.Delay(Interval, services.Time, _stop.Token);
+                if (_isIdle && ReferenceEquals(status, host.Status))
+                {
+                    await WaitForChangeAsync(applied, disk.NextProblem, leader);
+                }
             }
-            while (await timer.WaitForNextTickAsync(_stop.Token));
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
             // The node is stopping.
         }
+    }
+
+    private async Task WaitForChangeAsync(Task applied, Task diskProblem, LeaderView leader)
+    {
+        using var changed = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, leader.Changed);
+        await Task.WhenAny(applied, diskProblem, Task.Delay(Timeout.Infinite, changed.Token));
+        _stop.Token.ThrowIfCancellationRequested();
     }
 
     /// <summary>Requests the state and waits at most one interval for it, so that a new node registers without delay.</summary>
@@ -276,6 +293,8 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await RegisterAsync(status.IsVoter, cancellationToken);
         _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
+        _isIdle = services.Options.Pulse == TimeSpan.Zero && _disk == "ok" && !ControlFiles.IsDiskBad(node.Current, host.Self)
+            && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
     }
 
     private async Task TryTransferVoteAsync(CancellationToken cancellationToken)

@@ -27,6 +27,8 @@ internal sealed class StoreBootstrap(
     private const int InitialSilos = 3;
 
     private readonly bool _isFirstStart = identity.ClusterId is null;
+    private Task _previous = Task.CompletedTask;
+    private MembershipTableData? _lastRows;
     private bool _hasOpenedStore;
 
     private enum Answer
@@ -48,6 +50,22 @@ internal sealed class StoreBootstrap(
     /// <returns>The row, or null if there is none yet and this node joins.</returns>
     /// <exception cref="JournalException">This node's data belongs to another cluster.</exception>
     public async Task<StoreRow?> DecideAsync(
+        string store, bool hasState, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        // Each decision depends on the earlier ones, so stores that open concurrently take turns.
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _previous, done.Task);
+        try
+        {
+            return await DecideInTurnAsync(store, hasState, isBootstrapNode, cancellationToken);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private async Task<StoreRow?> DecideInTurnAsync(
         string store, bool hasState, bool isBootstrapNode, CancellationToken cancellationToken)
     {
         var silentSince = time.GetTimestamp();
@@ -170,11 +188,19 @@ internal sealed class StoreBootstrap(
 
     private async Task<MembershipTableData> ReadAsync(string store, CancellationToken cancellationToken)
     {
+        // The row of a store on disk is permanent, so one read serves all such stores.
+        if (_lastRows is { } known && StoreRows.Find(known, store) is { IsInMemory: false }
+            && !options.AbandonedStores.ContainsKey(store))
+        {
+            return known;
+        }
+
         while (true)
         {
             try
             {
-                return await table.ReadAllAsync(cancellationToken);
+                _lastRows = await table.ReadAllAsync(cancellationToken);
+                return _lastRows;
             }
             catch (Exception exception) when (exception is not OperationCanceledException)
             {

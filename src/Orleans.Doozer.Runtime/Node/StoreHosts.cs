@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -28,13 +29,14 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     // Stages stop in reverse order. The handover comes first, because the later steps depend on whether a quorum remains.
     private const int HandoverStage = ServiceLifecycleStage.Active + 3;
 
+    private const int ConcurrentOpens = 8;
     private static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly Dictionary<string, StoreHost> _hosts = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, StoreNode> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, StoreInspector> _inspectors = new(StringComparer.Ordinal);
-    private readonly List<NodeAgent> _agents = [];
-    private readonly List<NodeAgent> _joining = [];
+    private readonly ConcurrentDictionary<string, StoreHost> _hosts = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, StoreNode> _nodes = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, StoreInspector> _inspectors = new(StringComparer.Ordinal);
+    private readonly ConcurrentBag<NodeAgent> _agents = [];
+    private readonly ConcurrentBag<NodeAgent> _joining = [];
     private readonly NodeIdentity _identity;
     private readonly NodeJournal _journal;
     private readonly IGrainFactory _grains;
@@ -54,6 +56,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private readonly MemoryBudget _memory;
     private readonly IMembershipRegister? _register;
     private RegisterReconciler? _reconciler;
+    private DiskMonitor? _disk;
 
     public StoreHosts(
         NodeIdentity identity,
@@ -120,6 +123,7 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         _metrics.ObserveStores(null);
         _metrics.Tokens = null;
+        _disk?.Dispose();
         if (Interlocked.Exchange(ref _reconciler, null) is { } reconciler)
         {
             await reconciler.DisposeAsync();
@@ -137,39 +141,14 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         var isBootstrapNode = await _journal.BootstrapAsync(join: true, cancellationToken);
-        foreach (var store in _options.Stores.Distinct(StringComparer.Ordinal))
-        {
-            var services = new StoreHostServices(
-                _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
-            {
-                Memory = _memory,
-                ResumeCheck = _resumeCheck,
-                Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
-            };
-            var (host, bootstraps) = await OpenWithinMemoryAsync(store, services, isBootstrapNode, cancellationToken);
-            var node = new StoreNode(host, services, _audit);
-            _hosts.Add(store, host);
-            _fault.Reported += host.Stop;
-            _nodes.Add(store, node);
-            _inspectors.Add(store, new StoreInspector(host, node, services, _hooks));
-            host.Start();
-            _connections.Closed += new LeaderFailureDetector(host, services).Probe;
-            var mayCreate = host.Machine is null && !_options.Join && !_options.InMemory;
-            var agent = new NodeAgent(host, node, services) { Missing = mayCreate ? new(host, services, _bootstrap, _journal) : null };
-            _agents.Add(agent);
-            if (host.Machine is null)
-            {
-                _joining.Add(agent);
-            }
+        var stores = _options.Stores.Distinct(StringComparer.Ordinal).ToList();
 
-            if (bootstraps && !agent.IsBootstrapped)
-            {
-                // This node is the only voter, so it can elect itself before the silo is active.
-                host.StartClock();
-                await agent.BootstrapAsync(cancellationToken);
-            }
-        }
-
+        // The first store determines the cluster of the others.
+        await AddStoreAsync(stores[0], isBootstrapNode, cancellationToken);
+        await Parallel.ForEachAsync(
+            stores.Skip(1),
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOpens, CancellationToken = cancellationToken },
+            (store, token) => new(AddStoreAsync(store, isBootstrapNode, token)));
         if (_register is not null)
         {
             var primary = _hosts.GetValueOrDefault("default") ?? _hosts[_hosts.Keys.Min(StringComparer.Ordinal)!];
@@ -181,6 +160,42 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
         _metrics.HealthOf = store => GetInspector(store).Health;
         _metrics.ObserveStores(() => _nodes.Values.Select(node => node.Status));
         _metrics.Tokens = () => _nodes.Values.Where(node => node.HasJoined).SelectMany(node => TokenUsage.List(node.Current));
+    }
+
+    private async Task AddStoreAsync(string store, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        var services = new StoreHostServices(
+            _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
+        {
+            Memory = _memory,
+            ResumeCheck = _resumeCheck,
+            Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
+        };
+        var (host, bootstraps) = await OpenWithinMemoryAsync(store, services, isBootstrapNode, cancellationToken);
+        var node = new StoreNode(host, services, _audit);
+        _hosts[store] = host;
+        _fault.Reported += host.Stop;
+        _nodes[store] = node;
+        _inspectors[store] = new StoreInspector(host, node, services, _hooks);
+        host.Start();
+        _connections.Closed += new LeaderFailureDetector(host, services).Probe;
+        var mayCreate = host.Machine is null && !_options.Join && !_options.InMemory;
+        var agent = new NodeAgent(host, node, services)
+        {
+            Missing = mayCreate ? new(host, services, _bootstrap, _journal) : null,
+        };
+        _agents.Add(agent);
+        if (host.Machine is null)
+        {
+            _joining.Add(agent);
+        }
+
+        if (bootstraps && !agent.IsBootstrapped)
+        {
+            // This node is the only voter, so it can elect itself before the silo is active.
+            host.StartClock();
+            await agent.BootstrapAsync(cancellationToken);
+        }
     }
 
     private async Task<(StoreHost Host, bool Bootstraps)> OpenWithinMemoryAsync(
@@ -264,7 +279,12 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
             host.StartClock();
         }
 
-        _agents.ForEach(agent => agent.Start());
+        _disk = new(_journal.Journal, _time);
+        foreach (var agent in _agents)
+        {
+            agent.Start(_disk);
+        }
+
         await Task.WhenAll(_joining.Select(agent => agent.AwaitVoteAsync(cancellationToken)));
     }
 

@@ -10,6 +10,10 @@ internal sealed partial class PlacementMonitor(string store, ClusterPlacement? p
     private long _checked = time.GetTimestamp();
     private string? _previous;
     private string? _logged;
+    private Revision _revision;
+
+    /// <summary>Determines whether further checks of a state would log nothing.</summary>
+    public bool IsDone(StoreView view) => placement is null || (_revision == view.Revision && _previous == _logged);
 
     /// <summary>Checks the store's state, unless it was checked recently.</summary>
     public void Check(StoreView view)
@@ -33,6 +37,7 @@ internal sealed partial class PlacementMonitor(string store, ClusterPlacement? p
         }
 
         _previous = pause;
+        _revision = view.Revision;
     }
 
     [LoggerMessage(40, LogLevel.Warning, "Store {Store}: rebalancing is paused: {Reason}")]
