@@ -16,23 +16,33 @@ internal sealed class MemberWait(ClusterSurvey survey, CliConsole console, TimeS
 
     /// <summary>Waits until the node has started or stopped voting, following the change at the given revision.</summary>
     /// <exception cref="CommandException">The wait timed out with the change still stored, or it was reverted.</exception>
-    internal async Task<ClusterState> UntilAsync(string id, bool votes, long revision, CancellationToken cancellationToken)
+    internal Task<ClusterState> UntilAsync(string id, bool votes, long revision, CancellationToken cancellationToken)
+    {
+        return UntilAsync(IsInForce, cancellationToken);
+
+        bool IsInForce(ClusterState state)
+        {
+            bool isUndone = state.SlotsRevision >= revision && state.Slots.Any(slot => slot.Holder == id) != votes;
+            if (isUndone)
+            {
+                throw new CommandException(votes
+                    ? $"node {state.Short(id)} lost its slot again before the change took effect; check 'doozer members'"
+                    : $"the cluster gave node {state.Short(id)} a slot again, because its version does not support the "
+                        + "'standby' file; stop the node first, then remove it");
+            }
+
+            return state.LeaderAnswers && state.Voters.Contains(id) == votes;
+        }
+    }
+
+    internal async Task<ClusterState> UntilAsync(Func<ClusterState, bool> isDone, CancellationToken cancellationToken)
     {
         try
         {
             while (true)
             {
                 ClusterState state = await survey.RefreshAsync(cancellationToken);
-                bool isUndone = state.SlotsRevision >= revision && state.Slots.Any(slot => slot.Holder == id) != votes;
-                if (isUndone)
-                {
-                    throw new CommandException(votes
-                        ? $"node {state.Short(id)} lost its slot again before the change took effect; check 'doozer members'"
-                        : $"the cluster gave node {state.Short(id)} a slot again, because its version does not support the "
-                            + "'standby' file; stop the node first, then remove it");
-                }
-
-                if (state.LeaderAnswers && state.Voters.Contains(id) == votes)
+                if (isDone(state))
                 {
                     return state;
                 }

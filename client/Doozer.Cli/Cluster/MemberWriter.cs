@@ -11,10 +11,7 @@ internal sealed class MemberWriter(Session session)
     /// <returns>The revision at which it received its slot.</returns>
     internal async Task<long> AddAsync(MemberChange change, CancellationToken cancellationToken)
     {
-        if (change.Node.Entry is { StandbyRevision: > 0 } entry)
-        {
-            await WriteAsync(Delete(NodeEntry.StandbyPath(entry.Id), entry.StandbyRevision), cancellationToken);
-        }
+        await ClearStandbyAsync(change.Node, cancellationToken);
 
         // Without the standby file, the cluster may promote the node automatically. It must not get a second slot.
         IReadOnlyList<VoteSlot> now = await ReadSlotsAsync(cancellationToken);
@@ -33,6 +30,14 @@ internal sealed class MemberWriter(Session session)
         {
             // The cluster may have just promoted the node.
             return HeldBy(change, await ReadSlotsAsync(cancellationToken))?.Revision ?? throw ConcurrentChange();
+        }
+    }
+
+    internal async Task ClearStandbyAsync(NodeState node, CancellationToken cancellationToken)
+    {
+        if (node.Entry is { StandbyRevision: > 0 } entry)
+        {
+            await WriteAsync(Delete(NodeEntry.StandbyPath(entry.Id), entry.StandbyRevision), cancellationToken);
         }
     }
 

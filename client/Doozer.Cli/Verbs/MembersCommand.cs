@@ -29,6 +29,7 @@ internal sealed class MembersCommand : Verb
         nodes' --voters option specifies, another voter is demoted; with --slot, the number
         of voters grows instead. 'remove' demotes a voter, and the cluster does not promote
         it again automatically; only 'add' does. Both wait until the change takes effect.
+        Without --store, 'remove' covers all stores and the membership register.
         <node> is the node's id, a prefix of its id, or its address.
 
         The command refuses a change that would leave no reachable quorum, and refuses to
@@ -60,28 +61,34 @@ internal sealed class MembersCommand : Verb
             return ExitCode.Success;
         }
 
-        MemberChange change = action == "add"
-            ? MemberChange.Add(state, nodeName, (int?)context.Get(Slot), context.Get(Force))
-            : MemberChange.Remove(state, nodeName, context.Get(Force));
+        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : WaitTimeout;
+        var removal = new NodeRemoval(survey, context.Console, StatusCommand.AnswerTimeout, timeout);
+        NodeState node = NodeFinder.Find(state, nodeName);
+        if (action == "remove")
+        {
+            ClusterState removed = await removal.RemoveAsync(state, node.Id, context.Get(Force), cancellationToken);
+            return Report("is no longer a voter; only 'doozer members add' gives its vote back", removed);
+        }
+
+        MemberChange change = MemberChange.Add(state, nodeName, (int?)context.Get(Slot), context.Get(Force));
         if (change.Warning is not null)
         {
             context.Console.WriteError($"Warning: {change.Warning}");
         }
 
-        bool votes = action == "add";
+        await removal.UndoAsync(state, node.Id, cancellationToken);
         using var session = new Session(survey.Reachable, context.Console);
-        var writer = new MemberWriter(session);
-        long revision = votes
-            ? await writer.AddAsync(change, cancellationToken)
-            : await writer.RemoveAsync(change, cancellationToken);
-        var wait = new MemberWait(
-            survey, context.Console, context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : WaitTimeout);
-        ClusterState after = await wait.UntilAsync(change.Node.Id, votes, revision, cancellationToken);
-        string outcome = change.Replaced is { } replaced ? $"is a voter now, in the place of node {state.Short(replaced)}"
-            : votes ? "is a voter now"
-            : "is no longer a voter; only 'doozer members add' gives its vote back";
-        context.Output.Write($"node {state.Short(change.Node.Id)} ({change.Node.Address}) {outcome}\n{after.Summary}\n");
-        return ExitCode.Success;
+        long revision = await new MemberWriter(session).AddAsync(change, cancellationToken);
+        var wait = new MemberWait(survey, context.Console, timeout);
+        ClusterState added = await wait.UntilAsync(node.Id, votes: true, revision, cancellationToken);
+        string place = change.Replaced is { } replaced ? $", in the place of node {state.Short(replaced)}" : "";
+        return Report($"is a voter now{place}", added);
+
+        int Report(string outcome, ClusterState after)
+        {
+            context.Output.Write($"node {state.Short(node.Id)} ({node.Address}) {outcome}\n{after.Summary}\n");
+            return ExitCode.Success;
+        }
     }
 
     private (string Action, string Who) Read(VerbContext context)

@@ -66,6 +66,7 @@ internal sealed class MemberStore : IAsyncDisposable
             {
                 DoozerVerb.Status => new Response { Value = ReportOf(id).ToByteString() },
                 DoozerVerb.Walk => Walk(request),
+                DoozerVerb.Nop => new Response { Rev = revision },
                 DoozerVerb.Set => Write(request, () => files[request.Path] = (request.Value.ToStringUtf8(), ++revision)),
                 DoozerVerb.Delete => Write(request, () => files.Remove(request.Path)),
                 _ => new Response { ErrCode = ServerError.UnknownVerb },
