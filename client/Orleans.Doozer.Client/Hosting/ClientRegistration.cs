@@ -39,6 +39,11 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public void AddTo(IServiceCollection services)
     {
         AddLog(services);
+        if (Uri is null)
+        {
+            RoutingSilo.AddTo(services);
+        }
+
         services.AddSingleton(this);
         services.TryAddSingleton<IDoozer>(provider => provider.GetRequiredService<ClientRegistration>().Create(provider));
         services.TryAddScoped(CreateForGrain);

@@ -121,9 +121,12 @@ internal sealed class ClusterFinder(
     }
 
     /// <summary>Asks all known addresses for the current acceptors. Answers from other clusters are ignored.</summary>
-    public async Task FindAcceptorsAsync(PeerErrors problems, CancellationToken cancellationToken)
+    public async Task FindAcceptorsAsync(PeerErrors problems, CancellationToken cancellationToken) =>
+        await AskForAcceptorsAsync(await FindAddressesAsync(problems, cancellationToken), problems, cancellationToken);
+
+    public async Task AskForAcceptorsAsync(IEnumerable<string> members, PeerErrors problems, CancellationToken cancellationToken)
     {
-        var addresses = (await FindAddressesAsync(problems, cancellationToken))
+        var addresses = members
             .Concat(peers.Acceptors.Select(peer => peer.Address))
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal);
         await Task.WhenAll(addresses.Select(async address =>

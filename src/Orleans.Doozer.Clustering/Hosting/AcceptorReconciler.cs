@@ -1,7 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Hosting;
 
@@ -11,7 +13,7 @@ namespace Orleans.Doozer.Hosting;
 /// </summary>
 internal sealed class AcceptorReconciler(
     RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger,
-    IMembershipRegister shared)
+    IMembershipRegister shared, IServiceProvider silo)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);
@@ -78,8 +80,9 @@ internal sealed class AcceptorReconciler(
 
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
-        if (shared.FollowsStore)
+        if (shared.FollowsStore || SiloRoles.IsRouting(silo))
         {
+            await FindMovedRegisterAsync(cancellationToken);
             return;
         }
 
@@ -110,6 +113,28 @@ internal sealed class AcceptorReconciler(
             {
                 logger.BecameAcceptor(after.Acceptors.Length);
             }
+        }
+    }
+
+    /// <summary>Asks the store for the register, in case all acceptors were replaced between two of this silo's reads.</summary>
+    private async Task FindMovedRegisterAsync(CancellationToken cancellationToken)
+    {
+        if (!register.Acceptors.Any(peer => register.IsUnresponsive(peer.Node)))
+        {
+            return;
+        }
+
+        try
+        {
+            var files = new WalkRequest(ControlPaths.NodeFile("*", NodeFileNames.Register), DoozerRead.Local, null, Limit: 0);
+            var store = silo.GetRequiredService<IGrainFactory>().GetGrain<IStoreGrain>("default");
+            var reply = await store.Walk(files, cancellationToken).WaitAsync(Interval, time, cancellationToken);
+            await register.FindAcceptorsAsync(reply.Entries.Select(file => file.Text), cancellationToken);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            logger.ReconcileFailed(exception.Message);
         }
     }
 

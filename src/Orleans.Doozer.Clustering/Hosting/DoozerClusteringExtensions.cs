@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Hosting;
 using Orleans.Doozer.Security;
 
@@ -44,6 +45,7 @@ public static class DoozerClusteringExtensions
     public static ISiloBuilder UseDoozerClustering(this ISiloBuilder builder, Action<DoozerClusteringOptions> configure)
     {
         builder.Services.Configure(configure);
+        builder.Services.AddOptions<DoozerClusteringOptions>().PostConfigure<IServiceProvider>(RestrictRoutingSilo);
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<IConfigurationValidator, DoozerClusteringValidator>();
         builder.Services.AddSingleton(services => new RegisterNode(
@@ -75,6 +77,22 @@ public static class DoozerClusteringExtensions
         builder.Services.Configure<DeploymentLoadPublisherOptions>(
             load => load.DeploymentLoadPublisherRefreshTime = TimeSpan.FromSeconds(30));
         return builder.AddTable(_ => table ?? new DoozerTableOptions());
+    }
+
+    private static void RestrictRoutingSilo(DoozerClusteringOptions options, IServiceProvider silo)
+    {
+        if (!SiloRoles.IsRouting(silo))
+        {
+            return;
+        }
+
+        options.CreateCluster = null;
+        var own = options.AdvertisedAddress ?? options.ListenEndpoint?.ToString();
+        if (options.Discover is null && options.Attach.All(address => address == own))
+        {
+            throw new OrleansConfigurationException("UseDoozerClustering: this silo calls AddDoozerClient() without "
+                + "AddDoozer(), so it cannot create a cluster. List the storage silos, or call AddDoozer().");
+        }
     }
 
     private static ISiloBuilder AddTable(this ISiloBuilder builder, Func<IServiceProvider, DoozerTableOptions> table)

@@ -36,6 +36,8 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<DoozerBackup>();
         services.AddSingleton<NodeLocator>();
+        services.AddSingleton<Metadata.IGrainPropertiesProvider, StorageSiloProperties>();
+        services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver, StoreGrainDirectory>();
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()
             .Configure<SiloConnections>((options, connections) => connections.Watch(options));

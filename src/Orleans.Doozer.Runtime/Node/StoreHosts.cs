@@ -103,6 +103,9 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     public string? ClusterId => _identity.ClusterId;
 
+    /// <summary>Gets how much of the shutdown's time the handover of votes has used.</summary>
+    public TimeSpan HandoverTime { get; private set; }
+
     public StoreHost GetHost(string store) => _hosts.TryGetValue(store, out var host) ? host : throw NoSuchStore(store);
 
     public IStoreNode Get(string store) => _nodes.TryGetValue(store, out var node) ? node : throw NoSuchStore(store);
@@ -292,11 +295,14 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(HandoverTimeout);
+        var started = TimeProvider.System.GetTimestamp();
         await Task.WhenAll(_agents.Select(agent => agent.DepartAsync(timeout.Token)));
         if (_reconciler is { } reconciler)
         {
             await reconciler.AwaitHandoverAsync(timeout.Token);
         }
+
+        HandoverTime = new(Math.Min(TimeProvider.System.GetElapsedTime(started).Ticks, HandoverTimeout.Ticks));
     }
 
     private async Task StopAgentsAsync(CancellationToken cancellationToken)

@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// Finds a node's silo: the active silo whose name is the node id, with the newest generation if an old process is still listed.
 /// Orleans' membership is only a hint about which nodes are reachable; it never decides a quorum.
 /// </summary>
-public sealed class NodeLocator(IClusterMembershipService membership, ILocalSiloDetails? local = null)
+public sealed class NodeLocator(
+    IClusterMembershipService membership, ILocalSiloDetails? local = null, IClusterManifestProvider? manifests = null)
 {
     private volatile SiloCache _cache = new(null, []);
 
@@ -48,13 +49,14 @@ public sealed class NodeLocator(IClusterMembershipService membership, ILocalSilo
         return cache.Silos.GetValueOrDefault(node);
     }
 
-    /// <summary>Lists the nodes that are currently active.</summary>
+    /// <summary>Lists the nodes that are currently active. A routing silo counts until its manifest has arrived.</summary>
     public IReadOnlyList<NodeId> ActiveNodes()
     {
         var nodes = new SortedSet<NodeId>();
         foreach (var member in membership.CurrentSnapshot.Members.Values)
         {
-            if (member.Status == SiloStatus.Active && NodeId.TryParse(member.Name, out var node))
+            if (member.Status == SiloStatus.Active && NodeId.TryParse(member.Name, out var node)
+                && !SiloRoles.IsRouting(manifests?.Current, member.SiloAddress))
             {
                 nodes.Add(node);
             }

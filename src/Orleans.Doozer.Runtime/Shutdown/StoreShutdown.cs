@@ -58,7 +58,7 @@ internal sealed partial class StoreShutdown(
         _isStopping = true;
         var started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(DrainTimeout);
+        timeout.CancelAfter(DrainTimeout - stores.HandoverTime);
         try
         {
             if (!(await SurveyAsync(timeout.Token)).MustDrain)
@@ -102,12 +102,16 @@ internal sealed partial class StoreShutdown(
             .WaitAsync(cancellationToken)).ToList();
         foreach (var member in membership.CurrentSnapshot.Members.Values)
         {
-            if (member.Status == SiloStatus.ShuttingDown
-                && NodeId.TryParse(member.Name, out var node)
-                && locator.Find(member.Name) is null)
+            // A routing silo may have any name.
+            _ = NodeId.TryParse(member.Name, out var node);
+            if (member.Status == SiloStatus.ShuttingDown && locator.Find(member.Name) is null)
             {
                 peers.RemoveAll(peer => peer.Node == node);
                 peers.Add(new(node, PeerPhase.ShuttingDown, LastSeen(node)?.HasGrains ?? true));
+            }
+            else if (member.Status == SiloStatus.Active && !active.Contains(node))
+            {
+                peers.Add(new(node, PeerPhase.Silent, HasGrains: true));
             }
         }
 

@@ -36,9 +36,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         }
         catch (ArgumentException exception)
         {
-            // Orleans knows only the grain types of the silos that it is connected to.
-            throw new DoozerException(
-                DoozerErrorCode.Other,
+            // Orleans knows only the grain types of the silos that it is connected to, and a storage silo may still be starting.
+            throw new NotSentException(
                 "no known silo hosts the store; wait until the application's host has started, "
                     + $"or {StoreMissingException.Remedy}",
                 exception);

@@ -224,6 +224,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     internal Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken) =>
         _finder.ProbeMembersAsync(cancellationToken);
 
+    /// <summary>Learns the current acceptors from the members at the given addresses.</summary>
+    internal Task FindAcceptorsAsync(IEnumerable<string> addresses, CancellationToken cancellationToken) =>
+        _finder.AskForAcceptorsAsync(addresses, new PeerErrors(), cancellationToken);
+
     /// <summary>Applies the identity rules once, at the addresses where no member of this cluster is connected.</summary>
     internal Task CheckIdentityAsync(CancellationToken cancellationToken) =>
         _monitor.CheckAsync(probesMembers: false, cancellationToken);

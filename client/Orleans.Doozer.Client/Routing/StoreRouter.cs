@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// The acceptor-quorum placement of a routing silo. It locates a grain on the node that its key names, and otherwise on a
+/// storage silo, preferably a voter. Orleans caches the result until that silo fails, and sends each call directly.
+/// </summary>
+internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
+{
+    private const string DefaultStore = "default";
+    private static readonly TimeSpan SurveyTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SurveyLifetime = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, (long At, Task<StorageSilo[]> Best)> _surveys = new(StringComparer.Ordinal);
+    private readonly uint _offset = (uint)Random.Shared.Next();
+
+    public async Task<GrainAddress?> Lookup(GrainId grainId) =>
+        new() { GrainId = grainId, SiloAddress = await LocateAsync(grainId).ConfigureAwait(false) };
+
+    public Task<GrainAddress?> Register(GrainAddress address) => Lookup(address.GrainId);
+
+    public Task Unregister(GrainAddress address) => Task.CompletedTask;
+
+    public Task UnregisterSilos(List<SiloAddress> siloAddresses) => Task.CompletedTask;
+
+    private async Task<SiloAddress> LocateAsync(GrainId grain)
+    {
+        var key = grain.Key.ToString() ?? "";
+        var silos = ListStorageSilos();
+        if (DirectoryGrainKeys.TryParse(key, out _, out var node, out _) || NodeGrainKeys.TryParse(key, out _, out node))
+        {
+            return silos.Where(silo => silo.Node == node).MaxBy(silo => silo.Address.Generation)?.Address
+                ?? throw new DoozerUnavailableException($"node {node} is not currently active in this cluster");
+        }
+
+        var store = grain.Type == SiloRoles.Store ? StoreGrainKeys.StoreOf(key) : DefaultStore;
+        var hosts = Array.FindAll(silos, silo => silo.Stores.Contains(store));
+
+        // An older silo lists no stores. If the store does not exist, any storage silo reports that.
+        var best = hosts.Length > 0 ? await FindBestAsync(store, hosts).ConfigureAwait(false) : silos;
+        if (best.Length == 0)
+        {
+            throw new DoozerUnavailableException("no storage silo is active; start the silos that call AddDoozer()");
+        }
+
+        // A client's channels lead to different silos, so that it can avoid one that has failed.
+        var channel = uint.TryParse(key.AsSpan(key.IndexOf('#') + 1), out var number) ? number : 0;
+        return best[(_offset + channel) % best.Length].Address;
+    }
+
+    private StorageSilo[] ListStorageSilos() =>
+    [
+        .. from silo in services.GetRequiredService<IClusterManifestProvider>().Current.Silos
+           let properties = silo.Value.Grains.GetValueOrDefault(SiloRoles.Store)?.Properties
+           where properties is not null
+           orderby silo.Key
+           select new StorageSilo(
+               silo.Key,
+               properties.GetValueOrDefault(SiloRoles.NodeProperty) ?? "",
+               properties.GetValueOrDefault(SiloRoles.StoresProperty)?.Split('/') ?? []),
+    ];
+
+    private Task<StorageSilo[]> FindBestAsync(string store, StorageSilo[] hosts)
+    {
+        if (!_surveys.TryGetValue(store, out var survey) || TimeProvider.System.GetElapsedTime(survey.At) > SurveyLifetime)
+        {
+            survey = (TimeProvider.System.GetTimestamp(), SurveyAsync(store, hosts));
+            _surveys[store] = survey;
+        }
+
+        return survey.Best;
+    }
+
+    /// <summary>Returns the voters that answer, or else the followers that do, or else all hosts.</summary>
+    private async Task<StorageSilo[]> SurveyAsync(string store, StorageSilo[] hosts)
+    {
+        var standings = await Task.WhenAll(hosts.Select(silo => QueryAsync(store, silo.Node))).ConfigureAwait(false);
+        return [.. hosts.Where((_, index) => standings[index] == standings.Max())];
+    }
+
+    private async Task<Standing> QueryAsync(string store, string node)
+    {
+        var id = GrainId.Create(SiloRoles.Directory, DirectoryGrainKeys.Create(store, node, ControlPaths.Voters));
+        var call = services.GetRequiredService<IGrainFactory>().GetGrain<IDirectoryGrain>(id).Walk(DoozerRead.Local, null);
+        call.Ignore();
+        await ((Task)call).WaitAsync(SurveyTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!call.IsCompletedSuccessfully || await call.ConfigureAwait(false) is not { Status.Error: DoozerErrorCode.None } slots)
+        {
+            return Standing.Unavailable;
+        }
+
+        return slots.Entries.Any(slot => slot.Text == node) ? Standing.Voter : Standing.Follower;
+    }
+
+    private enum Standing
+    {
+        Unavailable,
+        Follower,
+        Voter,
+    }
+
+    private sealed record StorageSilo(SiloAddress Address, string Node, string[] Stores);
+}
