@@ -1,6 +1,12 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Orleans.Doozer.SystemTests.Elastic;
 using Orleans.Doozer.SystemTests.Scripts;
+
+if (args is [ElasticSilo.Command, var settings])
+{
+    return await ElasticSilo.RunAsync(settings);
+}
 
 // An interrupted script must still clean up its processes and namespaces, even after a second interrupt.
 using var stop = new CancellationTokenSource();
