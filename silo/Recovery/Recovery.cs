@@ -137,8 +137,12 @@ internal static class Recovery
             new OtherNode(member.Node, member.Address, peers.Exists(peer => peer.Address == member.Register))));
     }
 
-    private static string? RegisterOf(StoreView view, NodeId node) =>
-        ControlFiles.Text(view, ControlFiles.NodeFile(node, NodeFileNames.Register));
+    /// <summary>Returns the register address of a doozerd node, or null for an embedded silo.</summary>
+    private static string? RegisterOf(StoreView view, NodeId node)
+    {
+        var isEmbedded = ControlFiles.Text(view, ControlFiles.NodeFile(node, NodeFileNames.Embedded)) is not null;
+        return isEmbedded ? null : ControlFiles.Text(view, ControlFiles.NodeFile(node, NodeFileNames.Register));
+    }
 
     private static string DescribeRefusal(IdentityDecision decision, SiloSettings settings)
     {

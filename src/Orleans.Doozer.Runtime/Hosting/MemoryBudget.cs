@@ -144,7 +144,7 @@ internal sealed class MemoryBudget
     /// <summary>Creates the part of <see cref="PendingWrites"/> for the writes that wait for one access token's limits.</summary>
     public MemoryAccount CreateTokenAccount() => new(PendingBytes / 4, PendingWrites);
 
-    /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>. Stores open one at a time.</summary>
+    /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>.</summary>
     public void Track(Func<StateMachine?> machine) =>
         ImmutableInterlocked.Update(ref _machines, machines => [.. machines, machine]);
 
