@@ -30,7 +30,8 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
 
     /// <summary>Gets why the job needs attention, as a predicate of the job, or null.</summary>
     public string? Problem => ExceededLimit is { } limit
-        ? $"is still running after its time limit of {limit}, in {owner}; 'doozer jobs cancel' stops it"
+        ? $"is still running after its time limit of {limit}, in {owner}; "
+            + "restart that process, or abandon the run with 'doozer jobs cancel --force'"
         : DescribeDelay() ?? DescribeFailures();
 
     public string Cron => state.Plan.Cron;

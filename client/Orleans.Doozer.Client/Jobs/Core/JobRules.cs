@@ -154,7 +154,10 @@ internal static class JobRules
 
         var started = FindStarted(state);
         var attempt = new JobAttempt(state.Turn!, started?.Began ?? now, now, started?.Owner ?? "", null);
-        return Complete(state, attempt.AsCanceled(request));
+        var canceled = attempt.AsCanceled(request);
+        return started is null
+            ? Complete(state, canceled)
+            : Complete(state, canceled with { Error = $"{canceled.Error}; its process did not confirm that it stopped" });
     }
 
     /// <summary>Pauses the job, so that it runs only on request.</summary>
