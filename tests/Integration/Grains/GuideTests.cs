@@ -97,7 +97,7 @@ public sealed class GuideTests
 
         public Task<PendingWrite> NextAsync() => _writes.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang);
 
-        public async Task WriteAsync(Revision token, IReadOnlyList<DoozerEvent> changes)
+        public async Task WriteAsync(Revision token, IReadOnlyList<DoozerEvent> changes, bool replace)
         {
             var accepted = new TaskCompletionSource<bool>();
             _writes.Writer.TryWrite(new(token, changes, () =>

@@ -55,7 +55,8 @@ public interface IExportGrain : IGrainWithStringKey
 // Your outside system. It must reject a token that is lower than the highest one it has seen.
 public interface IArchive
 {
-    Task WriteAsync(Revision token, IReadOnlyList<DoozerEvent> changes);
+    // With replace, the changes are all current files of the shop, and any other file was deleted.
+    Task WriteAsync(Revision token, IReadOnlyList<DoozerEvent> changes, bool replace);
 }
 
 [GenerateSerializer]
@@ -78,16 +79,16 @@ public sealed class ExportGrain(GrainDoozer doozer, IArchive archive) : Grain<Ex
         doozer.Watch(
             $"/orders/{shop}/**",
             State.Cursor,
-            onChanges: (changes, _) => ExportAsync(changes, changes[^1].Revision),
-            onReset: (all, _) => ExportAsync(all.Changes, all.Revision));
+            onChanges: (changes, _) => ExportAsync(changes, changes[^1].Revision, replace: false),
+            onReset: (all, _) => ExportAsync(all.Changes, all.Revision, replace: true));
     }
 
     public Task StartAsync() => Task.CompletedTask;
 
-    private async Task ExportAsync(IReadOnlyList<DoozerEvent> changes, Revision last)
+    private async Task ExportAsync(IReadOnlyList<DoozerEvent> changes, Revision last, bool replace)
     {
         _held.Lost.ThrowIfCancellationRequested();
-        await archive.WriteAsync(_held.Token, changes);
+        await archive.WriteAsync(_held.Token, changes, replace);
         State.Cursor = last.Next;
         await WriteStateAsync();
     }
