@@ -80,6 +80,10 @@ public sealed class ReleasedTests : IAsyncLifetime
         await using var doozer = DoozerClient.Connect(node.Uri);
         await doozer.SetAsync("/config/shop/Price", "7.50", Revision.Clobber);
         await doozer.SetAsync("/shop/stock/tea", "1", Revision.Clobber);
+
+        // The recorded data holds the lock "import". From 838bbce on, the names of the shop's lock and job start with "shop/".
+        await using var importing = await doozer.AcquireLockAsync("shop/import");
+        var job = commit is "ed083da" or "dc1c24c" ? "nightly-report" : "shop/report";
         var program = Directory.CreateDirectory(Path.Combine(_root, "shop")).FullName;
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(Programs.Shop)!))
         {
@@ -102,7 +106,7 @@ public sealed class ReleasedTests : IAsyncLifetime
             if (commit != "63f64b3")
             {
                 // The report is a scheduled job. In the first release it ran as soon as the shop was elected.
-                await Wait.UntilAsync(() => TriggerReportAsync(node), "the shop has registered its job");
+                await Wait.UntilAsync(() => TriggerReportAsync(node, job), "the shop has registered its job");
             }
 
             await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop writes its report");
@@ -117,8 +121,8 @@ public sealed class ReleasedTests : IAsyncLifetime
             $"The application of {commit} received unexpected responses from this node: {string.Join("; ", answers)}");
     }
 
-    private static async Task<bool> TriggerReportAsync(DoozerdProcess node) =>
-        (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", "nightly-report"], uri: node.Uri)).ExitCode == 0;
+    private static async Task<bool> TriggerReportAsync(DoozerdProcess node, string job) =>
+        (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", job], uri: node.Uri)).ExitCode == 0;
 
     /// <summary>Starts this build on the data of a released node that was killed. The settings come from the environment.</summary>
     private async Task<DoozerdProcess> StartAsync(string commit)
