@@ -103,10 +103,17 @@ public sealed class OfflineCommandTests : IDisposable
         Assert.Contains("nothing is lost", await RefusalAsync(command, "yes"), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Recover_OptionsDoNotFitTheDirectory_NamesTheMissingOption()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Recover_OptionsDoNotFitTheDirectory_NamesTheMissingOption(bool publishesRegister)
     {
-        await MakeSurvivorAsync(Path.Combine(_root, "register"));
+        Command[] published =
+        [
+            Set($"/ctl/node/OTHER/{NodeFileNames.Embedded}", ""),
+            Set($"/ctl/node/OTHER/{NodeFileNames.Register}", $"127.0.0.1:{_ports[1]}"),
+        ];
+        await MakeSurvivorAsync(Path.Combine(_root, "register"), publishesRegister ? published : []);
 
         Assert.Contains("Add --silo and --silos", await RefusalAsync(["recover"], "yes"), StringComparison.Ordinal);
         Assert.Contains("--membership-data", await RefusalAsync(["recover", .. SiloOptions], "yes"), StringComparison.Ordinal);
@@ -139,11 +146,11 @@ public sealed class OfflineCommandTests : IDisposable
         Assert.Contains("has the stores default, prices", unknown.Message, StringComparison.Ordinal);
     }
 
-    private static StateMachine CreateStore(string store, NodeId self) => StateMachine.CreateGenesis(
+    private static StateMachine CreateStore(string store, NodeId self, params Command[] files) => StateMachine.CreateGenesis(
         [
             .. ControlFiles.Genesis("local", self, "first", "host", ""), Set("/kept", $"in {store}"),
             Set("/ctl/node/OTHER/addr", "other"), Set("/ctl/cal/1", "OTHER"),
-            Set("/ctl/node/THIRD/addr", "third"), Set("/ctl/cal/2", "THIRD"),
+            Set("/ctl/node/THIRD/addr", "third"), Set("/ctl/cal/2", "THIRD"), .. files,
         ],
         new());
 
@@ -162,14 +169,15 @@ public sealed class OfflineCommandTests : IDisposable
         return output.ToArray();
     }
 
-    private async Task<NodeId> MakeSurvivorAsync(string? registerDirectory = null)
+    private async Task<NodeId> MakeSurvivorAsync(string? registerDirectory = null, params Command[] files)
     {
         using var metrics = new DoozerMetrics();
         using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = Data });
         await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
         foreach (var store in Stores)
         {
-            await journal.BootstrapFromStateAsync("old", store, CreateStore(store, identity.Self).CaptureAt(Slot.Zero), default);
+            var state = CreateStore(store, identity.Self, files).CaptureAt(Slot.Zero);
+            await journal.BootstrapFromStateAsync("old", store, state, default);
         }
 
         await journal.BootstrapAsync(join: true, default);

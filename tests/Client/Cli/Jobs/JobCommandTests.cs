@@ -116,6 +116,7 @@ public sealed class JobCommandTests : IAsyncLifetime
 
         Assert.Equal("", (await RunAsync("jobs", "cancel", "x", "--force")).Error);
         Assert.Equal(("canceled", null), await ReadAsync());
+        Assert.Contains("did not confirm", (await RunAsync("jobs", "show", "x")).Output, StringComparison.Ordinal);
 
         async Task<(string?, string?)> ReadAsync()
         {
