@@ -347,6 +347,10 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
             ? $"no majority of its nodes answers ({CallDeadline.ThreadPoolState})"
             : _connection.Problem);
 
+    /// <summary>Determines whether all nodes support <see cref="WriteKind.Add"/>.</summary>
+    internal async ValueTask<bool> SupportsAddAsync(CancellationToken cancellationToken) =>
+        _storeState.SupportsAdd ?? (await _caller.RouteAsync(cancellationToken).ConfigureAwait(false)).SupportsAdd;
+
     /// <summary>Stops renewing the shared lease until a lock needs one again.</summary>
     internal Task EndIdleLeaseAsync() => _lease.RevokeIfIdleAsync();
 

@@ -34,6 +34,7 @@ public sealed class InjectedBugTests
         [InjectedBug.RetryNotStored] = (nameof(RetryCheck), "was not retried"),
         [InjectedBug.CancellationIgnored] = (nameof(RetryCheck), "ignored its cancellation"),
         [InjectedBug.ItemTakenUnconditionally] = (nameof(RecipeCheck), "was delivered twice"),
+        [InjectedBug.AdditionRepeated] = (nameof(RecipeCheck), "the counter is"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

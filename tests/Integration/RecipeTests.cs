@@ -83,6 +83,52 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Counter_OfManyCallers_ReturnsEachValueOnce()
+    {
+        var counter = new Counter(_first, _name);
+
+        var values = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => counter.AddAsync(1)));
+
+        Assert.Equal(Enumerable.Range(1, 200).Select(value => (long)value), values.Order());
+        Assert.True(await ((DoozerClient)_first).SupportsAddAsync(default));
+    }
+
+    [Theory]
+    [InlineData("seven", typeof(FormatException))]
+    [InlineData("", typeof(FormatException))]
+    [InlineData("7\n", typeof(FormatException))]
+    [InlineData("9223372036854775807", typeof(OverflowException))]
+    public async Task Counter_WithAnInvalidValue_ThrowsAndChangesNothing(string value, Type exception)
+    {
+        await _first.CreateAsync(_name, value);
+
+        await Assert.ThrowsAsync(exception, () => new Counter(_first, _name).AddAsync(1));
+
+        Assert.Equal(value, (await _first.GetAsync(_name))!.Text);
+    }
+
+    [Fact]
+    public async Task Add_InATransaction_IsWatchedAsASetOfTheSum()
+    {
+        var created = await _first.CreateAsync(_name, "+040");
+
+        await _first.CommitAsync(new([], [new(WriteKind.Add, _name, "-42"u8.ToArray())], []));
+
+        var change = await _second.WaitAsync(_name, created.Next);
+        Assert.Equal((DoozerEventKind.Set, "-2"), (change.Kind, change.Text));
+    }
+
+    [Fact]
+    public async Task Add_ToAControlFile_IsRejected()
+    {
+        DoozerWrite addition = new(WriteKind.Add, "/ctl/versions/purged", "1"u8.ToArray());
+
+        var rejection = await Assert.ThrowsAsync<DoozerException>(() => _first.CommitAsync(new([], [addition], [])));
+
+        Assert.Equal(DoozerErrorCode.BadCounter, rejection.Code);
+    }
+
+    [Fact]
     public async Task Queue_WithManyConsumers_DeliversEachItemOnce()
     {
         var (left, right) = (new Backlog(_first, _name), new Backlog(_second, _name));

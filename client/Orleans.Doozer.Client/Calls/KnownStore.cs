@@ -12,8 +12,10 @@ internal sealed class KnownStore(TimeProvider time)
     // The store remembers 100,000 requests, which is 1.5 s at full speed; an outage does not advance the window. Never refreshing
     // the position would save an infrequent write 1.5 ms, but leave its outcome unknown if its first reply is lost.
     public static readonly TimeSpan MaxPositionAge = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UpgradeCheckInterval = TimeSpan.FromSeconds(5);
     private readonly Lock _lock = new();
     private Task<long>? _positionRequest;
+    private AddSupport? _addSupport;
     private string? _cluster;
     private long _revision;
     private long _position;
@@ -24,6 +26,18 @@ internal sealed class KnownStore(TimeProvider time)
 
     /// <summary>Gets the latest revision that a reply has reported.</summary>
     public Revision Revision => new(Volatile.Read(ref _revision));
+
+    /// <summary>Gets whether the store adds atomically, or null if that is unknown or may have changed.</summary>
+    public bool? SupportsAdd => Volatile.Read(ref _addSupport) switch
+    {
+        { IsSupported: true } known when known.Cluster == Cluster => true,
+        { IsSupported: false } known when time.GetElapsedTime(known.At) < UpgradeCheckInterval => false,
+        _ => null,
+    };
+
+    /// <summary>Records the features that a route reports.</summary>
+    public void Update(RouteReply route) =>
+        Volatile.Write(ref _addSupport, new(route.Status.Cluster, route.SupportsAdd, time.GetTimestamp()));
 
     /// <summary>Records the cluster, revision and position of a reply.</summary>
     public void Update(ReadStatus status)
@@ -74,4 +88,6 @@ internal sealed class KnownStore(TimeProvider time)
             return _positionRequest;
         }
     }
+
+    private sealed record AddSupport(string? Cluster, bool IsSupported, long At);
 }

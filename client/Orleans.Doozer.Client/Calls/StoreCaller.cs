@@ -123,9 +123,14 @@ internal sealed partial class StoreCaller
     }
 
     /// <summary>Returns the node behind a channel that has joined the store, and the list of all nodes.</summary>
-    public Task<RouteReply> RouteAsync(CancellationToken cancellationToken, CallDeadline? deadline = null) => ReadAsync(
-        0, DoozerRead.Local, static (channel, _, _) => channel.Route(), static reply => reply.Status,
-        cancellationToken, deadline: deadline);
+    public async Task<RouteReply> RouteAsync(CancellationToken cancellationToken, CallDeadline? deadline = null)
+    {
+        var route = await ReadAsync(
+            0, DoozerRead.Local, static (channel, _, _) => channel.Route(), static reply => reply.Status,
+            cancellationToken, deadline: deadline).ConfigureAwait(false);
+        _storeState.Update(route);
+        return route;
+    }
 
     /// <summary>Writes through any channel. A retry has the same request id, so the store applies the write once.</summary>
     /// <returns>The result that the store's log determined.</returns>

@@ -77,4 +77,10 @@ public enum DoozerErrorCode
 
     /// <summary>Only nodes can write this file under <c>/ctl</c>; nothing was changed.</summary>
     Reserved = 208,
+
+    /// <summary>
+    /// An operand or the sum of a <see cref="WriteKind.Add"/> is not a 64-bit integer, or its file is under <c>/ctl</c>; nothing
+    /// was changed.
+    /// </summary>
+    BadCounter = 209,
 }

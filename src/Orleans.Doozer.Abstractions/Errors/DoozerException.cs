@@ -52,6 +52,8 @@ public class DoozerException : Exception
         DoozerErrorCode.Reserved => "the nodes write this file themselves; nothing was changed; exclude /ctl when you copy or "
             + "delete a whole tree, "
             + "and change the voters with 'doozer members'",
+        DoozerErrorCode.BadCounter => "cannot add to this file; nothing was changed; it must be outside /ctl, and its value, the "
+            + "number and their sum must be 64-bit decimal integers",
         DoozerErrorCode.MissingArgument => "an argument is missing",
         DoozerErrorCode.Range => "the offset is past the end of the list",
         _ => $"the request was refused: {code}",

@@ -151,7 +151,12 @@ public sealed record WalkReply(
 /// <summary>The responding node and the nodes that it knows, from which a client selects one for its watches.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.RouteReply")]
 public sealed record RouteReply(
-    [property: Id(0)] string Node, [property: Id(1)] string[] Nodes, [property: Id(2)] ReadStatus Status);
+    [property: Id(0)] string Node, [property: Id(1)] string[] Nodes, [property: Id(2)] ReadStatus Status)
+{
+    /// <summary>Gets whether all nodes support <see cref="WriteKind.Add"/>. Once true, it stays true for the cluster.</summary>
+    [Id(3)]
+    public bool SupportsAdd { get; init; }
+}
 
 /// <summary>
 /// A request for the changes to matching files, starting at a revision. The revision is the cursor and the server keeps no state,

@@ -16,12 +16,18 @@ public enum WriteKind
 
     /// <summary>Adds a file to a directory. Its name is its revision in 16 digits, so names sort in insertion order.</summary>
     Append = 3,
+
+    /// <summary>
+    /// Adds the value to the file's value, and writes the sum. All three are 64-bit integers in decimal text, and a missing file
+    /// counts as 0. The store rejects it until all nodes support it.
+    /// </summary>
+    Add = 5,    // The TCP protocol uses 4 for Nop.
 }
 
 /// <summary>Represents a change to one file, which gets its own revision.</summary>
 /// <param name="Kind">The kind of write.</param>
 /// <param name="Path">The file; the directory for <see cref="WriteKind.Append"/>; ignored by <see cref="WriteKind.Nop"/>.</param>
-/// <param name="Value">The complete new value. The memory must not be modified.</param>
+/// <param name="Value">The complete new value, or the number to add. The memory must not be modified.</param>
 /// <param name="Lease">
 /// The lease that makes the file ephemeral. With none, the file is persistent, even if it was bound before.
 /// </param>

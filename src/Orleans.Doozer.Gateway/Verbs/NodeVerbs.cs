@@ -75,6 +75,7 @@ internal static class NodeVerbs
             Revision = view.Revision.Value,
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
+            SupportsAdd = StoreFormat.Of(view) >= StoreFormat.AtomicAdd,
         };
         foreach (var node in NodesOf(session).Take(MembersMax))
         {

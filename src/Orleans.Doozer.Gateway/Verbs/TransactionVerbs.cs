@@ -82,7 +82,7 @@ internal static class TransactionVerbs
     {
         // Kind 0 means that the client did not set the field, so it is rejected.
         if (call.Compares.Any(compare => compare.Kind is <= 0 or > NotNewer)
-            || call.Then.Concat(call.Otherwise).Any(write => write.Kind is <= 0 or > Nop))
+            || call.Then.Concat(call.Otherwise).Any(write => write.Kind is <= 0 or > (int)WriteKind.Add))
         {
             return ErrorResponses.Other(
                 "the transaction has a kind of condition or write that this node's version does not support; "

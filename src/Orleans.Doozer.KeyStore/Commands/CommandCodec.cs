@@ -19,7 +19,7 @@ public static class CommandCodec
     {
         var message = new CommandMessage
         {
-            Version = (uint)(command.Author is null ? StoreFormat.First : StoreFormat.Stamps),
+            Version = (uint)FormatOf(command),
             Author = command.Author ?? "",
         };
         if (command.Request is { } id)
@@ -62,6 +62,19 @@ public static class CommandCodec
     public static bool TryDecode(
         ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Command? command, int newest = StoreFormat.Newest) =>
         (command = Read(bytes, newest, out _)) is not null;
+
+    /// <summary>Returns the oldest format that can express a command.</summary>
+    private static int FormatOf(Command command)
+    {
+        if (Array.Exists(command.Transaction.Then, IsAdd) || Array.Exists(command.Transaction.Else, IsAdd))
+        {
+            return StoreFormat.AtomicAdd;
+        }
+
+        return command.Author is null ? StoreFormat.First : StoreFormat.Stamps;
+
+        static bool IsAdd(DoozerWrite write) => write.Kind == WriteKind.Add;
+    }
 
     private static Command? Read(ReadOnlySpan<byte> bytes, int newest, out string? problem)
     {
@@ -116,10 +129,12 @@ public static class CommandCodec
     private static bool IsKnown(CommandMessage message) =>
         (message.Author.Length == 0 || (message.Version >= StoreFormat.Stamps && AuthorName.IsValidInLog(message.Author)))
         && All(message.Compares, static compare => (uint)compare.Kind <= (uint)CompareKind.Lease)
-        && All(message.Then, IsKnown)
-        && All(message.Otherwise, IsKnown);
+        && AreKnown(message.Then, message.Version)
+        && AreKnown(message.Otherwise, message.Version);
 
-    private static bool IsKnown(WriteMessage write) => (uint)write.Kind <= (uint)WriteKind.Append;
+    private static bool AreKnown(RepeatedField<WriteMessage> writes, uint format) => format < StoreFormat.AtomicAdd
+        ? All(writes, static write => (uint)write.Kind <= (uint)WriteKind.Append)
+        : All(writes, static write => (uint)write.Kind is <= (uint)WriteKind.Append or (uint)WriteKind.Add);
 
     // LINQ would allocate an iterator for each field of each command on each node.
     private static bool All<T>(RepeatedField<T> items, Func<T, bool> holds)

@@ -46,6 +46,18 @@ internal static class CommandRules
 
         var entry = FileTree.Find(view.Root, path, out var belowFile);
         var error = CheckTree(write, path, entry, belowFile);
+        if (error == DoozerErrorCode.None && write.Kind == WriteKind.Add)
+        {
+            // The values of control files are validated before they are proposed, when a sum is not known yet.
+            var sum = CounterFile.TryAdd(entry.File.Exists ? entry.File.Value.Span : "0"u8, write.Value.Span);
+            if (sum is null || ControlPaths.Contains(path))
+            {
+                return DoozerErrorCode.BadCounter;
+            }
+
+            write = write with { Kind = WriteKind.Set, Value = sum };
+        }
+
         if (error == DoozerErrorCode.None && !command.IsLegacy)
         {
             error = write.Kind == WriteKind.Delete ? DoozerErrorCode.None : LeaseRules.Check(view, write, path, leases);

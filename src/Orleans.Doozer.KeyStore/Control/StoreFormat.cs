@@ -49,6 +49,9 @@ public static class StoreFormat
     /// </summary>
     public const int Handover = 6;
 
+    /// <summary>The first format in which a command may contain <see cref="WriteKind.Add"/>.</summary>
+    public const int AtomicAdd = Handover;
+
     /// <summary>The newest format that this version reads.</summary>
     public const int Newest = Handover;
 

@@ -126,6 +126,9 @@ internal static class Authorizer
     private static Denial? AuthorizeChange(Principal principal, DoozerWrite write) => write.Kind switch
     {
         WriteKind.Nop => null,
+
+        // Whether an addition overflows reveals the value.
+        WriteKind.Add => principal.AuthorizeRead(write.Path) ?? principal.AuthorizeWrite(write.Path),
         WriteKind.Append => AuthorizeAppend(principal, write.Path),
         _ => principal.AuthorizeWrite(write.Path),
     };

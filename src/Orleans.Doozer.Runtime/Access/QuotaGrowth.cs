@@ -17,7 +17,7 @@ internal static class QuotaGrowth
     {
         // A file that shrinks offsets no other, because concurrent transactions could all claim the same space.
         var appended = writes.Where(static write => write.Kind == WriteKind.Append).Sum(SizeOf);
-        var lastWrites = writes.Where(static write => write.Kind is WriteKind.Set or WriteKind.Delete)
+        var lastWrites = writes.Where(static write => write.Kind is WriteKind.Set or WriteKind.Add or WriteKind.Delete)
             .Reverse()
             .DistinctBy(static write => write.Path);
         return appended + lastWrites.Sum(write => Math.Max(0, SizeOf(write) - OwnedSize(view, write.Path, author)));
@@ -29,6 +29,7 @@ internal static class QuotaGrowth
     private static long SizeOf(DoozerWrite write) => write.Kind switch
     {
         WriteKind.Set => TokenLimits.SizeOf(write.Path, write.Value.Length),
+        WriteKind.Add => TokenLimits.SizeOf(write.Path, CounterFile.MaxBytes),
         WriteKind.Append => TokenLimits.SizeOf(DoozerWrite.AppendedPath(write.Path, default), write.Value.Length),
         _ => 0,
     };

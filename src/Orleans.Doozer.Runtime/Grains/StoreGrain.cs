@@ -1,5 +1,6 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
 
@@ -50,18 +51,20 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
 
     public Task<RouteReply> Route()
     {
-        ReadStatus status;
+        var route = new RouteReply(Node.Self.Value, [.. locator!.ActiveNodes().Select(node => node.Value)], default);
         try
         {
             var now = Node.Current;
-            status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId);
+            return Task.FromResult(route with
+            {
+                Status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId),
+                SupportsAdd = StoreFormat.Of(now) >= StoreFormat.AtomicAdd,
+            });
         }
         catch (DoozerUnavailableException exception)
         {
-            status = new(exception.Code, exception.Message, default, 0);
+            return Task.FromResult(route with { Status = new(exception.Code, exception.Message, default, 0) });
         }
-
-        return Task.FromResult(new RouteReply(Node.Self.Value, [.. locator!.ActiveNodes().Select(node => node.Value)], status));
     }
 
     /// <summary>Sanitizes the author, which the client declares and the node has not authenticated.</summary>

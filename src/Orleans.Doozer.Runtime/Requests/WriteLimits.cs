@@ -46,7 +46,8 @@ internal static class WriteLimits
 
     /// <summary>Determines whether a write may enlarge the store. A full store must still accept deletes.</summary>
     public static bool MayGrowStore(WriteRequest request) =>
-        request.Transaction.Then.Concat(request.Transaction.Else).Any(write => write.Kind is WriteKind.Set or WriteKind.Append);
+        request.Transaction.Then.Concat(request.Transaction.Else)
+            .Any(write => write.Kind is WriteKind.Set or WriteKind.Append or WriteKind.Add);
 
     /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>
     public static string? DescribeValueSize(long bytes, int values, long limit) => bytes <= limit

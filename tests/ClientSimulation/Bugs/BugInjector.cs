@@ -21,7 +21,7 @@ internal sealed class BugInjector(InjectedBug bug)
         InjectedBug.DeadlineNeverExpires or InjectedBug.ClosedConnectionNotReported or InjectedBug.SentWriteReportedAsUnsent
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
         InjectedBug.RetryNotDelayed or InjectedBug.RetryNotStored or InjectedBug.CancellationIgnored => ScenarioName.JobRetry,
-        InjectedBug.ItemTakenUnconditionally => ScenarioName.Recipes,
+        InjectedBug.ItemTakenUnconditionally or InjectedBug.AdditionRepeated => ScenarioName.Recipes,
         _ => ScenarioName.Mixed,
     };
 
@@ -78,6 +78,7 @@ internal sealed class BugInjector(InjectedBug bug)
         (InjectedBug.ItemTakenUnconditionally, { If: [var item] } transaction)
             when item.Path.StartsWith(RecipeCheck.Backlog, StringComparison.Ordinal) =>
             request with { Transaction = transaction with { If = [] } },
+        (InjectedBug.AdditionRepeated, { Then: [{ Kind: WriteKind.Add }] }) => request with { Id = default },
         _ => request,
     };
 

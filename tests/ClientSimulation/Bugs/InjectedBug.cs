@@ -61,4 +61,7 @@ internal enum InjectedBug
 
     /// <summary>A backlog's consumer deletes an item without checking that it still exists.</summary>
     ItemTakenUnconditionally,
+
+    /// <summary>Each attempt of an atomic addition is a new request.</summary>
+    AdditionRepeated,
 }

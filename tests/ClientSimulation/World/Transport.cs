@@ -59,7 +59,11 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
         public Task<RouteReply> Route() => Call(async to => new RouteReply(
             node.Id.Value,
             [.. world.Nodes.Select(each => each.Id.Value)],
-            await to.Reads.PositionAsync(DoozerRead.Local, default)));
+            await to.Reads.PositionAsync(DoozerRead.Local, default))
+        {
+            // Some clients use compare-and-set, as released ones do, and change over during the run.
+            SupportsAdd = node != world.Nodes[0],
+        });
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default));

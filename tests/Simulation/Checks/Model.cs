@@ -153,7 +153,18 @@ internal sealed class Model
                 return new(error, new(Revision), false);
             }
 
-            Change(write with { Path = path });
+            if (write.Kind != WriteKind.Add)
+            {
+                Change(write with { Path = path });
+            }
+            else if (tree.Sum(write) is { } sum)
+            {
+                Change(write with { Kind = WriteKind.Set, Value = Encoding.UTF8.GetBytes(sum) });
+            }
+            else
+            {
+                return new(DoozerErrorCode.BadCounter, new(Revision), false);
+            }
         }
 
         if (isVote && tree.Voters() is null)

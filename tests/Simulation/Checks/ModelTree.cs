@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using Orleans.Doozer.Consensus;
 
@@ -95,6 +96,18 @@ internal sealed class ModelTree
             CompareKind.Value => file?.Value == Encoding.UTF8.GetString(compare.Value.Span),
             _ => file is not null && file.Lease == compare.Lease,
         };
+    }
+
+    /// <summary>Returns the value that an addition writes, or null if it is rejected.</summary>
+    public string? Sum(DoozerWrite addition)
+    {
+        if (!BigInteger.TryParse(Get(addition.Path)?.Value ?? "0", CultureInfo.InvariantCulture, out var value))
+        {
+            return null;
+        }
+
+        var sum = value + BigInteger.Parse(Encoding.UTF8.GetString(addition.Value.Span), CultureInfo.InvariantCulture);
+        return sum.GetBitLength() < 64 ? sum.ToString(CultureInfo.InvariantCulture) : null;
     }
 
     /// <summary>Validates a write against the current state.</summary>

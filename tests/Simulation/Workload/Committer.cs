@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -74,12 +75,23 @@ internal sealed class Committer
                 3 => new(WriteKind.Delete, _lease.Path),
                 4 or 5 => new(WriteKind.Set, Other(), value, _lease),
                 6 or 7 or 8 => new(WriteKind.Delete, File()),
+                9 or 10 when MayAdd() => Addition(),
                 _ => new(WriteKind.Set, File(), value),
             };
         }
 
         _lease = _random.Chance(50) ? NewLease(_random) : _lease;
         return writes;
+    }
+
+    // A few additions come too early. The leader must reject them, or an older member would stop.
+    private bool MayAdd() => _world.Nodes.Any(node => node.Replica?.Format >= StoreFormat.AtomicAdd) || _random.Chance(20);
+
+    private DoozerWrite Addition()
+    {
+        var path = _random.Chance(700) ? "/counter" : Other();
+        var number = _random.Of(1, 1, 7, -3, long.MaxValue, long.MinValue);
+        return new(WriteKind.Add, path, Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)));
     }
 
     private string File() => _random.Chance(500)

@@ -167,7 +167,10 @@ internal sealed class TcpChannel(
         return new(
             answer.Node,
             [.. answer.Nodes.Select(node => node.Node)],
-            new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId));
+            new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId))
+        {
+            SupportsAdd = answer.SupportsAdd,
+        };
     }
 
     public async Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken)

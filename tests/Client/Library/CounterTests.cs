@@ -1,0 +1,61 @@
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+public sealed class CounterTests : IDisposable
+{
+    private readonly FakeStore _store = FakeStore.Create().Store;
+    private readonly VirtualTime _time = new();
+    private readonly DoozerClient _client;
+    private readonly Counter _counter;
+    private bool _supportsAdd = true;
+
+    public CounterTests()
+    {
+        var route = _store.OnRoute();
+        _store.OnRoute = () => route with { SupportsAdd = _supportsAdd };
+        _store.OnGet = request => new(route.Status, new(request.Path, "4"u8.ToArray(), new(5)));
+        _store.OnWrite = _ => Reply(DoozerErrorCode.None);
+        _client = _store.CreateClient(_time);
+        _counter = new(_client, "/n");
+    }
+
+    private IEnumerable<WriteKind> Kinds => _store.Writes.Select(write => write.Transaction.Then[0].Kind);
+
+    public void Dispose() => _client.Dispose();
+
+    [Fact]
+    public async Task Add_DuringAndAfterAnUpgrade_ChangesFromCompareAndSetToAtomicAdd()
+    {
+        _supportsAdd = false;
+        await _counter.AddAsync(1);
+
+        _supportsAdd = true;
+        _time.Advance(TimeSpan.FromSeconds(5));
+        await _counter.AddAsync(1);
+
+        Assert.Equal([WriteKind.Set, WriteKind.Add], Kinds);
+    }
+
+    [Fact]
+    public async Task Add_DefinitelyRejected_UsesCompareAndSet()
+    {
+        _store.OnWrite = attempt => Reply(attempt == 0 ? DoozerErrorCode.UnknownVerb : DoozerErrorCode.None);
+
+        Assert.Equal(5, await _counter.AddAsync(1));
+        Assert.Equal([WriteKind.Add, WriteKind.Set], Kinds);
+    }
+
+    [Fact]
+    public async Task Add_WhoseResultLeftTheHistory_IsNotRepeated()
+    {
+        _store.OnWrite = async _ => await Reply(DoozerErrorCode.None) with { Found = null };
+
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _counter.AddAsync(1));
+
+        Assert.Equal([WriteKind.Add], Kinds);
+    }
+
+    private static Task<WriteReply> Reply(DoozerErrorCode error) =>
+        Task.FromResult(new WriteReply(error, null, new(6), 8, Found: [new("/n", new(new(6), 1), "5"u8.ToArray())]));
+}
