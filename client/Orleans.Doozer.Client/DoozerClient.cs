@@ -14,7 +14,7 @@ namespace Orleans.Doozer;
 /// A canceled write throws <see cref="OperationCanceledException"/> and may still be applied. The memory passed as a value must
 /// not change until the call has completed, because a retry reads it again.
 /// </remarks>
-public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDisposable
+public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDisposable
 {
     private readonly DoozerClientOptions _options;
     private readonly StoreCaller _caller;
@@ -380,33 +380,6 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
         return Array.ConvertAll(reply.RemainingMs, ms => ms < 0 ? (TimeSpan?)null : TimeSpan.FromMilliseconds(ms));
     }
 
-    /// <inheritdoc/>
-    public async Task<DoozerEvent> WaitAsync(string glob, Revision from, CancellationToken cancellationToken = default)
-    {
-        await foreach (var change in WatchAsync(glob, from, cancellationToken).ConfigureAwait(false))
-        {
-            return change;
-        }
-
-        throw new InvalidOperationException("the watch completed without an event");
-    }
-
-    /// <inheritdoc/>
-    public IAsyncEnumerable<DoozerEvent> WatchAsync(
-        string glob, Revision? from = null, CancellationToken cancellationToken = default)
-    {
-        // This is not an iterator, so that an invalid pattern throws immediately and the watch starts with this call.
-        if (_connection.IsClosed)
-        {
-            throw new ObjectDisposedException(nameof(DoozerClient), _connection.Problem);
-        }
-
-        var parsed = Glob.Parse(glob);
-        return from is { } revision
-            ? WatchFromAsync(parsed, revision, _storeState.Cluster, cancellationToken)
-            : WatchAfterAsync(parsed, _starts.ResolveAsync(), cancellationToken);
-    }
-
     private static DoozerClientOptions Validate(DoozerClientOptions? options)
     {
         options ??= new();
@@ -481,45 +454,6 @@ public sealed class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDispo
                 && cancellation.IsCancellationRequested && !cancellationToken.IsCancellationRequested))
         {
             throw createUnavailable();
-        }
-    }
-
-    private async IAsyncEnumerable<DoozerEvent> WatchAfterAsync(
-        Glob glob, Task<ReadStatus> start, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        var last = await _caller.WaitSharedAsync(start, _caller.CreateDeadline(), cancellationToken).ConfigureAwait(false);
-        var changes = _watches.ReadAsync(glob, last.Revision.Next, last.Cluster, cancellationToken);
-        await foreach (var change in changes.ConfigureAwait(false))
-        {
-            yield return change;
-        }
-    }
-
-    /// <summary>
-    /// Watches from a revision that the caller specifies. The revision is verified first, because one from another store may
-    /// refer to changes that have already occurred or never will.
-    /// </summary>
-    private async IAsyncEnumerable<DoozerEvent> WatchFromAsync(
-        Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        while (cluster is null || from > _storeState.Revision.Next)
-        {
-            try
-            {
-                var reached = await ReadStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
-                    .ConfigureAwait(false);
-                cluster ??= reached.Cluster;
-                break;
-            }
-            catch (DoozerUnavailableException)
-            {
-                // A watch survives temporary outages.
-            }
-        }
-
-        await foreach (var change in _watches.ReadAsync(glob, from, cluster, cancellationToken).ConfigureAwait(false))
-        {
-            yield return change;
         }
     }
 

@@ -302,7 +302,7 @@ public sealed class StateMachine
         {
             Leases.Apply(change);
             _authors.Replace(change.Path, change.Previous, change.File);
-            if (History.Add(change, state))
+            if (History.Add(change, state, isContinued: change.Revision < after.Revision))
             {
                 BeginEdit();
             }

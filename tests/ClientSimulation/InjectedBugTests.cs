@@ -35,6 +35,7 @@ public sealed class InjectedBugTests
         [InjectedBug.CancellationIgnored] = (nameof(RetryCheck), "ignored its cancellation"),
         [InjectedBug.ItemTakenUnconditionally] = (nameof(RecipeCheck), "was delivered twice"),
         [InjectedBug.AdditionRepeated] = (nameof(RecipeCheck), "the counter is"),
+        [InjectedBug.PageEndsTransaction] = (nameof(StateCheck), "saw a part of the transaction"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

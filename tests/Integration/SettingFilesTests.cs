@@ -10,7 +10,7 @@ public sealed class SettingFilesTests
     {
         var warnings = new List<string>();
 
-        SettingFiles.Read("/c", [new(path, System.Text.Encoding.UTF8.GetBytes(text), new(1))], warnings.Add);
+        new SettingFiles("/c", warnings.Add).Read([new(path, System.Text.Encoding.UTF8.GetBytes(text), new(1))]);
 
         Assert.Equal(expected is null ? 0 : 1, warnings.Count);
         Assert.All(warnings, warning => Assert.Contains(expected!, warning, StringComparison.Ordinal));

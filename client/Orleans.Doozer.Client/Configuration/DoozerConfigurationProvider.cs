@@ -246,7 +246,8 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private async Task ApplyChangesAsync(IDoozer doozer)
     {
         var glob = DoozerPath.Combine(source.Directory, "**");
-        await foreach (var state in doozer.FollowTransactionsAsync(glob, _stop.Token).ConfigureAwait(false))
+        var files = new SettingFiles(source.Directory, WarnOnce);
+        await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
         {
             // The source's own client has no log.
             if (source.OwnsClient && doozer is DoozerClient { Connection.FallbackNotice: { } notice })
@@ -254,7 +255,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 WarnOnce(notice);
             }
 
-            var settings = SettingFiles.Read(source.Directory, state.Files.Values, WarnOnce);
+            var settings = files.Apply(state);
             if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
             {
                 source.Warn($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "

@@ -2,54 +2,90 @@ using System.Globalization;
 
 namespace Orleans.Doozer;
 
-/// <summary>Converts the files of a directory to .NET configuration settings.</summary>
-internal static class SettingFiles
+/// <summary>Converts the files of a directory to .NET settings. If several have the same key, the last one wins.</summary>
+/// <param name="directory">The directory.</param>
+/// <param name="report">Receives a warning for each file that probably is not the setting that its author intended.</param>
+internal sealed class SettingFiles(string directory, Action<string> report)
 {
-    /// <summary>
-    /// Reads the files in order. If several map to the same key, the last one wins. <paramref name="report"/> receives a warning
-    /// for each file that probably does not produce the setting that its author intended.
-    /// </summary>
-    public static Dictionary<string, string?> Read(string directory, IEnumerable<DoozerEntry> files, Action<string> report)
+    private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string> _paths = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _ambiguous = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Converts the changed files of the next state, and returns a copy of all settings.</summary>
+    public Dictionary<string, string?> Apply(DoozerState state)
     {
-        var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-        var paths = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var file in files)
+        foreach (var change in state.Changes)
         {
-            var key = SettingFormat.KeyOf(directory, file.Path);
-            if (paths.TryGetValue(key, out var other))
+            var key = SettingFormat.KeyOf(directory, change.Path);
+            if (_ambiguous.Contains(key) || _paths.GetValueOrDefault(key, change.Path) != change.Path)
             {
-                var differsInCaseOnly = other.Equals(file.Path, StringComparison.OrdinalIgnoreCase);
-                report($"The files {other} and {file.Path} are the same setting to .NET, "
-                    + $"'{key}'{(differsInCaseOnly ? ", because keys are case-insensitive" : "")}. "
-                    + "The second one is used; delete one of them.");
+                return Read(state.Files.Values);
             }
 
-            var text = SettingFormat.TextOf(file.Value);
-            if (IsObject(file.Path, text))
+            if (state.Files.TryGetValue(change.Path, out var file))
             {
-                // Expanding the JSON into settings would break applications that use the text as it is.
-                report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Use 'doozer "
-                    + "import', or one file for each setting: "
-                    + $"{DoozerPath.Combine(directory, "Prices/Discount")} is Prices:Discount.");
+                Add(file);
             }
-            else if (IsList(text))
+            else
             {
-                report($"The file {file.Path} is a single string, which .NET binds as an empty list. Delete it, and store each "
-                    + $"element in its own file: {file.Path}/0, {file.Path}/1.");
+                _settings.Remove(key);
+                _paths.Remove(key);
             }
-
-            var name = file.Path[directory.Length..];
-            if (name.Contains("__", StringComparison.Ordinal))
-            {
-                // To read "__" as a separator would rename a setting for applications that use it as it is.
-                report($"The file {file.Path} is the setting '{key}': '__' separates sections only in environment variables. "
-                    + $"For a nested setting, move it to {directory}{name.Replace("__", "/", StringComparison.Ordinal)}.");
-            }
-
-            (settings[key], paths[key]) = (text, file.Path);
         }
 
-        return settings;
+        return new(_settings, _settings.Comparer);
+    }
+
+    /// <summary>Converts all files in order, and returns a copy of the settings.</summary>
+    public Dictionary<string, string?> Read(IEnumerable<DoozerEntry> files)
+    {
+        _settings.Clear();
+        _paths.Clear();
+        _ambiguous.Clear();
+        foreach (var file in files)
+        {
+            Add(file);
+        }
+
+        return new(_settings, _settings.Comparer);
+    }
+
+    private void Add(DoozerEntry file)
+    {
+        var key = SettingFormat.KeyOf(directory, file.Path);
+        if (_paths.TryGetValue(key, out var other) && other != file.Path)
+        {
+            _ambiguous.Add(key);
+            var differsInCaseOnly = other.Equals(file.Path, StringComparison.OrdinalIgnoreCase);
+            report($"The files {other} and {file.Path} are the same setting to .NET, "
+                + $"'{key}'{(differsInCaseOnly ? ", because keys are case-insensitive" : "")}. "
+                + "The second one is used; delete one of them.");
+        }
+
+        var text = SettingFormat.TextOf(file.Value);
+        if (IsObject(file.Path, text))
+        {
+            // Expanding the JSON into settings would break applications that use the text as it is.
+            report($"The file {file.Path} is one setting, '{key}', and the JSON in it is not read as settings. Use 'doozer "
+                + "import', or one file for each setting: "
+                + $"{DoozerPath.Combine(directory, "Prices/Discount")} is Prices:Discount.");
+        }
+        else if (IsList(text))
+        {
+            report($"The file {file.Path} is a single string, which .NET binds as an empty list. Delete it, and store each "
+                + $"element in its own file: {file.Path}/0, {file.Path}/1.");
+        }
+
+        var name = file.Path[directory.Length..];
+        if (name.Contains("__", StringComparison.Ordinal))
+        {
+            // To read "__" as a separator would rename a setting for applications that use it as it is.
+            report($"The file {file.Path} is the setting '{key}': '__' separates sections only in environment variables. "
+                + $"For a nested setting, move it to {directory}{name.Replace("__", "/", StringComparison.Ordinal)}.");
+        }
+
+        _settings[key] = text;
+        _paths[key] = file.Path;
     }
 
     /// <summary>Returns whether the text looks like a JSON object. Templates ({Timestamp}) and GUIDs in braces do not.</summary>

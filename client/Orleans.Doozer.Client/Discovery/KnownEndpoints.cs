@@ -22,7 +22,7 @@ internal sealed partial class KnownEndpoints(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private ILookup<string, Uri> _addresses = ParseAddresses([]);
+    private ServiceAddresses _addresses = ServiceAddresses.Empty;
     private CancellationTokenSource _changed = new();
     private Task? _loaded;
     private Task? _initialWait;
@@ -47,7 +47,7 @@ internal sealed partial class KnownEndpoints(
     }
 
     /// <summary>Returns the addresses by service name, and a token that signals their next change.</summary>
-    public async Task<(ILookup<string, Uri> Addresses, IChangeToken Changed)> ReadAsync(CancellationToken cancellationToken)
+    public async Task<(ServiceAddresses Addresses, IChangeToken Changed)> ReadAsync(CancellationToken cancellationToken)
     {
         await WaitForInitialLoadAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_lock)
@@ -119,9 +119,11 @@ internal sealed partial class KnownEndpoints(
         {
             try
             {
+                var addresses = ServiceAddresses.Empty;
                 await foreach (var state in doozer.FollowAsync(ServiceFiles.Root + "/**", _stop.Token).ConfigureAwait(false))
                 {
-                    Apply(state);
+                    addresses = state.Changes.Aggregate(addresses, static (known, change) => known.Apply(change));
+                    Publish(addresses);
                     loaded.TrySetResult();
                     _error = null;
                 }
@@ -145,9 +147,8 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    private void Apply(DoozerState state)
+    private void Publish(ServiceAddresses addresses)
     {
-        var addresses = ParseAddresses(state.Files.Values);
         CancellationTokenSource changed;
         lock (_lock)
         {
@@ -156,11 +157,6 @@ internal sealed partial class KnownEndpoints(
 
         changed.Cancel();
     }
-
-    /// <summary>Groups the addresses by service name, ignoring case because a URI's host is always lowercased.</summary>
-    private static ILookup<string, Uri> ParseAddresses(IEnumerable<DoozerEntry> files) => files
-        .Where(file => Uri.TryCreate(file.Text, UriKind.Absolute, out var address) && ServiceAddress.FindProblem(address) is null)
-        .ToLookup(file => ServiceFiles.NameOf(file.Path), file => new Uri(file.Text), StringComparer.OrdinalIgnoreCase);
 
     [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all are stopped or unhealthy.")]
     public partial void LogNoInstance(string service);

@@ -8,32 +8,19 @@ public static class FollowExtensions
     /// <summary>
     /// Streams the state of all files that match a glob, initially and after each change. The stream survives outages of the
     /// cluster. It rereads the files if the history it needs is no longer retained or the store was replaced. Changes that occur
-    /// while the caller processes a state are delivered together. A watch delivers a backlog in pages, so a state can contain
-    /// only the first part of a transaction; the next state then follows at once.
+    /// while the caller processes a state are delivered together, and no state contains only a part of a transaction.
     /// </summary>
-    /// <param name="doozer">The store.</param>
+    /// <param name="doozer">The store. A wrapper of the client hides transaction boundaries, so each state is reread.</param>
     /// <param name="glob">The pattern, such as <c>/config/shop/**</c>.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    public static IAsyncEnumerable<DoozerState> FollowAsync(
-        this IDoozer doozer, string glob, CancellationToken cancellationToken = default) =>
-        FollowCoreAsync(doozer, glob, rereads: false, cancellationToken);
-
-    /// <summary>
-    /// Streams like <see cref="FollowAsync"/>, but never yields a part of a transaction. A change does not show where its
-    /// transaction ends, so each state is read at the store's current revision.
-    /// </summary>
-    internal static IAsyncEnumerable<DoozerState> FollowTransactionsAsync(
-        this IDoozer doozer, string glob, CancellationToken cancellationToken) =>
-        FollowCoreAsync(doozer, glob, rereads: true, cancellationToken);
-
-    private static async IAsyncEnumerable<DoozerState> FollowCoreAsync(
-        IDoozer doozer, string glob, bool rereads, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<DoozerState> FollowAsync(
+        this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
         var state = DoozerState.Empty;
         while (true)
         {
-            var isFirst = state.Revision == Revision.Missing;
+            var isFirst = ReferenceEquals(state, DoozerState.Empty);
             if (await ReadAsync(doozer, glob, state, cancellationToken).ConfigureAwait(false) is not { } read)
             {
                 continue;
@@ -45,46 +32,20 @@ public static class FollowExtensions
                 yield return state;
             }
 
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var events = doozer.WatchAsync(glob, state.Revision.Next, end.Token).GetAsyncEnumerator(end.Token);
-            var next = events.MoveNextAsync().AsTask();
-            try
+            if (doozer is not DoozerClient client)
             {
-                while (await IsInHistoryAsync(next).ConfigureAwait(false))
-                {
-                    var changes = new List<DoozerEvent>();
-                    while (next.IsCompletedSuccessfully)
-                    {
-                        changes.Add(events.Current);
-                        next = events.MoveNextAsync().AsTask();
-                    }
-
-                    if (changes[^1].Revision <= state.Revision)
-                    {
-                        continue;
-                    }
-
-                    var later = rereads
-                        ? await ReadAsync(doozer, glob, state, cancellationToken).ConfigureAwait(false)
-                        : state.Apply(changes);
-                    if (later is null)
-                    {
-                        break;
-                    }
-
-                    state = later;
-                    if (state.Changes.Count > 0)
-                    {
-                        yield return state;
-                    }
-                }
+                var changes = doozer.WatchAsync(glob, state.Revision.Next, cancellationToken);
+                await IsInHistoryAsync(changes.AnyAsync(cancellationToken)).ConfigureAwait(false);
+                continue;
             }
-            finally
+
+            var transactions = client.WatchTransactionsAsync(glob, state.Revision.Next, cancellationToken)
+                .GetAsyncEnumerator(cancellationToken);
+            await using var closing = transactions.ConfigureAwait(false);
+            while (await IsInHistoryAsync(transactions.MoveNextAsync()).ConfigureAwait(false))
             {
-                // An enumerator must not be disposed while MoveNextAsync is pending, so that call is canceled and awaited first.
-                await end.CancelAsync().ConfigureAwait(false);
-                await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await events.DisposeAsync().ConfigureAwait(false);
+                state = state.Apply(transactions.Current);
+                yield return state;
             }
         }
     }
@@ -110,7 +71,7 @@ public static class FollowExtensions
         }
     }
 
-    private static async Task<bool> IsInHistoryAsync(Task<bool> next)
+    private static async ValueTask<bool> IsInHistoryAsync(ValueTask<bool> next)
     {
         try
         {

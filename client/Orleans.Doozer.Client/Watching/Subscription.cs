@@ -16,6 +16,8 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     private TaskCompletionSource? _waiting;
     private long _bytes;
     private Revision _last;
+    private Revision _completeThrough;
+    private bool _isFilling;
     private bool _isClosed;
 
     /// <summary>Gets the watched pattern.</summary>
@@ -47,6 +49,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
                 return false;
             }
 
+            _isFilling = true;
             _last = change.Revision;
             _events.Enqueue(change);
             _bytes += change.Value.Length + (change.Previous?.Value.Length ?? 0);
@@ -54,14 +57,24 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
         }
     }
 
-    /// <summary>Wakes the reader.</summary>
-    public void Wake() => Interlocked.Exchange(ref _waiting, null)?.TrySetResult();
+    /// <summary>Releases the events of a reply to the reader, together with the reply's transaction boundary.</summary>
+    public void Publish(Revision completeThrough)
+    {
+        lock (_lock)
+        {
+            _isFilling = false;
+            _completeThrough = completeThrough;
+        }
+
+        Wake();
+    }
 
     /// <summary>Closes the subscription. Buffered events can still be read.</summary>
     public void Close(WatchRefusal? refusal = null)
     {
         lock (_lock)
         {
+            _isFilling = false;
             _isClosed = true;
             Refusal = refusal;
         }
@@ -70,7 +83,7 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     }
 
     /// <summary>Waits for events, or returns null once the subscription is closed and drained. Supports one reader.</summary>
-    public async ValueTask<IReadOnlyList<DoozerEvent>?> ReadAsync(CancellationToken cancellationToken)
+    public async ValueTask<WatchPage?> ReadAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -78,12 +91,12 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
             Task woken;
             lock (_lock)
             {
-                if (_events.Count > 0)
+                if (_events.Count > 0 && !_isFilling)
                 {
                     DoozerEvent[] events = [.. _events];
                     _events.Clear();
                     _bytes = 0;
-                    return events;
+                    return new(events, _completeThrough);
                 }
 
                 if (_isClosed)
@@ -99,6 +112,8 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
             await woken.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private void Wake() => Interlocked.Exchange(ref _waiting, null)?.TrySetResult();
 }
 
 /// <summary>The rejection of a watch by one node or, if the node is null, a failure that is not specific to a node.</summary>

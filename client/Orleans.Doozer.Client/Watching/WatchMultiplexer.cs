@@ -169,7 +169,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             else
             {
                 subscription.Next = Revision.Max(subscription.Next, reply.Next);
-                subscription.Wake();
+                subscription.Publish(WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough));
             }
         }
 

@@ -13,24 +13,32 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
     private WatchMultiplexer? _stream;
 
     /// <summary>Streams a cluster's changes from a revision until it is canceled.</summary>
-    public async IAsyncEnumerable<DoozerEvent> ReadAsync(
-        Glob glob, Revision from, string? cluster, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <param name="glob">The pattern.</param>
+    /// <param name="from">The first revision of interest.</param>
+    /// <param name="cluster">The cluster that the revision belongs to.</param>
+    /// <param name="completesTransactions">
+    /// True never to wait in the middle of a transaction. Its end is then read from the history, because the stream stays silent
+    /// if the remaining changes do not match. The enumeration completes if the history does not show that end either.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the watch.</param>
+    public async IAsyncEnumerable<WatchPage> ReadAsync(
+        Glob glob, Revision from, string? cluster, bool completesTransactions,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var next = Revision.Max(from, new(1));
         var refused = new HashSet<string>(StringComparer.Ordinal);
-        while (true)
+        Revision lastEvent = default;
+        var needsEnd = false;
+        while (!needsEnd)
         {
             var (stream, isCompacted) = (StreamOf(cluster), false);
             if (options.UsesWatchStream && stream.TryAttach(glob, next) is { } subscription)
             {
                 try
                 {
-                    while (await subscription.ReadAsync(cancellationToken).ConfigureAwait(false) is { } changes)
+                    while (!needsEnd && await subscription.ReadAsync(cancellationToken).ConfigureAwait(false) is { } page)
                     {
-                        foreach (var change in changes)
-                        {
-                            yield return change;
-                        }
+                        yield return Track(page);
                     }
                 }
                 finally
@@ -38,7 +46,8 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
                     stream.Detach(subscription);
                 }
 
-                next = subscription.Next;
+                // A subscription that was left early can have unread events.
+                next = needsEnd ? lastEvent.Next : subscription.Next;
                 if (subscription.Refusal is { } refusal)
                 {
                     ThrowUnlessRetryable(refusal.Error, refusal.Detail, refusal.Node, refused);
@@ -49,14 +58,23 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
             var replies = PollAsync(glob, next, isCompacted, refused, cluster, cancellationToken);
             await foreach (var reply in replies.ConfigureAwait(false))
             {
-                foreach (var change in reply.Events)
-                {
-                    yield return change;
-                }
+                yield return Track(new(reply.Events, WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough)));
 
                 // The cursor must not move backward, even if the node is lagging.
                 next = Revision.Max(next, reply.Next);
             }
+        }
+
+        WatchPage Track(WatchPage page)
+        {
+            if (completesTransactions && page.Events is [.., var last])
+            {
+                lastEvent = last.Revision;
+                needsEnd = true;
+            }
+
+            needsEnd &= page.CompleteThrough < lastEvent;
+            return page;
         }
     }
 

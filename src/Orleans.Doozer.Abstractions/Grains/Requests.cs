@@ -179,4 +179,12 @@ public sealed record WatchRequest(
 /// <param name="Next">The revision to resume from. All earlier changes have been delivered.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchReply")]
 public sealed record WatchReply(
-    [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEvent[] Events, [property: Id(2)] Revision Next);
+    [property: Id(0)] ReadStatus Status, [property: Id(1)] DoozerEvent[] Events, [property: Id(2)] Revision Next)
+{
+    /// <summary>
+    /// Gets the last revision before <see cref="Next"/> that ends a transaction, or 0 if the node does not report it. Later
+    /// events are only a part of their transaction.
+    /// </summary>
+    [Id(3)]
+    public Revision CompleteThrough { get; init; }
+}

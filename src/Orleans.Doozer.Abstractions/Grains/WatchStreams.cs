@@ -61,4 +61,9 @@ public sealed record WatchStreamReply(
     [property: Id(0)] ReadStatus Status,
     [property: Id(1)] DoozerEvent[] Events,
     [property: Id(2)] Revision Next,
-    [property: Id(3)] long Changes);
+    [property: Id(3)] long Changes)
+{
+    /// <inheritdoc cref="WatchReply.CompleteThrough"/>
+    [Id(4)]
+    public Revision CompleteThrough { get; init; }
+}

@@ -98,7 +98,7 @@ internal static class WatchStreamVerbs
             request.MarkWaiting(1);
             await Task.Yield();
             var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
-            return Answer(next.Status, next.Events, next.Next, next.Changes);
+            return Answer(next.Status, next.Events, next.Next, next.CompleteThrough, next.Changes);
         }
 
         if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal))
@@ -115,7 +115,7 @@ internal static class WatchStreamVerbs
         await Task.Yield();
         var reply = await session.Node.WatchAsync(
             new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
-        return Answer(reply.Status, reply.Events, reply.Next, number: 0);
+        return Answer(reply.Status, reply.Events, reply.Next, reply.CompleteThrough, number: 0);
     }
 
     private static Response? AdmitPattern(string pattern, Session session)
@@ -137,14 +137,20 @@ internal static class WatchStreamVerbs
                 + $"each pattern counts as one, plus one per {ClientRequest.PatternCharsPerCost} characters");
     }
 
-    private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, long number)
+    private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, Revision complete, long number)
     {
         if (status.Error != DoozerErrorCode.None)
         {
             return PageVerbs.ToError(status);
         }
 
-        var answer = new FollowAnswer { Next = next.Value, Number = number, Revision = status.Revision.Value };
+        var answer = new FollowAnswer
+        {
+            Next = next.Value,
+            Number = number,
+            Revision = status.Revision.Value,
+            CompleteThrough = complete.Value,
+        };
         foreach (var change in changes)
         {
             var entry = new DoozerEntry(change.Path, change.Value, change.Revision)

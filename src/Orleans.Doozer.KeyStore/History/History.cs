@@ -104,12 +104,30 @@ public sealed class History
         Revision from, int limit, ICollection<(Revision Revision, string Path)> changes) =>
         Scan(from, limit, changes, static record => (record.Revision, record.Path));
 
+    /// <summary>Returns the last revision before <paramref name="next"/> that ends a transaction; 0 if none is known.</summary>
+    public Revision LastTransactionEndBefore(Revision next)
+    {
+        var head = Head;
+        if (next > head)
+        {
+            return head;
+        }
+
+        var record = _ring[next.Value - 1];
+        while (record is { IsContinued: true })
+        {
+            record = _ring[record.Revision.Value - 1];
+        }
+
+        return record?.Revision ?? default;
+    }
+
     /// <summary>Counts the size of a command, whether it is applied or rejected.</summary>
     internal void CountBytes(int bytes) => LogBytes += bytes;
 
     /// <summary>Adds a revision.</summary>
     /// <returns>Whether the state after it is kept.</returns>
-    internal bool Add(HistoryRecord record, StoreView view)
+    internal bool Add(HistoryRecord record, StoreView view, bool isContinued)
     {
         _written++;
         CountBytes(RecentPaths.IsLong(record.Path) ? record.Path.Length : 0);
@@ -118,6 +136,7 @@ public sealed class History
         {
             Path = _paths.Share(record.Path),
             LogBytes = LogBytes,
+            IsContinued = isContinued,
             Whole = keepsState ? view : null,
             Trail = view.Versions.Trail,
         });

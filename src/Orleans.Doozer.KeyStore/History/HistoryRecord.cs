@@ -15,6 +15,9 @@ namespace Orleans.Doozer.KeyStore;
 internal record HistoryRecord(
     DoozerEventKind Kind, string Path, StoredFile File, StoredFile Previous, Revision Revision, Slot Position)
 {
+    /// <summary>Gets whether the next revision belongs to the same transaction.</summary>
+    public bool IsContinued { get; init; }
+
     /// <summary>The state after it, when it is kept.</summary>
     public StoreView? Whole { get; init; }
 

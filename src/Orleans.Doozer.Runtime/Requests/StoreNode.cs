@@ -140,7 +140,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     {
         var reply = await _watches.ReadAsync(request, cancellationToken);
         services.Metrics.RecordWatchEvents(reply.Events.Length);
-        return reply;
+        return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
     private TokenLimiter CreateLimiter(string token) =>

@@ -91,7 +91,7 @@ internal sealed class WatchStreams : IDisposable
             Remove(request.Stream);
         }
 
-        return reply;
+        return reply with { CompleteThrough = _host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
     /// <summary>Reads the next changes of a stream, and reports a node that has stopped serving in the status.</summary>

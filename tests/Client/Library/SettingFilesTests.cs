@@ -25,6 +25,22 @@ public sealed class SettingFilesTests : IDisposable
         Assert.Equal("ö", Read(("/c/a", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("ö\r\n")]))["a"]);
 
     [Fact]
+    public void Apply_RandomChangesToCollidingKeys_EqualsAFullRead()
+    {
+        var random = new Random(1);
+        var incremental = new SettingFiles("/c", _ => { });
+        var state = DoozerState.Empty;
+        string[] paths = ["/c/a", "/c/A", "/c/b/c", "/c/b%3Ac", "/c/B/c", "/c/d"];
+        for (var step = 1; step <= 500; step++)
+        {
+            state = state.Apply([.. random.GetItems(paths, random.Next(1, 4)).Select(path => new DoozerEvent(
+                (DoozerEventKind)random.Next(1, 3), path, Encoding.UTF8.GetBytes($"{path} {step}"), new(step), null))]);
+
+            Assert.Equal(new SettingFiles("/c", _ => { }).Read(state.Files.Values), incremental.Apply(state));
+        }
+    }
+
+    [Fact]
     public void Names_WithEscapedCharacters_AreUnescaped()
     {
         var settings = Read(("/c/My%20Key", []), ("/c/Routes/api%2Fv1", []), ("/c/100%", []));
@@ -212,6 +228,6 @@ public sealed class SettingFilesTests : IDisposable
         return (client, new DoozerConfigurationSource("db1", "/c", () => client) { SlowStartThreshold = TimeSpan.FromMilliseconds(1) });
     }
 
-    private Dictionary<string, string?> Read(params (string Path, byte[] Value)[] files) => SettingFiles.Read(
-        "/c", files.Select(file => new DoozerEntry(file.Path, file.Value, new(1))), _reports.Add);
+    private Dictionary<string, string?> Read(params (string Path, byte[] Value)[] files) =>
+        new SettingFiles("/c", _reports.Add).Read(files.Select(file => new DoozerEntry(file.Path, file.Value, new(1))));
 }

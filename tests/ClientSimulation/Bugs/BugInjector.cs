@@ -91,6 +91,9 @@ internal sealed class BugInjector(InjectedBug bug)
             ? request with { From = new(request.From.Value - 1) }
             : request;
 
+    public WatchStreamReply Apply(WatchStreamReply reply) =>
+        bug == InjectedBug.PageEndsTransaction ? reply with { CompleteThrough = new(reply.Next.Value - 1) } : reply;
+
     public WatchStreamChange Apply(WatchStreamChange change)
     {
         if (bug != InjectedBug.WatchResumesOneRevisionLate || change.Number != 1)

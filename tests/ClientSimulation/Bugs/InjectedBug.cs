@@ -64,4 +64,7 @@ internal enum InjectedBug
 
     /// <summary>Each attempt of an atomic addition is a new request.</summary>
     AdditionRepeated,
+
+    /// <summary>The end of each page of a watch counts as the end of a transaction.</summary>
+    PageEndsTransaction,
 }

@@ -23,6 +23,7 @@ internal sealed class DecidedLog
         Genesis = [.. SnapshotCodec.Encode(state, [new ConfigurationChange(new(1), new VotingConfiguration([.. nodes]))])];
         _machine = StateMachine.Restore(SnapshotCodec.Decode(Genesis), Options);
         _next = State.Revision.Next;
+        TransactionEnds.Add(State.Revision);
     }
 
     /// <summary>The snapshot that every node starts from.</summary>
@@ -34,11 +35,15 @@ internal sealed class DecidedLog
 
     public List<DoozerEvent> Changes { get; } = [];
 
+    /// <summary>Gets the store's revision after each transaction, in order.</summary>
+    public List<Revision> TransactionEnds { get; } = [];
+
     public void CatchUp(Disk disk)
     {
         foreach (var entry in disk.ReadDecided(Node.StoreName, _machine.Applied.Next, new(long.MaxValue), int.MaxValue))
         {
-            _machine.Apply(entry.Slot, entry.Batch);
+            var outcomes = _machine.Apply(entry.Slot, entry.Batch);
+            TransactionEnds.AddRange(outcomes.Where(outcome => !outcome.Duplicate).Select(outcome => outcome.Revision));
         }
 
         while (_next <= State.Revision)

@@ -75,6 +75,7 @@ internal sealed class Deployment(World world)
         process.Repeat(watches.WriteAsync);
         process.Repeat(watches.WatchBrieflyAsync);
         process.Repeat(() => watches.FollowAsync(world.Pick<string>(WatchUser.Globs)), isEndless: true);
+        process.Repeat(() => watches.FollowStatesAsync(world.Pick<string>(WatchUser.Globs)), isEndless: true);
         if (world.Chance(0.6))
         {
             process.Repeat(locks.LeadAsync, isEndless: true);

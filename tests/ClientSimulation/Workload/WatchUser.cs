@@ -20,6 +20,26 @@ internal sealed class WatchUser(World world, AppProcess process)
     /// <summary>Watches for the life of the process.</summary>
     public Task FollowAsync(string glob) => WatchAsync(glob, back: 0, Timeout.InfiniteTimeSpan);
 
+    /// <summary>Follows the state of some files for the life of the process, sometimes slowly.</summary>
+    public async Task FollowStatesAsync(string glob)
+    {
+        try
+        {
+            await foreach (var state in process.Client.FollowAsync(glob, process.Stopping))
+            {
+                world.States.Received(process.Machine, glob, state);
+                if (world.Chance(0.05))
+                {
+                    await process.SleepAsync(world.Seconds(0, 3), process.Stopping);
+                }
+            }
+        }
+        finally
+        {
+            world.States.Close(process.Machine, glob);
+        }
+    }
+
     /// <summary>Starts a few short watches in quick succession.</summary>
     public Task WatchBrieflyAsync() => Task.WhenAll(Enumerable.Range(0, world.Random.Next(1, 4)).Select(async _ =>
     {

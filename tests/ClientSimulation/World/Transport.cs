@@ -18,6 +18,9 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
 
     private sealed class Channel(World world, Machine client, Node node, BugInjector bugs) : IStoreChannel, IWatchChannel
     {
+        // One node answers like a released version, so that clients mix the new code paths with their fallbacks.
+        private bool IsReleased => node == world.Nodes[0];
+
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             Call(async to =>
             {
@@ -61,12 +64,15 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
             [.. world.Nodes.Select(each => each.Id.Value)],
             await to.Reads.PositionAsync(DoozerRead.Local, default))
         {
-            // Some clients use compare-and-set, as released ones do, and change over during the run.
-            SupportsAdd = node != world.Nodes[0],
+            SupportsAdd = !IsReleased,
         });
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default));
+            Call(async to =>
+            {
+                var reply = await to.Store.WatchAsync(bugs.Apply(request, to.Store.Status.OldestRevision), default);
+                return IsReleased ? reply with { CompleteThrough = default } : reply;
+            });
 
         public Task<WatchStreamChanged> Change(WatchStreamChange change) => Call(to =>
         {
@@ -79,7 +85,11 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
         });
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Store.Streams.FollowAsync(request, default));
+            Call(async to =>
+            {
+                var reply = await to.Store.Streams.FollowAsync(request, default);
+                return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
+            });
 
         private Task<T> Call<T>(Func<NodeProcess, Task<T>> call) => world.Network.CallAsync(client, node, call);
     }

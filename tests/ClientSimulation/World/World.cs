@@ -23,6 +23,7 @@ internal sealed class World
         Nodes = [.. ((string[])["A", "B", "C"]).Select(name => new Node(this, NodeId.Parse(name)))];
         (Locks, Watches, Jobs, Claims) = (new(this), new(this), new(this), new(this));
         Retries = new(this);
+        States = new(this);
         Log = new(this);
     }
 
@@ -54,6 +55,8 @@ internal sealed class World
     public LockCheck Locks { get; }
 
     public WatchCheck Watches { get; }
+
+    public StateCheck States { get; }
 
     public JobCheck Jobs { get; }
 
@@ -167,6 +170,7 @@ internal sealed class World
             (nameof(Scenario), _scenario.FindPending),
             (nameof(LockCheck), Locks.FindPending),
             (nameof(WatchCheck), Watches.FindPending),
+            (nameof(StateCheck), States.FindPending),
             (nameof(JobCheck), Jobs.FindPending),
         ];
         foreach (var (source, findPending) in conditions)

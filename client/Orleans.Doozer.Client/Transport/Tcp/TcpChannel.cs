@@ -182,7 +182,7 @@ internal sealed class TcpChannel(
             Limit = request.Limit,
         };
         var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, TcpMessages.ToEvents(answer), new(answer.Next));
+        return new(status, TcpMessages.ToEvents(answer), new(answer.Next)) { CompleteThrough = new(answer.CompleteThrough) };
     }
 
     public async Task<WatchStreamChanged> Change(WatchStreamChange change)
@@ -202,7 +202,10 @@ internal sealed class TcpChannel(
             Limit = request.Limit,
         };
         var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number);
+        return new(status, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number)
+        {
+            CompleteThrough = new(answer.CompleteThrough),
+        };
     }
 
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>

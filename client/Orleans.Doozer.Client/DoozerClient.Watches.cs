@@ -1,0 +1,110 @@
+using System.Runtime.CompilerServices;
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer;
+
+/// <content>Watches, and where they start.</content>
+public sealed partial class DoozerClient
+{
+    /// <inheritdoc/>
+    public async Task<DoozerEvent> WaitAsync(string glob, Revision from, CancellationToken cancellationToken = default)
+    {
+        await foreach (var change in WatchAsync(glob, from, cancellationToken).ConfigureAwait(false))
+        {
+            return change;
+        }
+
+        throw new InvalidOperationException("the watch completed without an event");
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<DoozerEvent> WatchAsync(
+        string glob, Revision? from = null, CancellationToken cancellationToken = default)
+    {
+        // This is not an iterator, so that an invalid pattern throws immediately and the watch starts with this call.
+        if (_connection.IsClosed)
+        {
+            throw new ObjectDisposedException(nameof(DoozerClient), _connection.Problem);
+        }
+
+        var parsed = Glob.Parse(glob);
+        if (from is { } revision)
+        {
+            var cluster = _storeState.Cluster;
+            return ReadEventsAsync(parsed, token => VerifyStartAsync(revision, cluster, token), cancellationToken);
+        }
+
+        var now = _starts.ResolveAsync();
+        return ReadEventsAsync(parsed, token => StartAfterAsync(now, token), cancellationToken);
+    }
+
+    /// <summary>
+    /// Streams the changes of whole transactions. It completes if the end of one cannot be found or buffered, and the caller must
+    /// then read the files again.
+    /// </summary>
+    internal async IAsyncEnumerable<List<DoozerEvent>> WatchTransactionsAsync(
+        string glob, Revision from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (_, cluster) = await VerifyStartAsync(from, _storeState.Cluster, cancellationToken).ConfigureAwait(false);
+        var buffer = new TransactionBuffer();
+        var pages = _watches.ReadAsync(Glob.Parse(glob), from, cluster, completesTransactions: true, cancellationToken);
+        await foreach (var page in pages.ConfigureAwait(false))
+        {
+            if (buffer.Add(page) is [_, ..] changes)
+            {
+                yield return changes;
+            }
+
+            if (buffer.IsFull)
+            {
+                yield break;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<DoozerEvent> ReadEventsAsync(
+        Glob glob, Func<CancellationToken, ValueTask<WatchStart>> findStart,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (from, cluster) = await findStart(cancellationToken).ConfigureAwait(false);
+        var pages = _watches.ReadAsync(glob, from, cluster, completesTransactions: false, cancellationToken);
+        await foreach (var page in pages.ConfigureAwait(false))
+        {
+            foreach (var change in page.Events)
+            {
+                yield return change;
+            }
+        }
+    }
+
+    private async ValueTask<WatchStart> StartAfterAsync(Task<ReadStatus> now, CancellationToken cancellationToken)
+    {
+        var last = await _caller.WaitSharedAsync(now, _caller.CreateDeadline(), cancellationToken).ConfigureAwait(false);
+        return new(last.Revision.Next, last.Cluster);
+    }
+
+    /// <summary>
+    /// Verifies a revision that the caller specifies, because one from another store may refer to changes that have already
+    /// occurred or never will.
+    /// </summary>
+    private async ValueTask<WatchStart> VerifyStartAsync(Revision from, string? cluster, CancellationToken cancellationToken)
+    {
+        while (cluster is null || from > _storeState.Revision.Next)
+        {
+            try
+            {
+                var reached = await ReadStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
+                    .ConfigureAwait(false);
+                return new(from, cluster ?? reached.Cluster);
+            }
+            catch (DoozerUnavailableException)
+            {
+                // A watch survives temporary outages.
+            }
+        }
+
+        return new(from, cluster);
+    }
+
+    private readonly record struct WatchStart(Revision From, string? Cluster);
+}
