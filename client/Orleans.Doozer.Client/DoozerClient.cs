@@ -16,6 +16,7 @@ namespace Orleans.Doozer;
 /// </remarks>
 public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable, IDisposable
 {
+    private const int MaxListWaitMs = 400;
     private readonly DoozerClientOptions _options;
     private readonly StoreCaller _caller;
     private readonly WatchStartResolver _starts;
@@ -405,12 +406,14 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
 
     /// <inheritdoc/>
     async Task<(IReadOnlyList<string> Names, Revision Revision)> ILockStore.ListBeforeAsync(
-        string path, string name, int limit, Revision from, CancellationToken cancellationToken)
+        string path, string name, int limit, Revision from, bool mayWait, CancellationToken cancellationToken)
     {
-        var request = new PathRequest(path, DoozerRead.AtLeast(from), null, limit, name);
+        // The wait ends before the client would probe a silent node.
+        var waitMs = (int)Math.Min(MaxListWaitMs, _options.RequestTimeout.TotalMilliseconds / 4);
+        var request = new PathRequest(path, DoozerRead.AtLeast(from), null, limit, name) { WaitMs = mayWait ? waitMs : 0 };
         var reply = await _caller.ReadAsync(
             request, request.Read, static (channel, page, token) => channel.List(page, token), static page => page.Status,
-            cancellationToken).ConfigureAwait(false);
+            cancellationToken, prefersLeader: true).ConfigureAwait(false);
         return (reply.Names, reply.Status.Revision);
     }
 

@@ -77,6 +77,13 @@ internal sealed class ChannelPool
         return NextAfter(first);
     }
 
+    /// <summary>Selects a channel that is known to lead to the leader, which applies each change first, or else any.</summary>
+    public int NextAtLeader()
+    {
+        var channel = Array.IndexOf(_isAtLeader, true);
+        return channel == None ? Next() : channel;
+    }
+
     /// <summary>Records whether a write through a channel arrived directly at the leader.</summary>
     public void RecordWrite(int channel, bool atLeader)
     {

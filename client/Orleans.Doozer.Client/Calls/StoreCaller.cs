@@ -104,6 +104,7 @@ internal sealed partial class StoreCaller
         CancellationToken cancellationToken,
         Task? before = null,
         CallDeadline? deadline = null,
+        bool prefersLeader = false,
         [CallerMemberName] string operation = "")
     {
         return MeasureAsync(operation, () => ReadAsync(
@@ -111,7 +112,7 @@ internal sealed partial class StoreCaller
 
         Attempt<TReply> Send()
         {
-            var channel = _channels.Next();
+            var channel = prefersLeader ? _channels.NextAtLeader() : _channels.Next();
             return new Attempt<TReply>(CallAsync(channel)) { Channel = channel };
         }
 

@@ -41,6 +41,7 @@ internal sealed class HeldLock : IDoozerLock
     {
         if (Interlocked.Exchange(ref _isReleased, 1) == 0)
         {
+            Entry.IsContended |= _ownership.IsMonitoring;
             try
             {
                 await _ownership.DisposeAsync().ConfigureAwait(false);

@@ -20,10 +20,10 @@ internal interface ILockStore : IDoozer
 
     /// <summary>
     /// Lists the names that precede a name in a directory, nearest first, and returns the revision that was read, which is
-    /// <paramref name="from"/> or later.
+    /// <paramref name="from"/> or later. With <paramref name="mayWait"/>, the node waits briefly for a list below the limit.
     /// </summary>
     Task<(IReadOnlyList<string> Names, Revision Revision)> ListBeforeAsync(
-        string path, string name, int limit, Revision from, CancellationToken cancellationToken);
+        string path, string name, int limit, Revision from, bool mayWait, CancellationToken cancellationToken);
 
     /// <summary>Creates the exception for a store that did not report in time whether a lock is free.</summary>
     DoozerUnavailableException CreateNoResponseException(LockTarget target);

@@ -17,7 +17,9 @@ internal sealed class LockOwnership : IAsyncDisposable
     private readonly Validity _validity;
     private readonly Heartbeat _heartbeat;
     private readonly CancellationTokenSource _released = new();
-    private readonly Task _watching;
+    private readonly Lock _lock = new();
+    private readonly ITimer _monitorTimer;
+    private Task? _watching;
 
     /// <summary>
     /// Starts monitoring a lock's file, whose revision is <paramref name="token"/>. <paramref name="seen"/> is the timestamp of
@@ -29,7 +31,7 @@ internal sealed class LockOwnership : IAsyncDisposable
         _validity = lease.Validity.CreateChild(seen);
         _heartbeat = new Heartbeat.Ownership(path, token, _validity, PollIntervalOf(lease));
         lease.Keeper?.Add(_heartbeat);
-        _watching = EmptyContext.Run(() => WatchAsync(_released.Token));
+        _monitorTimer = EmptyContext.Run(() => time.CreateTimer(StartMonitoring, null, MonitorDelay, Timeout.InfiniteTimeSpan));
     }
 
     /// <summary>Returns the interval at which a lock's file is polled.</summary>
@@ -38,6 +40,9 @@ internal sealed class LockOwnership : IAsyncDisposable
 
     /// <summary>Gets a token that is canceled when the lock is lost.</summary>
     public CancellationToken Lost => _validity.Lost;
+
+    /// <summary>Gets whether the lock has been held long enough for its monitoring to start.</summary>
+    public bool IsMonitoring => Volatile.Read(ref _watching) is not null;
 
     /// <summary>
     /// Commits a transaction that is conditional on holding the lock, and cancels <see cref="Lost"/> if that condition fails.
@@ -59,14 +64,27 @@ internal sealed class LockOwnership : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _lease.Keeper?.Remove(_heartbeat);
+        _monitorTimer.Dispose();
+        lock (_lock)
+        {
+            _watching ??= Task.CompletedTask;
+        }
+
         await _released.CancelAsync().ConfigureAwait(false);
         await _watching.ConfigureAwait(false);
         _validity.Stop();
     }
 
+    private void StartMonitoring(object? state)
+    {
+        lock (_lock)
+        {
+            _watching ??= EmptyContext.StartAsync(() => WatchAsync(_released.Token));
+        }
+    }
+
     private async Task WatchAsync(CancellationToken stop)
     {
-        await Task.Delay(MonitorDelay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var polling = Task.CompletedTask;
         while (!stop.IsCancellationRequested && !Lost.IsCancellationRequested)
         {

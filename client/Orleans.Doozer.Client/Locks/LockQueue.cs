@@ -74,6 +74,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
                     var ownership = await HoldAsync(path, position, lease, position.IsFree ? joinCancellation.Token : waitCancellation.Token)
                         .ConfigureAwait(false);
                     entry.WasHolder = true;
+                    entry.IsContended = !position.IsFree;
                     return new HeldLock(
                         entry, ownership, position.Revision,
                         () => doozer.ReleaseTimeout.WaitAsync(_entries.RemoveAsync(entry)), Lost);
@@ -187,8 +188,8 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             var isFree = false;
             while (!isFree)
             {
-                var (before, read) = await doozer.ListBeforeAsync(directory, name, target.MaxHolders, from, cancellationToken)
-                    .ConfigureAwait(false);
+                var (before, read) = await doozer
+                    .ListBeforeAsync(directory, name, target.MaxHolders, from, mayWait, cancellationToken).ConfigureAwait(false);
                 isFree = before.Count < target.MaxHolders;
                 if (!isFree && !mayWait)
                 {

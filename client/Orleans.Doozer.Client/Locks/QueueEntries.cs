@@ -151,7 +151,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
             // With one transaction, no delayed write of the holder can recreate the published file.
             var transaction = doozer.If(path).IsBoundTo(lease);
             transaction = published is null ? transaction : transaction.Delete(published.Value.Path);
-            transaction = entry.WasHolder ? transaction.Set(path, LockQueueFiles.Released) : transaction;
+            transaction = entry.WasHolder && entry.IsContended ? transaction.Set(path, LockQueueFiles.Released) : transaction;
             var deleted = await transaction.Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
             if (!deleted.Succeeded && published is var (file, written))
             {

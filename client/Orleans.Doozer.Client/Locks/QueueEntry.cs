@@ -19,6 +19,12 @@ internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
 
     public bool WasHolder { get; set; }
 
+    /// <summary>
+    /// Gets or sets whether waiters are likely, because this entry had to wait or was held for long. Only then is its release
+    /// marked. An unmarked release is as safe, and costs a waiter that watches the entry one more read.
+    /// </summary>
+    public bool IsContended { get; set; }
+
     /// <summary>A file that only the holder writes and that is deleted with the entry, and its last known revision.</summary>
     public (string Path, Revision Revision)? Published { get; set; }
 

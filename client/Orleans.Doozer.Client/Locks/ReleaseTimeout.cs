@@ -29,8 +29,8 @@ internal sealed class ReleaseTimeout(TimeProvider time)
     public async Task WaitAsync(Task release)
     {
         var hasFailed = HasTimedOut;
-        using var timeout = new CancellationTokenSource(hasFailed ? TimeSpan.Zero : Duration, time);
-        await Task.WhenAny(release, Task.Delay(Timeout.Infinite, timeout.Token)).ConfigureAwait(false);
+        await release.WaitAsync(hasFailed ? TimeSpan.Zero : Duration, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (release.IsCompleted)
         {
             await release.ConfigureAwait(false);

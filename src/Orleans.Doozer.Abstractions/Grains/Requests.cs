@@ -100,7 +100,15 @@ public sealed record PathRequest(
     [property: Id(1)] DoozerRead Read,
     [property: Id(2)] string? After = null,
     [property: Id(3)] int Limit = 0,
-    [property: Id(4)] string? Before = null);
+    [property: Id(4)] string? Before = null)
+{
+    /// <summary>
+    /// Gets how long a list with <see cref="Before"/> may wait until it has fewer than <see cref="Limit"/> names.
+    /// A lock's waiter thus needs no watch. The node may answer sooner, and older nodes do not wait.
+    /// </summary>
+    [Id(5)]
+    internal int WaitMs { get; init; }
+}
 
 /// <summary>The common part of all replies to reads.</summary>
 /// <param name="Error">The error code, or none.</param>

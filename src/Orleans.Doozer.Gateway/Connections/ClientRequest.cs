@@ -67,12 +67,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Marks the request as waiting for a future revision, at a cost of <paramref name="count"/>.</summary>
     public void MarkWaiting(int count)
     {
-        if (WaitCost > 0)
-        {
-            return;
-        }
-
-        if (!tryPark(count))
+        if (!TryMarkWaiting(count))
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded,
@@ -80,7 +75,16 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
                 + $"address and {Session.Options.MaxWaitingOfToken} of one access token may wait for a "
                 + $"future revision; every {PatternCharsPerCost} characters of a pattern count as one more");
         }
+    }
 
-        WaitCost = count;
+    /// <summary>Marks the request as waiting, or returns false if that would exceed a limit.</summary>
+    public bool TryMarkWaiting(int count)
+    {
+        if (WaitCost == 0 && tryPark(count))
+        {
+            WaitCost = count;
+        }
+
+        return WaitCost > 0;
     }
 }

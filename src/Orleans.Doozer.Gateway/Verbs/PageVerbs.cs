@@ -67,7 +67,8 @@ internal static class PageVerbs
                 var metadata = new ReadAnswer { Rev = stat.Stat.Revision.Value, Len = stat.Stat.Length };
                 return Answer(stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
             case ReadKind.Names:
-                var names = await session.Reads.ListAsync(path, session.Aborted);
+                var waitMs = call.WaitMs > 0 && request.TryMarkWaiting(1) ? call.WaitMs : 0;
+                var names = await session.Reads.ListAsync(path with { WaitMs = waitMs }, session.Aborted);
                 return Answer(names.Status, new() { Names = { names.Names }, More = names.More });
             case ReadKind.Files:
                 var walk = new WalkRequest(call.Path, read, path.After, call.Limit);

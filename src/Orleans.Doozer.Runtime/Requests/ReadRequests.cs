@@ -11,6 +11,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
 {
     private const int NamesPerPage = 4096;
     private const int EntriesPerPage = 1000;
+    private const int MaxListWaitMs = 1000;
     private const int BytesPerPage = 1 << 20;
     private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(5);
 
@@ -44,7 +45,10 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         var limit = request.Limit <= 0 ? NamesPerPage : Math.Min(request.Limit, NamesPerPage);
         if (request.Before is { } name)
         {
-            return new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
+            var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
+            return request.WaitMs > 0 && request.Read.Consistency == ReadConsistency.AtLeast
+                ? await WaitForFewerAsync(request with { Limit = limit }, before, cancellationToken).ConfigureAwait(false)
+                : before;
         }
 
         var page = view.List(request.Path, request.After, limit);
@@ -114,6 +118,27 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         {
             return new(exception.Code, exception.Message, default, 0);
         }
+    }
+
+    /// <summary>Repeats a full list of preceding names after each change to them, until it is shorter or the wait ends.</summary>
+    private async Task<ListReply> WaitForFewerAsync(PathRequest request, ListReply list, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        var wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, MaxListWaitMs));
+        while (list.Names.Length == request.Limit && wait - time.GetElapsedTime(started) is { Ticks: > 0 } remaining)
+        {
+            var glob = DoozerPath.Combine(request.Path, request.Limit == 1 ? list.Names[0] : "*");
+            var watch = new WatchRequest(glob, list.Status.Revision.Next, remaining, 1);
+            var changed = await node.WatchAsync(watch, cancellationToken).ConfigureAwait(false);
+            list = await ListAsync(request with { Read = DoozerRead.Local }, cancellationToken).ConfigureAwait(false);
+            if (changed.Events.Length == 0)
+            {
+                // The wait is over, or the node has rejected the watch. The client continues with its own.
+                break;
+            }
+        }
+
+        return list;
     }
 
     private Task<(ReadStatus Status, StoreView? View)> ReadAsync(

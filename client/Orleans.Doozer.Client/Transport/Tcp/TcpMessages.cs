@@ -53,6 +53,7 @@ internal static class TcpMessages
         if (request.Before is { } before)
         {
             call.Before = before;
+            call.WaitMs = request.WaitMs;
         }
 
         return call;
