@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
+using Orleans.Serialization;
 
 namespace Orleans.Doozer;
 
@@ -37,6 +38,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _opening;
+    private Task<ServiceProvider>? _prepared;
     private ServiceProvider? _services;
     private volatile bool _hasGateway;
 
@@ -82,6 +84,12 @@ internal sealed class DedicatedClient : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         await _opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await CloseAsync().ConfigureAwait(false);
+        if (_prepared is { IsFaulted: false })
+        {
+            var unused = await _prepared.ConfigureAwait(false);
+            await unused.DisposeAsync().ConfigureAwait(false);
+        }
+
         if (Fallback is not null)
         {
             await Fallback.DisposeAsync().ConfigureAwait(false);
@@ -108,9 +116,12 @@ internal sealed class DedicatedClient : IAsyncDisposable
         {
             try
             {
+                // Both steps mostly compile code, so a new process gains from running them side by side.
+                _prepared ??= Task.Run(CreateServices);
                 var cluster = await _finder.FindAsync(_stop.Token).ConfigureAwait(false);
                 Advance(ConnectionStep.Found);
-                _services = CreateServices(cluster.ClusterName);
+                _services = await Interlocked.Exchange(ref _prepared, null).ConfigureAwait(false);
+                _services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId = cluster.ClusterName;
                 var services = _services.GetServices<IHostedService>().ToList();
                 Advance(ConnectionStep.Prepared);
                 foreach (var service in services)
@@ -192,16 +203,19 @@ internal sealed class DedicatedClient : IAsyncDisposable
         }
     }
 
-    private ServiceProvider CreateServices(string clusterName)
+    /// <summary>Creates the container, with the services that do not depend on the cluster's name.</summary>
+    private ServiceProvider CreateServices()
     {
         var services = new ServiceCollection();
         services.AddSingleton<ILoggerFactory>(_loggers);
-        services.AddOrleansClient(client => client.UseGateways(_ => _finder, clusterName, _identity));
+        services.AddOrleansClient(client => client.UseGateways(_ => _finder, ClusterOptions.DefaultClusterId, _identity));
         services.Configure<ConnectionOptions>(options => options.OpenConnectionTimeout = InitialConnectTimeout);
         services.Configure<TypeManagementOptions>(options => options.TypeMapRefreshInterval = InitialRefreshInterval);
         services.AddSingleton<IClientConnectionRetryFilter>(_retry);
         services.AddSingleton<GatewayCountChangedHandler>((_, gateways) => OnGatewayCountChanged(gateways));
-        return services.BuildServiceProvider();
+        var provider = services.BuildServiceProvider();
+        provider.GetRequiredService<Serializer>();
+        return provider;
     }
 
     private void Advance(ConnectionStep step) => Connection.Advance(step, _time.GetTimestamp());
