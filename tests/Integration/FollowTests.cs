@@ -29,6 +29,25 @@ public abstract class FollowTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task Follow_TransactionOfSeveralPages_GivesOneState()
+    {
+        await using var lease = await shared.Client.TakeLeaseAsync(TestCluster.LongLease);
+        var writes = Enumerable.Range(0, 2500).Select(i => new DoozerWrite(WriteKind.Set, $"{_directory}/{i}", Lease: lease.Id));
+        await Task.WhenAll(writes.Chunk(100).Select(chunk => shared.Client.CommitAsync(new([], chunk, []))));
+        await using var states = shared.Client.FollowAsync($"{_directory}/*").GetAsyncEnumerator();
+        await states.MoveNextAsync();
+        var next = states.MoveNextAsync().AsTask();
+
+        await lease.DisposeAsync();
+
+        await next.WaitAsync(TestTimes.Hang);
+        Assert.Empty(states.Current.Files);
+
+        // A reread would give all deletions one revision.
+        Assert.Equal(2500, states.Current.Changes.DistinctBy(change => change.Revision).Count());
+    }
+
+    [Fact]
     public async Task Values_AsTextAndJson_ComeBackWithTheirRevision()
     {
         var written = await shared.Client.SetAsync($"{_directory}/point", new Point(1, 2), Revision.Missing);

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+
 namespace Orleans.Doozer.Integration.Tests;
 
 [Trait(Tier.Name, Tier.Ci)]
@@ -45,6 +47,35 @@ public sealed class SlowNetworkTests
     [Trait(Tier.Name, Tier.Scheduled)]
     public Task Calls_ConnectionBreaksAtAnyOffset_AreAppliedOnceAndDeliveredOnce() =>
         UseAsync(Unlimited, TestCluster.LongLease, BreakAtEachOffsetAsync);
+
+    [Fact]
+    public Task ChangedSetting_InATenTimesLargerDirectory_SendsTheSameBytes() =>
+        UseAsync(Unlimited, TestCluster.LongLease, async (client, proxy) =>
+        {
+            var small = await MeasureChangeAsync(client, proxy, "/small", 1_000);
+            var large = await MeasureChangeAsync(client, proxy, "/large", 10_000);
+
+            Assert.InRange(large, small * 0.9, small * 1.1);
+        });
+
+    /// <summary>Returns the median, because probes and renewals fall into some of the changes.</summary>
+    private static async Task<long> MeasureChangeAsync(DoozerClient client, ThrottledProxy proxy, string directory, int settings)
+    {
+        var writes = Enumerable.Range(0, settings).Select(key => new DoozerWrite(WriteKind.Set, $"{directory}/{key}"));
+        await Task.WhenAll(writes.Chunk(DoozerTransaction.MaxParts).Select(chunk => client.CommitAsync(new([], chunk, []))));
+        using var configuration = (ConfigurationRoot)new ConfigurationBuilder().AddDoozer(client, directory).Build();
+        List<long> sizes = [];
+        for (var change = 0; change < 9; change++)
+        {
+            var reloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var listener = configuration.GetReloadToken().RegisterChangeCallback(_ => reloaded.SetResult(), null);
+            await client.SetAsync($"{directory}/0", new string('x', 500) + change, Revision.Clobber);
+            await reloaded.Task.WaitAsync(TestTimes.Hang);
+            sizes.Add(proxy.TakeByteCount());
+        }
+
+        return sizes.Order().ElementAt(sizes.Count / 2);
+    }
 
     private static async Task BreakAtEachOffsetAsync(DoozerClient client, ThrottledProxy proxy)
     {

@@ -17,6 +17,7 @@ internal sealed class ThrottledProxy : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _serving;
     private volatile TaskCompletionSource? _heldBack;
+    private long _bytes;
 
     public ThrottledProxy(int from, int to, int bytesPerSecond)
     {
@@ -41,6 +42,9 @@ internal sealed class ThrottledProxy : IAsyncDisposable
         _heldBack = heldBack;
         return heldBack.Task;
     }
+
+    /// <summary>Returns the bytes that were carried in both directions since the previous call.</summary>
+    public long TakeByteCount() => Interlocked.Exchange(ref _bytes, 0);
 
     public void Release() => _heldBack = null;
 
@@ -83,6 +87,7 @@ internal sealed class ThrottledProxy : IAsyncDisposable
             }
 
             carried += count;
+            Interlocked.Add(ref _bytes, count);
             if (heldBack is not null)
             {
                 // Only a backlog fills the buffer. A short message after an earlier large transfer does not.
