@@ -5,7 +5,9 @@ using Orleans.Doozer.Benchmarks.CommandLine;
 const int WrongUse = 1;
 
 var root = new RootCommand("Load for Orleans.Doozer, named as in etcd's own benchmark tool, and comparisons with its peers on this machine.");
-foreach (var command in LoadCommands.Create().Concat(HelperCommands.Create()).Concat(PlacementCommand.Create()))
+Command[] commands =
+    [.. ApplicationCommand.Create(), .. LoadCommands.Create(), .. HelperCommands.Create(), .. PlacementCommand.Create()];
+foreach (var command in commands)
 {
     root.Subcommands.Add(command);
 }

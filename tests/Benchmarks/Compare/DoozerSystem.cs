@@ -26,6 +26,8 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
     {
         public IReadOnlyList<ServerProcess> Processes => cluster.Processes;
 
+        public IEnumerable<string> Addresses => cluster.Endpoints.Select(endpoint => $"{endpoint}");
+
         public TimeSpan StartupTime => cluster.StartupTime;
 
         public Task<int> FindLeaderAsync(CancellationToken cancellationToken) => cluster.FindLeaderAsync(cancellationToken);

@@ -18,6 +18,9 @@ internal interface ICluster : IAsyncDisposable
 {
     IReadOnlyList<ServerProcess> Processes { get; }
 
+    /// <summary>Gets the nodes' client addresses.</summary>
+    IEnumerable<string> Addresses { get; }
+
     /// <summary>Gets the time from starting the processes until the first acknowledged write.</summary>
     TimeSpan StartupTime { get; }
 

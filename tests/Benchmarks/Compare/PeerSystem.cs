@@ -54,6 +54,8 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
 
         public IReadOnlyList<ServerProcess> Processes => Nodes;
 
+        public IEnumerable<string> Addresses => endpoints;
+
         public TimeSpan StartupTime { get; set; }
 
         public async Task<int> FindLeaderAsync(CancellationToken cancellationToken)

@@ -109,6 +109,8 @@ public sealed class ComparisonTests
 
         public IReadOnlyList<ServerProcess> Processes => [];
 
+        public IEnumerable<string> Addresses => [];
+
         public TimeSpan StartupTime => TimeSpan.Zero;
 
         public Task<ICluster> StartAsync(CancellationToken cancellationToken)
