@@ -176,6 +176,7 @@ public sealed class LockLossTests : IAsyncDisposable
         var since = _time.GetTimestamp();
         _store.OnGet = _ => new GetReply(Status with { Error = answer }, null);
 
+        await _time.PassAsync(TimeSpan.FromMilliseconds(100));
         await _time.RunAsync(lost.Task);
 
         Assert.InRange(_time.GetElapsedTime(since), TimeSpan.Zero, TimeSpan.FromSeconds(2.5));
