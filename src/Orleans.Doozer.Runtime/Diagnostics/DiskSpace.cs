@@ -36,10 +36,11 @@ internal static class DiskSpace
 
         try
         {
-            var disk = new DriveInfo(directory);
+            // Windows accepts only a path with a drive letter, so it throws ArgumentException for a network share.
+            var disk = new DriveInfo(Path.GetFullPath(directory));
             return (disk.AvailableFreeSpace, disk.TotalSize);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return null;
         }

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Runtime.Diagnostics;
+
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>How much disk space the journal has left.</summary>
@@ -19,20 +21,23 @@ internal sealed class DiskReserve
 {
     private const long MaxReserveBytes = 32L << 20;
     private const int DiskSizeDivisor = 16;
-    private readonly DriveInfo _disk;
+    private readonly DriveInfo? _disk;
     private readonly long _reserveBytes;
 
     public DiskReserve(string directory)
     {
-        _disk = new DriveInfo(directory);
-        _reserveBytes = Math.Min(MaxReserveBytes, _disk.TotalSize / DiskSizeDivisor);
+        if (DiskSpace.Capacity(directory) is { } capacity)
+        {
+            _disk = new DriveInfo(Path.GetFullPath(directory));
+            _reserveBytes = Math.Min(MaxReserveBytes, capacity.Total / DiskSizeDivisor);
+        }
     }
 
     public SpaceLevel GetLevel()
     {
         try
         {
-            var free = _disk.AvailableFreeSpace;
+            var free = _disk?.AvailableFreeSpace ?? long.MaxValue;
             return free >= _reserveBytes ? SpaceLevel.Enough : free >= _reserveBytes / 4 ? SpaceLevel.Little : SpaceLevel.None;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

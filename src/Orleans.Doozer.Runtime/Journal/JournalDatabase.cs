@@ -84,13 +84,21 @@ internal static class JournalDatabase
     public static SqliteConnection OpenReader(string directory, bool isDamaged = false)
     {
         var connection = Connect(directory, SqliteOpenMode.ReadWrite, keepsWal: File.Exists(Path.Combine(directory, WalName)));
-        Pragma(connection, "query_only=1");
-        if (isDamaged)
+        try
         {
-            Pragma(connection, "writable_schema=1");
-        }
+            Pragma(connection, "query_only=1");
+            if (isDamaged)
+            {
+                Pragma(connection, "writable_schema=1");
+            }
 
-        return connection;
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Prevents the checkpoint with which the last connection would close, and the deletion of the WAL.</summary>

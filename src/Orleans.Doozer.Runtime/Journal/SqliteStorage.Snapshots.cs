@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Microsoft.Data.Sqlite;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
@@ -109,22 +108,17 @@ internal sealed partial class SqliteStorage
     }
 
     [MemberNotNull(nameof(_chunk), nameof(_head), nameof(_deleteLog), nameof(_deleteChunks))]
-    private void PrepareSnapshots(SqliteConnection connection)
+    private void PrepareSnapshots()
     {
-        _chunk = new SqliteStatement(
-            connection,
+        _chunk = Prepare(
             "INSERT OR REPLACE INTO snapshot(store, generation, chunk, slot, bytes, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
-        _head = new SqliteStatement(
-            connection,
+        _head = Prepare(
             "INSERT OR REPLACE INTO snapshot_head(store, generation, slot, chunks, checksum) VALUES (?1, ?2, ?3, ?4, ?5)");
-        _deleteLog = new SqliteStatement(connection, "DELETE FROM log WHERE id BETWEEN ?1 AND ?2");
-        _deleteChunks = new SqliteStatement(
-            connection,
+        _deleteLog = Prepare("DELETE FROM log WHERE id BETWEEN ?1 AND ?2");
+        _deleteChunks = Prepare(
             "DELETE FROM snapshot WHERE rowid IN "
             + "(SELECT rowid FROM snapshot WHERE store = ?1 AND generation = ?2 ORDER BY chunk LIMIT ?3)");
     }
-
-    private SqliteStatement[] SnapshotStatements() => [_chunk, _head, _deleteLog, _deleteChunks];
 
     // Loads the marks and heads of all stores, and schedules the removal of any truncated log rows and unfinished or replaced
     // snapshots that a crash left behind.

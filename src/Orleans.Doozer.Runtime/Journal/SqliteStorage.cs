@@ -20,6 +20,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly RecordHash _hash = new();
     private readonly Dictionary<string, Store> _stores = new(StringComparer.Ordinal);
     private readonly HashSet<Store> _touched = [];
+    private readonly List<SqliteStatement> _statements = [];
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _commit;
     private readonly SqliteStatement _log;
@@ -41,22 +42,31 @@ internal sealed partial class SqliteStorage : IJournalStorage
             JournalDatabase.Pragma(connection, FormattableString.Invariant($"max_page_count={options.MaxPages}"));
         }
 
-        _begin = new SqliteStatement(connection, "BEGIN IMMEDIATE");
-        _commit = new SqliteStatement(connection, "COMMIT");
-        _log = new SqliteStatement(
-            connection, "INSERT OR REPLACE INTO log(id, round, node, decided, checksum, batch) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
-        _marks = new SqliteStatement(
-            connection,
-            "INSERT OR REPLACE INTO acceptor(store, number, round, node, truncated, decided, checksum) "
-            + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
-        _record = new SqliteStatement(connection, JournalRecords.Put);
-        PrepareSnapshots(connection);
-        var reader = new SqliteReader(connection, path);
-        ReadStores(reader);
-        _bound = JournalBound.Of(reader, path);
-        _boundFile = new BoundFile(path);
-        _files = new OpenJournalFiles(path);
-        _syncer = WalSyncer.TakeOver(connection, path, options);
+        try
+        {
+            _begin = Prepare("BEGIN IMMEDIATE");
+            _commit = Prepare("COMMIT");
+            _log = Prepare(
+                "INSERT OR REPLACE INTO log(id, round, node, decided, checksum, batch) VALUES (?1, ?2, ?3, ?4, ?5, ?6)");
+            _marks = Prepare(
+                "INSERT OR REPLACE INTO acceptor(store, number, round, node, truncated, decided, checksum) "
+                + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
+            _record = Prepare(JournalRecords.Put);
+            PrepareSnapshots();
+            var reader = new SqliteReader(connection, path);
+            ReadStores(reader);
+            _bound = JournalBound.Of(reader, path);
+            _boundFile = new BoundFile(path);
+            _files = new OpenJournalFiles(path);
+            _syncer = WalSyncer.TakeOver(connection, path, options);
+        }
+        catch
+        {
+            // SQLite keeps the database open while a statement exists. The files may be damaged, so they stay as they are.
+            JournalDatabase.KeepWalOnClose(connection);
+            Dispose();
+            throw;
+        }
     }
 
     public string? Problem => _checkpointer.Problem;
@@ -137,15 +147,23 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     public void Dispose()
     {
-        foreach (var statement in (SqliteStatement[])[_begin, _commit, _log, _marks, _record, .. SnapshotStatements()])
+        foreach (var statement in _statements)
         {
             statement.Dispose();
         }
 
+        // The files are null if the constructor failed before it opened them.
         _syncer?.Dispose();
-        _boundFile.Dispose();
+        _boundFile?.Dispose();
         _connection.Dispose();
-        _files.Dispose();
+        _files?.Dispose();
+    }
+
+    private SqliteStatement Prepare(string sql)
+    {
+        var statement = new SqliteStatement(_connection, sql);
+        _statements.Add(statement);
+        return statement;
     }
 
     // The bound follows the sync, so a power failure cannot leave it ahead of the journal. It precedes the completions, so it

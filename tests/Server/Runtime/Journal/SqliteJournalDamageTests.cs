@@ -45,6 +45,22 @@ public sealed class SqliteJournalDamageTests : IDisposable
     }
 
     [Fact]
+    public async Task Storage_FailsToOpen_ClosesTheDatabase()
+    {
+        await FillAsync();
+        Sql(_scratch.Path, "UPDATE acceptor SET round = round - 1");
+
+        using (var connection = JournalDatabase.OpenWriter(_scratch.Path, out _))
+        {
+            Assert.Throws<JournalException>(() => new SqliteStorage(connection, _scratch.Path, JournalOptions.Default, new()));
+        }
+
+        // Only the last connection to a database can leave WAL mode.
+        using var next = JournalDatabase.OpenWriter(_scratch.Path, out _);
+        Assert.Equal("delete", JournalDatabase.Pragma(next, "journal_mode=DELETE"));
+    }
+
+    [Fact]
     public async Task Read_FlippedBitInTheFile_IsNoticed()
     {
         await FillAsync();
