@@ -98,6 +98,6 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
 internal sealed record JobList(IReadOnlyList<JobReport> Jobs);
 
 /// <summary>The source-generated serializer, which Native AOT requires.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, NewLine = "\n")]
 [JsonSerializable(typeof(JobList))]
 internal sealed partial class JobReportJson : JsonSerializerContext;
