@@ -21,9 +21,10 @@ public sealed class DoozerResourceTests
         {
             var (command, _) = await ReadAsync((IResourceWithArgs)_host.Resources.Single(resource => resource.Name == name));
 
+            var data = Path.Combine("/data", $"{port}");
             Assert.StartsWith($"tool exec doozerd --version {PackageVersion.Find()} --yes -- ", command, StringComparison.Ordinal);
             Assert.EndsWith(
-                $" -- -l 127.0.0.1:{port} -w 127.0.0.1:{port + 5000} -a 127.0.0.1:9000,127.0.0.1:9001,127.0.0.1:9002 -d /data/{port}",
+                $" -- -l 127.0.0.1:{port} -w 127.0.0.1:{port + 5000} -a 127.0.0.1:9000,127.0.0.1:9001,127.0.0.1:9002 -d {data}",
                 command,
                 StringComparison.Ordinal);
         }

@@ -127,9 +127,10 @@ public sealed class AccessTests
         Assert.Null(await client.TryReceiveAsync());
     }
 
-    [Fact]
+    [SkippableFact]
     public async Task Access_AfterManyWrongSecretsFromOneAddress_ThrottlesOnlyThatAddress()
     {
+        Skip.If(OperatingSystem.IsMacOS(), "macOS has only one IPv4 loopback address");
         var time = new FakeTimeProvider();
         await using var host = await GatewayHost.StartAsync(WithSecrets, services: services => services.AddSingleton<TimeProvider>(time));
         for (var guesses = 0; guesses < AuthenticationThrottle.FailuresPerSecond; guesses += 4)

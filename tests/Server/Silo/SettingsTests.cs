@@ -141,7 +141,6 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettings.json", "{ \"Doozer\": { \"Attach\": null } }", "is set but empty")]
     [InlineData("appsettings.Production.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.Production.json is not read")]
     [InlineData("appsetting.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsetting.json is not read")]
-    [InlineData("Appsettings.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "Appsettings.json is not read; move its \"Doozer\" section to appsettings.json")]
     [InlineData("appsettings.json.txt", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.json.txt is not read")]
     [InlineData("appsettings.txt", "{ \"Doozer\": { \"Attach\" \"db1\" } }", "appsettings.txt is not read")]
     [InlineData("appsettings.jsn", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.jsn is not read")]
@@ -155,6 +154,24 @@ public sealed partial class SettingsTests : IDisposable
         File.WriteAllText(Path.Combine(_root, file), content);
 
         Assert.Contains(expected, Assert.Single(Read(TestSettings.In(_root)).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void File_WithACapitalLetter_WarnsOnlyIfTheFileSystemIsCaseSensitive()
+    {
+        File.WriteAllText(Path.Combine(_root, "Appsettings.json"), """{ "Doozer": { "Attach": "db1" } }""");
+
+        var warnings = Read(TestSettings.In(_root)).Warnings;
+
+        if (File.Exists(Path.Combine(_root, "appsettings.json")))
+        {
+            Assert.Empty(warnings);
+            return;
+        }
+
+        Assert.Contains(
+            "Appsettings.json is not read; move its \"Doozer\" section to appsettings.json",
+            Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Theory]
