@@ -55,7 +55,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     internal DoozerClient(
         Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
         IAsyncDisposable? ownedResource = null, ILoggerFactory? loggers = null)
-        : this(checkedOptions => new OrleansTransport(grains, checkedOptions), options, connection, time, ownedResource, loggers)
+        : this(
+            checkedOptions => new OrleansTransport(grains, checkedOptions) { GetShutdownReason = connection.GetShutdownReason },
+            options, connection, time, ownedResource, loggers)
     {
         Grains = grains;
     }

@@ -138,6 +138,7 @@ internal sealed record SiloSettings(
         options.Times = Times;
         options.Zone = Zone;
         options.RefuseOtherGrains = true;
+        options.HasApplication = false;
     }
 
     /// <summary>

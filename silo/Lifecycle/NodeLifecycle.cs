@@ -12,9 +12,8 @@ using Orleans.Doozer.Viewer;
 namespace Doozer.Silo;
 
 /// <summary>
-/// Runs the node's silo, and starts a new one when it must restart. Owns the listeners for users. The web UI stays open across
-/// those restarts. The <see cref="ClientListener"/> is open only while a <see cref="SiloRun"/> waits for its cluster or
-/// serves, because every client treats a refused connection as a reason to try another node.
+/// Runs the node's silo, and starts a new one when it must restart. The web UI stays open across those restarts. The client
+/// port does not, because every client treats a refused connection as a reason to try another node.
 /// </summary>
 internal sealed class NodeLifecycle(
     SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ThreadPoolSizer threads, AddressMonitor address)
@@ -61,8 +60,8 @@ internal sealed class NodeLifecycle(
         }
     }
 
-    /// <summary>Reports in the log and the web UI that the node serves clients, and tunes the process for that.</summary>
-    public void Serve(IServiceProvider silo, RegisterNode register)
+    /// <summary>Reports in the log that the node serves clients, and tunes the process for that.</summary>
+    public void Serve(RegisterNode register)
     {
         Console.Error.WriteLine(
             $"doozerd: node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) "
@@ -73,7 +72,6 @@ internal sealed class NodeLifecycle(
             Console.Error.WriteLine($"doozerd: {notice}");
         }
 
-        viewer.Serve(silo);
         threads.Start();
         StartupGarbage.Release();
     }
@@ -86,8 +84,7 @@ internal sealed class NodeLifecycle(
     {
         try
         {
-            await using var clients = new ClientListener(settings.Node, SiloProcess.AddLogging);
-            return await new SiloRun(this, settings, metrics, viewer, clients).RunAsync(isRestored, stop);
+            return await new SiloRun(this, settings, metrics, viewer).RunAsync(isRestored, stop);
         }
         catch (RegisterConfigurationException exception) when (exception.IsReplaced)
         {

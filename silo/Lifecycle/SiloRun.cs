@@ -7,7 +7,6 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
@@ -19,13 +18,11 @@ namespace Doozer.Silo;
 /// <summary>
 /// One pass through the <see cref="NodeLifecycle"/>: opens the data, waits for the cluster, and serves until the silo stops.
 /// </summary>
-internal sealed class SiloRun(
-    NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer, ClientListener clients)
+internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
 {
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan GracefulShutdownTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan FencedShutdownTimeout = TimeSpan.FromSeconds(1);
-    private volatile IStoreNode? _store;
 
     /// <summary>Runs the node until it is asked to stop, fails, or is declared dead.</summary>
     /// <returns>Whether the silo should restart, and the fault that stopped it, if any.</returns>
@@ -60,26 +57,24 @@ internal sealed class SiloRun(
         using var names = settings.Boot is not { } boot ? null : new NameService(
             boot with { Identity = settings.ClusterIdentity }, settings.ClusterName, TimeProvider.System,
             loggers.CreateLogger<NameService>());
-        var isNew = isRestored || identity.ClusterId is null;
-        var options = CreateRegisterOptions(identity, journal, names, isNew);
+        var options = CreateRegisterOptions(identity, journal, names);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        var startup = StartupReporter.CreateStartupState(settings.Node, identity, () => journal.Journal.IsFull, DescribeSearch());
-        await using var reporter = new StartupReporter(
-            settings.Node, startup, clients, viewer, TimeProvider.System,
-            text => Console.Error.WriteLine($"doozerd: {text}"), register);
+        await using var node = new NodeAssembly(
+            CreateHost(isRestored), settings.Node, viewer, identity, journal, fault, register);
+        node.ReportStartup(DescribeSearch());
 
         var join = await MustJoinAsync(identity, names, stop);
         await journal.BootstrapAsync(join, stop);
         options.ClusterId = identity.ClusterId;
         await register.StartAsync(stop);
         await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
-        await using var monitor = new IdentityMonitorRunner(register, fault);
-        var claimed = NewCluster.WaitForAddressClaimAsync(settings, isNew, TimeProvider.System, stop);
+        node.MonitorIdentity();
+        var claimed = NewCluster.WaitForAddressClaimAsync(settings, node.IsNew, TimeProvider.System, stop);
 
         // The new silo's generation number must exceed every generation in the membership table, and reading the current table
         // needs a quorum. Waiting here costs nothing, because the silo cannot start without one.
         await register.WaitForQuorumAsync(stop);
-        var app = Build(builder, fault, identity, journal, register, reporter, names, join);
+        var app = Build(builder, node, register, names, join);
         await using var disposal = (IAsyncDisposable)app;
         await claimed;
         return await ServeAsync(app, register, fault, stop);
@@ -120,8 +115,7 @@ internal sealed class SiloRun(
             return (true, fault.Reason);
         }
 
-        _store = app.Services.GetRequiredService<IStoreNodes>().Get("default");
-        lifecycle.Serve(app.Services, register);
+        lifecycle.Serve(register);
         using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, fatal, fault)))
         {
             await app.WaitForShutdownAsync(CancellationToken.None);
@@ -157,11 +151,18 @@ internal sealed class SiloRun(
                 ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
     }
 
-    private IHost Build(
-        HostApplicationBuilder builder, NodeFault fault, NodeIdentity identity, NodeJournal journal, RegisterNode register,
-        StartupReporter reporter, NameService? names, bool join)
+    private NodeHost CreateHost(bool isRestored) => new(
+        SiloProcess.AddLogging, text => Console.Error.WriteLine($"doozerd: {text}"))
     {
-        builder.Services.AddSingleton(fault).AddSingleton(identity).AddSingleton(journal).AddSingleton(metrics);
+        IsRestored = isRestored,
+        Notices = store => NewCluster.WarningsOf(settings, store).Concat(lifecycle.AddressWarnings),
+        CreateListenError = failure => new SettingsException($"{failure}; choose another address with -l"),
+    };
+
+    private IHost Build(HostApplicationBuilder builder, NodeAssembly node, RegisterNode register, NameService? names, bool join)
+    {
+        node.AttachTo(builder.Services);
+        builder.Services.AddSingleton(metrics);
         builder.Services.AddSingleton<FatalErrorHandler>().AddSingleton<IFatalErrorHandler>(services =>
             services.GetRequiredService<FatalErrorHandler>());
         builder.Services.AddSingleton<FailedStartCleanup>().AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
@@ -193,14 +194,11 @@ internal sealed class SiloRun(
             CodecServices.Add(builder.Services);
         }
 
-        builder.Services.AddSingleton(settings.Node);
-        NodeAssembly.AddTo(builder.Services, store => NewCluster.WarningsOf(settings, store).Concat(lifecycle.AddressWarnings));
         if (names is not null)
         {
             builder.Services.AddSingleton(names).AddHostedService<NamePublisher>();
         }
 
-        builder.Services.AddHostedService(services => new ClientHandover(clients, reporter, services));
         return builder.Build();
     }
 
@@ -212,7 +210,7 @@ internal sealed class SiloRun(
             return $"looking for its cluster at {string.Join(", ", addresses)}";
         }
 
-        return settings.Boot is not null ? "looking for its cluster in the boot cluster" : "the node is starting";
+        return settings.Boot is not null ? "looking for its cluster in the boot cluster" : NodeAssembly.Starting;
     }
 
     /// <summary>
@@ -226,7 +224,7 @@ internal sealed class SiloRun(
             _ => false,
         };
 
-    private RegisterNodeOptions CreateRegisterOptions(NodeIdentity identity, NodeJournal journal, NameService? names, bool isNew)
+    private RegisterNodeOptions CreateRegisterOptions(NodeIdentity identity, NodeJournal journal, NameService? names)
     {
         var options = new RegisterNodeOptions
         {
@@ -240,8 +238,6 @@ internal sealed class SiloRun(
                 await journal.BootstrapAsync(join: false, cancellationToken);
                 return identity.ClusterId!;
             },
-            ClusterAge = () =>
-                ClusterAge.Of(_store is { HasJoined: true } store ? store.Current : null, isNew, TimeProvider.System),
             Identity = settings.ClusterIdentity,
             Storage = new RecordedVotes(journal),
             Discover = names is null ? null : cancellationToken => names.FindRegistersAsync(

@@ -122,6 +122,9 @@ public sealed class DoozerOptions
     /// that host only the store. The default is false.</summary>
     public bool RefuseOtherGrains { get; set; }
 
+    /// <summary>Gets or sets whether the silo belongs to an application, whose cluster may run grains of its own.</summary>
+    internal bool HasApplication { get; set; } = true;
+
     /// <summary>Gets or sets the timing of the consensus protocol. Change the values together, and identically on all
     /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();

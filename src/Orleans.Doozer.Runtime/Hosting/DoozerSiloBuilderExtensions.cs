@@ -63,6 +63,9 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreShutdown>();
         services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());
+        services.AddSingleton<ShutdownDrain>();
+        services.AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<ShutdownDrain>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShutdownDrain>());
 
         // Votes are counted by node id; the directory finds a node's silo by the same name.
         services.AddOptions<SiloOptions>().PostConfigure<NodeIdentity>((silo, identity) => silo.SiloName = identity.Self.Value);
@@ -71,7 +74,7 @@ public static class DoozerSiloBuilderExtensions
         builder.AddGrainDirectory<NodeGrainDirectory>(
             NodeGrainDirectory.Name, (provider, _) => new NodeGrainDirectory(provider.GetRequiredService<NodeLocator>()));
         services.AddOptions<GrainDirectoryOptions>().Configure<IOptions<DoozerOptions>>((directory, options) =>
-            directory.CacheSize = options.Value.RefuseOtherGrains ? MemoryBudget.DirectoryCacheEntries : directory.CacheSize);
+            directory.CacheSize = options.Value.HasApplication ? directory.CacheSize : MemoryBudget.DirectoryCacheEntries);
         builder.AddPlacementDirector<AcceptorQuorumPlacement, AcceptorQuorumPlacementDirector>();
         services.TryAddSingleton<IQuorumPlacementPolicy, BalancedPlacementPolicy>();
         services.AddOptions<DoozerOptions>().PostConfigure<IQuorumPlacementPolicy>(

@@ -23,9 +23,6 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     // The leader assigns a vote within 2 s.
     private static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(10);
-
-    // The host allows 30 s for the whole shutdown.
-    private static readonly TimeSpan VoteTransferTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan VotePollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _stop = new();
@@ -89,40 +86,6 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await _stop.CancelAsync();
         await _loop;
         await _departure.RunAsync(cancellationToken);
-    }
-
-    /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
-    /// lose its majority permanently.</summary>
-    public static bool MustTransferVote(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
-        voters.Contains(self)
-        && active.Any(node => !voters.Contains(node))
-        && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
-
-    /// <summary>Transfers an in-memory node's vote to a non-voter, and waits for the change to take effect. This is for
-    /// stores without <see cref="StoreDeparture"/>.</summary>
-    public async Task TransferVoteAsync(CancellationToken cancellationToken)
-    {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(VoteTransferTimeout);
-        while (services.Options.InMemory
-            && !_departure.IsEnabled
-            && !timeout.IsCancellationRequested
-            && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
-        {
-            try
-            {
-                await TryTransferVoteAsync(timeout.Token);
-            }
-            catch (Exception exception)
-            {
-                // The leader has not heard from the other node yet, or there is no leader. No error may abort the shutdown,
-                // because this node may still have to give up its leadership.
-                StoreLogMessages.RegistrationFailed(services.Logger, host.Store, exception.Message);
-            }
-
-            await Task.Delay(VotePollInterval, services.Time, timeout.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 
     public async ValueTask DisposeAsync()
@@ -295,20 +258,6 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await PublishAppliedAsync(cancellationToken);
         _isIdle = services.Options.Pulse == TimeSpan.Zero && _disk == "ok" && !ControlFiles.IsDiskBad(node.Current, host.Self)
             && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
-    }
-
-    private async Task TryTransferVoteAsync(CancellationToken cancellationToken)
-    {
-        var view = node.Current;
-        var slots = ControlFiles.VoterSlots(view);
-        var successor = services.Locator.ActiveNodes().FirstOrDefault(other =>
-            slots.All(slot => slot.Voter != other)
-            && ControlFiles.Address(view, other) is not null
-            && !ControlFiles.IsStandby(view, other));
-        if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !successor.IsNone)
-        {
-            await SetAsync(own.Path, Encoding.UTF8.GetBytes(successor.Value), own.Revision, cancellationToken);
-        }
     }
 
     private void RequestState()

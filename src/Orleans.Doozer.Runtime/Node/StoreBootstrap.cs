@@ -157,7 +157,7 @@ internal sealed class StoreBootstrap(
     /// <summary>Warns if this node bootstrapped a store without being able to see whether other silos have one.</summary>
     public void WarnIfAlone(string store, ISiloList? silos)
     {
-        if (silos is { Count: 1 } && !options.RefuseOtherGrains)
+        if (silos is { Count: 1 } && options.HasApplication)
         {
             StoreLogMessages.BootstrappedAlone(
                 logger,

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
@@ -15,16 +16,59 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
     // When a whole cluster stops, the last nodes have no majority that could record their marks.
     private static readonly TimeSpan OptionalMarkTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Gets whether the store's leader moves this node's vote if necessary.</summary>
-    public bool IsEnabled => services.Options is { HandOverVotes: true, Voters: > 0 } && host.Format >= StoreFormat.Handover;
+    /// <summary>Determines whether an in-memory voter must transfer its vote before it stops, because the store would otherwise
+    /// lose its majority permanently.</summary>
+    public static bool MustTransferVote(NodeId self, IReadOnlyList<NodeId> voters, IReadOnlyList<NodeId> active) =>
+        voters.Contains(self)
+        && active.Any(node => !voters.Contains(node))
+        && !new VotingConfiguration(voters).IsQuorum(voter => voter != self && active.Contains(voter));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (!IsEnabled || host.Machine is not { } machine || ControlFiles.Nodes(machine.Current).Count < 2)
+        if (!services.Options.HandOverVotes || host.Machine is not { } machine || ControlFiles.Nodes(machine.Current).Count < 2)
         {
             return;
         }
 
+        try
+        {
+            if (services.Options.Voters > 0 && host.Format >= StoreFormat.Handover)
+            {
+                await AwaitLeaderAsync(cancellationToken);
+            }
+            else if (services.Options.InMemory)
+            {
+                await TransferOwnVoteAsync(cancellationToken);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            LogTimedOut(services.Logger, host.Store);
+        }
+    }
+
+    /// <summary>Moves a vote that would be lost for good, in a store whose leader does not act on a mark.</summary>
+    private async Task TransferOwnVoteAsync(CancellationToken cancellationToken)
+    {
+        while (host.Machine?.Current is { } view && IsActive(host.Self)
+            && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
+        {
+            var slots = ControlFiles.VoterSlots(view);
+            var successor = services.Locator.ActiveNodes().FirstOrDefault(other =>
+                slots.All(slot => slot.Voter != other)
+                && ControlFiles.Address(view, other) is not null
+                && !ControlFiles.IsStandby(view, other));
+            if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !successor.IsNone)
+            {
+                await TryWriteAsync(own.Path, successor.Value, own.Revision, cancellationToken);
+            }
+
+            await Task.Delay(PollInterval, cancellationToken);
+        }
+    }
+
+    private async Task AwaitLeaderAsync(CancellationToken cancellationToken)
+    {
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var started = TimeProvider.System.GetTimestamp();
         var mark = MarkAsync(done.Token);
@@ -36,13 +80,11 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
                 await Task.Delay(PollInterval, cancellationToken);
             }
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        finally
         {
-            LogTimedOut(services.Logger, host.Store);
+            mark.Ignore();
+            await done.CancelAsync();
         }
-
-        mark.Ignore();
-        await done.CancelAsync();
     }
 
     private bool IsActive(NodeId other) => services.Locator.Find(other.Value) is not null;
@@ -52,15 +94,25 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
         var path = ControlFiles.NodeFile(host.Self, NodeFileNames.Leaving);
         while (true)
         {
-            var reply = await node.WriteAsNodeAsync(path, "true"u8.ToArray(), Revision.Clobber, cancellationToken);
-            if (reply.Error == DoozerErrorCode.None)
+            if (await TryWriteAsync(path, "true", Revision.Clobber, cancellationToken) is { } revision)
             {
-                return reply.Revision;
+                return revision;
             }
 
-            StoreLogMessages.RegistrationFailed(services.Logger, host.Store, reply.Detail ?? $"{reply.Error}");
             await Task.Delay(PollInterval, cancellationToken);
         }
+    }
+
+    private async Task<Revision?> TryWriteAsync(string path, string text, Revision expected, CancellationToken cancellationToken)
+    {
+        var reply = await node.WriteAsNodeAsync(path, Encoding.UTF8.GetBytes(text), expected, cancellationToken);
+        if (reply.Error == DoozerErrorCode.None)
+        {
+            return reply.Revision;
+        }
+
+        StoreLogMessages.RegistrationFailed(services.Logger, host.Store, reply.Detail ?? $"{reply.Error}");
+        return null;
     }
 
     private async Task<bool> MayStopAsync(Task<Revision> mark, long started, CancellationToken cancellationToken)

@@ -307,7 +307,6 @@ internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecyclePart
 
     private async Task StopAgentsAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(_agents.Select(agent => agent.TransferVoteAsync(cancellationToken)));
         await Task.WhenAll(_agents.Select(agent => agent.DisposeAsync().AsTask()));
         await Task.WhenAll(_hosts.Values.Select(host => host.LeaveAsync(cancellationToken)));
     }

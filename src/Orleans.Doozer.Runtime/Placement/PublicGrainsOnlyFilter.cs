@@ -29,7 +29,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
     /// calls as the silo's hosted client, and a call without a source comes from this process. An attacker could forge the hosted
     /// client's name, like anything else on Orleans' ports, so this filter only guards against mistakes. Network security must
     /// keep attackers out.</summary>
-    private static bool IsExternal(GrainId? source) =>
+    public static bool IsExternal(GrainId? source) =>
         source is { } caller && caller.IsClient() && !caller.Key.AsSpan().StartsWith("hosted-"u8);
 
     private bool IsPublic(IIncomingGrainCallContext context)

@@ -6,9 +6,8 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// <summary>Logs leader changes, and warns if there is no leader for long. A brief gap is normal during a restart.</summary>
 /// <param name="store">The store's name.</param>
 /// <param name="logger">Receives the messages.</param>
-/// <param name="locate">Finds a voter's address. It is set for an application's own silos, which have no client port for
-/// 'doozer status'.</param>
-internal sealed class LeaderChangeLogger(string store, ILogger logger, Func<NodeId, string?>? locate = null)
+/// <param name="locate">Finds a voter's address.</param>
+internal sealed class LeaderChangeLogger(string store, ILogger logger, Func<NodeId, string?> locate)
 {
     private const long WarnAfterMs = 10_000;
     private (NodeId Leader, Ballot Ballot) _logged;
@@ -35,7 +34,6 @@ internal sealed class LeaderChangeLogger(string store, ILogger logger, Func<Node
         }
     }
 
-    private string Advise(VotingConfiguration voters) => locate is null ? "'doozer status' shows which nodes are unreachable"
-        : $"Start any of these silos that are down: "
-            + $"{string.Join(", ", voters.Voters.Select(voter => locate(voter) ?? voter.Value))}";
+    private string Advise(VotingConfiguration voters) =>
+        $"Start any of these nodes that are down: {string.Join(", ", voters.Voters.Select(id => locate(id) ?? id.Value))}";
 }

@@ -11,14 +11,8 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 {
     private readonly long _created = services.Time.GetTimestamp();
 
-    // An embedded silo (RefuseOtherGrains is off) has no client port, so 'doozer status' cannot show the voters' addresses.
-    // Its log includes them instead.
     private readonly LeaderChangeLogger _leaderLog = new(
-        host.Store,
-        services.Logger,
-        services.Options.RefuseOtherGrains
-            ? null
-            : voter => host.Machine is { } machine ? ControlFiles.Address(machine.Current, voter) : null);
+        host.Store, services.Logger, voter => host.Machine is { } machine ? ControlFiles.Address(machine.Current, voter) : null);
 
     private volatile LeaderView _leader = new(NodeId.None, Ballot.Zero, new());
     private volatile TaskCompletionSource _applied = NewSignal();

@@ -1,5 +1,4 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Runtime.Node;
 
 namespace Orleans.Doozer.Runtime.Shutdown;
 
@@ -23,8 +22,7 @@ internal enum PeerPhase
 internal sealed record PeerSilo(NodeId Node, PeerPhase Phase, bool HasGrains);
 
 /// <summary>Decides how a silo stops, from the voters of each store and the state of the other silos.</summary>
-internal sealed class ShutdownRules(
-    NodeId self, IReadOnlyList<IReadOnlyList<NodeId>> stores, IReadOnlyList<PeerSilo> peers, bool isInMemory)
+internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<NodeId>> stores, IReadOnlyList<PeerSilo> peers)
 {
     /// <summary>How long the last voters wait for a silo with grains to begin stopping too.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
@@ -43,18 +41,8 @@ internal sealed class ShutdownRules(
     private static bool HasQuorum(IReadOnlyList<NodeId> voters, List<NodeId> nodes) =>
         voters.Count > 0 && new VotingConfiguration(voters).IsQuorum(nodes.Contains);
 
-    private bool IsAtRisk(IReadOnlyList<NodeId> voters)
-    {
-        var staying = NodesIn(PeerPhase.Serving);
-        if (isInMemory && NodeAgent.MustTransferVote(self, voters, staying))
-        {
-            // This silo's vote is about to move to one that stays.
-            staying.Add(self);
-        }
-
-        return !HasQuorum(voters, staying)
-            && HasQuorum(voters, [self, .. NodesIn(PeerPhase.Serving, PeerPhase.Silent, PeerPhase.Stopping)]);
-    }
+    private bool IsAtRisk(IReadOnlyList<NodeId> voters) => !HasQuorum(voters, NodesIn(PeerPhase.Serving))
+        && HasQuorum(voters, [self, .. NodesIn(PeerPhase.Serving, PeerPhase.Silent, PeerPhase.Stopping)]);
 
     private List<NodeId> NodesIn(params PeerPhase[] phases) =>
         [.. peers.Where(peer => phases.Contains(peer.Phase)).Select(peer => peer.Node)];

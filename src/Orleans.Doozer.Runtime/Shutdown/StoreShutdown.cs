@@ -39,7 +39,7 @@ internal sealed partial class StoreShutdown(
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        if (!options.Value.RefuseOtherGrains)
+        if (options.Value.HasApplication)
         {
             lifecycle.Subscribe(nameof(StoreShutdown), DrainStage, _ => Task.CompletedTask, StopAsync);
             lifecycle.Subscribe(nameof(StoreShutdown), ServiceLifecycleStage.BecomeActive, _ => Task.CompletedTask, CloseAsync);
@@ -91,8 +91,7 @@ internal sealed partial class StoreShutdown(
     }
 
     private ShutdownRules CreateRules(PeerSilo[] peers) => new(
-        stores.Self, [.. options.Value.Stores.Select(store => stores.GetHost(store).Status.Voters)], peers,
-        options.Value.InMemory);
+        stores.Self, [.. options.Value.Stores.Select(store => stores.GetHost(store).Status.Voters)], peers);
 
     private async Task<ShutdownRules> SurveyAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
@@ -26,8 +27,8 @@ public static class DoozerServerExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedIdentityMonitor>());
-        NodeAssembly.AddTo(services, _ => []);
+        services.TryAddSingleton(provider => EmbeddedEndpoints.CreateHost(provider.GetRequiredService<ILoggerFactory>()));
+        NodeAssembly.AddTo(services);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>
             {
@@ -69,9 +70,8 @@ public static class DoozerServerExtensions
 
     private static IServiceCollection AddNodeState(IServiceCollection services)
     {
-        services.TryAddSingleton<ViewerNode>();
         services.TryAddSingleton(ReadSettings);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedState>());
+        ServingState.AddTo(services);
         return services;
     }
 

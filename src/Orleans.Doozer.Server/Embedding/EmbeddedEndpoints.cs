@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Runtime.Node;
@@ -7,50 +5,39 @@ using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Server;
 
-/// <summary>
-/// Opens and closes the ports of an embedded silo. They report what the silo waits for while it starts, admit clients once its
-/// stores are active, and drain the clients before the stores stop.
-/// </summary>
+/// <summary>Runs the web UI for the lifetime of an application's silo, and writes the node's notices to its log.</summary>
 internal sealed partial class EmbeddedEndpoints(
-    NodeSettings settings, ViewerNode viewer, IServiceProvider silo, ILoggerFactory loggers, ILogger<EmbeddedEndpoints> logger)
+    NodeSettings settings, ViewerNode viewer, NodeFault fault, ILoggerFactory loggers, ILogger<EmbeddedEndpoints> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
-    private readonly ClientListener _clients = new(settings, logging => ForwardingLoggerProvider.Add(logging, loggers));
-    private StartupReporter? _reporter;
     private WebUi? _web;
+
+    public static NodeHost CreateHost(ILoggerFactory loggers)
+    {
+        var log = loggers.CreateLogger<EmbeddedEndpoints>();
+        return new(logging => ForwardingLoggerProvider.Add(logging, loggers), notice => LogWarning(log, notice))
+        {
+            CreateListenError = failure => EmbeddedSettings.Invalid($"{failure}. Choose another address for Listen."),
+        };
+    }
 
     public void Participate(ISiloLifecycle lifecycle)
     {
-        lifecycle.Subscribe(nameof(EmbeddedEndpoints), ServiceLifecycleStage.First, OpenAsync, _ => DisposeAsync().AsTask());
-        lifecycle.Subscribe(nameof(ClientListener), EmbeddedState.ServingStage, ServeAsync, _clients.StopAsync);
+        fault.Reported += LogConflict;
+        lifecycle.Subscribe(nameof(WebUi), ServiceLifecycleStage.First, OpenAsync, _ => DisposeAsync().AsTask());
+        lifecycle.Subscribe(nameof(EmbeddedEndpoints), ServingState.Stage + 1, Announce);
     }
 
-    /// <summary>Closes the ports. A host that fails to start is disposed without being stopped.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (_reporter is not null)
-        {
-            await _reporter.DisposeAsync();
-        }
-
-        await _clients.DisposeAsync();
-        if (Interlocked.Exchange(ref _web, null) is { } web)
-        {
-            await web.DisposeAsync();
-        }
-    }
+    /// <summary>Closes the web UI. A host that fails to start is disposed without being stopped.</summary>
+    public ValueTask DisposeAsync() => Interlocked.Exchange(ref _web, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
         foreach (var warning in SecurityWarnings.Of(settings, TimeProvider.System))
         {
-            LogWarning(warning);
+            LogWarning(logger, warning);
         }
 
-        var journal = silo.GetRequiredService<NodeJournal>();
-        var startup = StartupReporter.CreateStartupState(
-            settings, silo.GetRequiredService<NodeIdentity>(), () => journal.Journal.IsFull, "the node is starting");
-        _reporter = new(settings, startup, _clients, viewer, TimeProvider.System, LogWarning, silo.GetService<RegisterNode>());
         if (settings.Web is not { } web)
         {
             return;
@@ -67,31 +54,33 @@ internal sealed partial class EmbeddedEndpoints(
         }
     }
 
-    private async Task ServeAsync(CancellationToken cancellationToken)
+    private Task Announce(CancellationToken cancellationToken)
     {
-        await _reporter!.DisposeAsync();
-        try
-        {
-            await _clients.ServeAsync(_reporter.Startup, silo, cancellationToken);
-        }
-        catch (Exception exception) when (exception is IOException or SocketException)
-        {
-            var cause = exception.GetBaseException().Message;
-            throw EmbeddedSettings.Invalid($"cannot listen on {settings.Listen}: {cause}. Choose another address for Listen.");
-        }
-
         if (settings.Listen is { } listen)
         {
             LogListening(listen);
         }
+
+        return Task.CompletedTask;
+    }
+
+    private void LogConflict(Exception reason)
+    {
+        if (reason is RegisterConfigurationException)
+        {
+            LogStopping(reason.Message);
+        }
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Notice}")]
-    private partial void LogWarning(string notice);
+    private static partial void LogWarning(ILogger logger, string notice);
 
     [LoggerMessage(2, LogLevel.Information, "Doozer: {Notice}")]
     private partial void LogOpened(string notice);
 
     [LoggerMessage(3, LogLevel.Information, "Doozer: the client port is at {Address}")]
     private partial void LogListening(System.Net.IPEndPoint address);
+
+    [LoggerMessage(4, LogLevel.Critical, "Stopping the application. {Reason}")]
+    private partial void LogStopping(string reason);
 }

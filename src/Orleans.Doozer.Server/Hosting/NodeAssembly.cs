@@ -1,66 +1,142 @@
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Consensus;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Server;
 
-/// <summary>Assembles the parts that a node has besides its stores, for doozerd and embedded silos alike.</summary>
-internal static class NodeAssembly
+/// <summary>
+/// Assembles and runs the parts that a node has besides its stores, for doozerd and embedded silos alike. The silo's lifecycle
+/// drives all steps. A host that waits for its cluster before it has a silo takes the first two steps early.
+/// </summary>
+internal sealed class NodeAssembly : IAsyncDisposable
 {
-    /// <param name="services">The silo's services, which must include <see cref="NodeSettings"/>.</param>
-    /// <param name="hostNotices">Returns the host's own notices for the operator.</param>
-    public static void AddTo(IServiceCollection services, Func<IStoreNode, IEnumerable<string>> hostNotices)
+    public const string Starting = "the node is starting";
+
+    private readonly NodeHost _host;
+    private readonly NodeSettings _settings;
+    private readonly ViewerNode _viewer;
+    private readonly NodeIdentity _identity;
+    private readonly NodeJournal _journal;
+    private readonly NodeFault _fault;
+    private readonly RegisterNode? _register;
+    private readonly ClientListener _clients;
+    private StartupReporter? _reporter;
+    private IdentityMonitorRunner? _monitor;
+    private volatile IStoreNode? _store;
+
+    /// <summary>Creates the parts before the register starts. With another membership provider, there is no register.</summary>
+    public NodeAssembly(
+        NodeHost host, NodeSettings settings, ViewerNode viewer, NodeIdentity identity, NodeJournal journal, NodeFault fault,
+        RegisterNode? register = null)
     {
-        services.AddHostedService<SecurityMonitor>();
-        services.TryAddSingleton(provider => CreateHooks(provider, hostNotices));
-        services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
-        services.TryAddSingleton<ShutdownDrain>();
-        services.AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<ShutdownDrain>());
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShutdownDrain>());
+        _host = host;
+        _settings = settings;
+        _viewer = viewer;
+        _identity = identity;
+        _journal = journal;
+        _fault = fault;
+        _register = register;
+        _clients = new(settings, host.Logging);
+        IsNew = host.IsRestored || identity.ClusterId is null;
+
+        // An application that handles claims itself keeps that decision.
+        if (register is { Options.Displaces: null })
+        {
+            register.Options.ClusterAge = () =>
+                ClusterAge.Of(_store is { HasJoined: true } store ? store.Current : null, IsNew, TimeProvider.System);
+        }
     }
 
-    private static HostHooks CreateHooks(IServiceProvider provider, Func<IStoreNode, IEnumerable<string>> hostNotices)
-    {
-        var settings = provider.GetRequiredService<NodeSettings>();
+    /// <summary>Gets whether the node had no cluster before this start.</summary>
+    public bool IsNew { get; }
 
-        // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
-        var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
-        if (provider.GetService<RegisterNode>() is not { } register)
+    /// <summary>Adds a node to a silo whose services include <see cref="NodeHost"/> and <see cref="NodeSettings"/>.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        ServingState.AddTo(services);
+        services.TryAddSingleton<NodeAssembly>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, Steps>());
+        services.AddHostedService<SecurityMonitor>();
+        services.TryAddSingleton(provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeHost>().Notices));
+        services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
+    }
+
+    /// <summary>Adds this node, which was created before its silo, to that silo.</summary>
+    public void AttachTo(IServiceCollection services) => AddTo(services
+        .AddSingleton(this).AddSingleton(_host).AddSingleton(_settings).AddSingleton(_viewer)
+        .AddSingleton(_identity).AddSingleton(_journal).AddSingleton(_fault));
+
+    /// <summary>Begins to report what the node waits for, unless it already does.</summary>
+    public void ReportStartup(string waitsFor) => _reporter ??= new(
+        _settings, StartupReporter.CreateStartupState(_settings, _identity, () => _journal.Journal.IsFull, waitsFor),
+        _clients, _viewer, TimeProvider.System, _host.Warn, _register);
+
+    /// <summary>Makes the node stop when it meets a cluster that has replaced its own. The register must have started.</summary>
+    public void MonitorIdentity()
+    {
+        if (_register is not null)
         {
-            return new(Notices, () => []);
+            _monitor ??= new(_register, _fault);
+        }
+    }
+
+    /// <summary>Stops all parts. A host that fails to start is disposed without being stopped.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_reporter is not null)
+        {
+            await _reporter.DisposeAsync();
         }
 
-        return new(Notices, () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
+        await _clients.DisposeAsync();
+        if (Interlocked.Exchange(ref _monitor, null) is { } monitor)
         {
-            FindReplaced = async cancellationToken =>
-                [.. (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced.Select(AddressOf)],
-            IsUnresponsive = node => register.IsUnresponsive(Find(member => member.Node == node)?.RegisterId ?? node),
-            GetRejectionReason = address => register.GetRejectionReason(NameOf(address)),
-            OtherClusterAt = address => register.OtherClusterAt(NameOf(address)),
-        };
-
-        IStoreNode Store() => stores.Value.Get(settings.Stores[0]);
-
-        IEnumerable<string> Notices() => NodeNotices.Of(settings, Store()).Concat(hostNotices(Store()));
-
-        Member? Find(Func<Member, bool> matches) =>
-            Store() is { HasJoined: true } store ? ListMembers(store.Current, register).FirstOrDefault(matches) : null;
-
-        string NameOf(string address) => Find(member => member.Address == address)?.RegisterName ?? address;
-
-        string AddressOf(string name) => Find(member => member.RegisterName == name)?.Address ?? name;
+            await monitor.DisposeAsync();
+        }
     }
 
-    private static IEnumerable<Member> ListMembers(StoreView view, RegisterNode register) =>
-        from node in ControlFiles.Nodes(view)
-        join acceptor in register.Acceptors on RegisterPlan.PeerOf(view, node)?.Id equals acceptor.Node.Value
-        select new Member(node, ControlFiles.Address(view, node), acceptor.Node, register.Options.NameOf(acceptor.Address));
+    private async Task ServeAsync(IServiceProvider silo, CancellationToken cancellationToken)
+    {
+        _store = silo.GetRequiredService<IStoreNodes>().Get(_settings.Stores[0]);
+        await _reporter!.DisposeAsync();
+        try
+        {
+            await _clients.ServeAsync(_reporter.Startup, silo, cancellationToken);
+        }
+        catch (Exception exception) when (exception is IOException or SocketException)
+        {
+            throw _host.CreateListenError($"cannot listen on {_settings.Listen}: {exception.GetBaseException().Message}");
+        }
+    }
 
-    /// <summary>A node as the store and the register know it. For an embedded silo, the two can differ.</summary>
-    private sealed record Member(NodeId Node, string? Address, NodeId RegisterId, string RegisterName);
+    /// <summary>Admits clients once the stores are active, and drains them before the stores stop.</summary>
+    private sealed class Steps(NodeAssembly node, IServiceProvider silo) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        // The register starts at the first stage.
+        private const int MonitorStage = ServiceLifecycleStage.First + 1;
+
+        public void Participate(ISiloLifecycle lifecycle)
+        {
+            lifecycle.Subscribe(nameof(StartupReporter), ServiceLifecycleStage.First, Report);
+            lifecycle.Subscribe(nameof(IdentityMonitorRunner), MonitorStage, Monitor, _ => node.DisposeAsync().AsTask());
+
+            // The listener's tasks must not inherit the lifecycle's single-threaded scheduler.
+            lifecycle.Subscribe(
+                nameof(ClientListener), ServingState.Stage, token => Task.Run(() => node.ServeAsync(silo, token), token),
+                node._clients.StopAsync);
+        }
+
+        private Task Report(CancellationToken cancellationToken)
+        {
+            node.ReportStartup(Starting);
+            return Task.CompletedTask;
+        }
+
+        private Task Monitor(CancellationToken cancellationToken) => Task.Run(node.MonitorIdentity, cancellationToken);
+    }
 }

@@ -20,7 +20,7 @@ public sealed class ShutdownRulesTests
     [InlineData("", "Serving", "")]
     public void Rules_ForVotersAndPeers_DecideTheSteps(string voters, string peers, string expected)
     {
-        var rules = Create(voters, peers, isInMemory: false);
+        var rules = Create(voters, peers);
         (bool Holds, string Name)[] steps =
         [
             (rules.MustDrain, "drain"), (rules.MustWait(TimeSpan.Zero), "grace"), (rules.MustWait(ShutdownRules.Grace), "wait"),
@@ -30,20 +30,13 @@ public sealed class ShutdownRulesTests
         Assert.Equal(expected, string.Join(' ', steps.Where(step => step.Holds).Select(step => step.Name)));
     }
 
-    [Theory]
-    [InlineData("Serving", false)]
-    [InlineData("Stopping", true)]
-    public void OnlyVoter_InMemory_DrainsUnlessItsVoteCanMove(string peer, bool drains) =>
-        Assert.Equal(drains, Create("A", peer, isInMemory: true).MustDrain);
-
     private static NodeId Node(int letter) => NodeId.Parse($"{(char)letter}");
 
-    private static ShutdownRules Create(string voters, string peers, bool isInMemory) => new(
+    private static ShutdownRules Create(string voters, string peers) => new(
         Node('A'),
         [.. voters.Split(' ').Select(store => store.Select(letter => Node(letter)).ToList())],
         [
             .. peers.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(
                 (peer, index) => new PeerSilo(Node('B' + index), Enum.Parse<PeerPhase>(peer.TrimEnd('+')), peer.EndsWith('+'))),
-        ],
-        isInMemory);
+        ]);
 }

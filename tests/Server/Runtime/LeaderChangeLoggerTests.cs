@@ -13,7 +13,7 @@ public sealed class LeaderChangeLoggerTests
     public void Update_NoLeader_IsLoggedOnceIfItPersists()
     {
         using var lines = new LogLines();
-        var news = new LeaderChangeLogger("default", lines.CreateLogger("log"));
+        var news = new LeaderChangeLogger("default", lines.CreateLogger("log"), voter => voter == A ? "db1:8046" : null);
         var ballot = new Ballot(1, A);
 
         news.Update(A, ballot, Voters, 0);
@@ -30,22 +30,9 @@ public sealed class LeaderChangeLoggerTests
             [
                 "Store default: the leader is A, ballot 1.A",
                 "Store default: no leader for 10 s; writes wait until one is elected. A majority of {A B} must be able to reach "
-                    + "each other. 'doozer status' shows which nodes are unreachable",
+                    + "each other. Start any of these nodes that are down: db1:8046, B",
                 "Store default: the leader is A, ballot 1.A",
             ],
             lines.Of("log"));
-    }
-
-    [Fact]
-    public void Update_NoLeaderInAnApplicationsOwnSilos_NamesTheSilos()
-    {
-        using var lines = new LogLines();
-        var news = new LeaderChangeLogger("default", lines.CreateLogger("log"), voter => voter == A ? "10.0.0.1:11111" : null);
-
-        news.Update(NodeId.None, default, Voters, 0);
-        news.Update(NodeId.None, default, Voters, 10_000);
-
-        Assert.EndsWith("reach each other. Start any of these silos that are down: 10.0.0.1:11111, B",
-            Assert.Single(lines.Of("log")), StringComparison.Ordinal);
     }
 }

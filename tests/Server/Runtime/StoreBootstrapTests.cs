@@ -182,7 +182,7 @@ public sealed class StoreBootstrapTests
     public void WarnIfAlone_ByTheListOfSilos_WarnsOfAStoreBesideOthers(int? silos, bool isDoozerd, bool warns)
     {
         using var log = new LogLines();
-        Create(_table, Node(), new() { RefuseOtherGrains = isDoozerd }, null, log.CreateLogger("log")).WarnIfAlone("default", silos is { } count ? new SiloList(count) : null);
+        Create(_table, Node(), new() { HasApplication = !isDoozerd }, null, log.CreateLogger("log")).WarnIfAlone("default", silos is { } count ? new SiloList(count) : null);
 
         Assert.Equal(warns, log.Of("log").Any(line => line.Contains("the list of silos names only this one", StringComparison.Ordinal)));
     }

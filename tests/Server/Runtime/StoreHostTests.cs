@@ -141,7 +141,7 @@ public sealed class StoreHostTests : IDisposable
     [InlineData("A", "A D", true)]
     public void MustTransferVote_VoteIsLostWithTheNode_OnlyIfAnotherNodeCanTakeIt(string voters, string active, bool waits)
     {
-        Assert.Equal(waits, NodeAgent.MustTransferVote(NodeId.Parse("A"), Nodes(voters), Nodes(active)));
+        Assert.Equal(waits, StoreDeparture.MustTransferVote(NodeId.Parse("A"), Nodes(voters), Nodes(active)));
 
         static List<NodeId> Nodes(string names) => [.. names.Split(' ').Select(NodeId.Parse)];
     }

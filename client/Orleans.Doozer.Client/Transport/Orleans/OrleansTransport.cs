@@ -16,6 +16,9 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 {
     private readonly StoreChannel?[] _channels = new StoreChannel?[options.FrontDoors];
 
+    /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
+    public Func<string?> GetShutdownReason { get; init; } = () => null;
+
     public IStoreChannel this[int index] => _channels[index] ??= CreateChannel(index);
 
     public CallContext? CaptureContext() => clearsContext ? null : CallContext.Capture();
@@ -63,6 +66,12 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     /// </summary>
     private T Send<T>(Func<T> call)
     {
+        // Orleans would log an error for each call that it can no longer address.
+        if (GetShutdownReason() is { } reason)
+        {
+            throw new NotSentException(reason);
+        }
+
         var context = clearsContext ? RequestContext.Entries.ToArray() : [];
         if (context.Length == 0)
         {

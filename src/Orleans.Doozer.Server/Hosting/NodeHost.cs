@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Runtime;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>The contribution of doozerd or an application to a <see cref="NodeAssembly"/>.</summary>
+/// <param name="Logging">Configures the logging of a listener.</param>
+/// <param name="Warn">Reports a problem during startup.</param>
+internal sealed record NodeHost(Action<ILoggingBuilder> Logging, Action<string> Warn)
+{
+    /// <summary>Gets whether this process has restored the node's data, which makes its cluster a new one.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>Gets the function that returns the host's own notices for the operator.</summary>
+    public Func<IStoreNode, IEnumerable<string>> Notices { get; init; } = _ => [];
+
+    /// <summary>Gets the function that adds the host's remedy to a failure to bind the client port.</summary>
+    public required Func<string, Exception> CreateListenError { get; init; }
+}
