@@ -152,6 +152,20 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
         Assert.Equal($"node {inactive} is not currently active in this cluster", error.Message);
     }
 
+    [Theory]
+    [InlineData("shop", DoozerErrorCode.Other)]
+    [InlineData("shop/prices", DoozerErrorCode.Other)]
+    [InlineData("shop/prices/tea", DoozerErrorCode.Unavailable)]
+    public async Task Directory_PathWithoutLeadingSlash_NamesTheMistake(string key, DoozerErrorCode code)
+    {
+        var directory = shared.Cluster.GetService<IGrainFactory>(0).GetGrain<IDirectoryGrain>(key);
+
+        var error = await Assert.ThrowsAnyAsync<DoozerException>(() => directory.Walk(default, null));
+
+        Assert.Equal(code, error.Code);
+        Assert.Contains("path starts with a slash", error.Message, StringComparison.Ordinal);
+    }
+
     private string KeyOf(int node) => NodeGrainKeys.Create("default", shared.Cluster.Node(node).Id.Value);
 
     private Envelope OwnEnvelope() =>

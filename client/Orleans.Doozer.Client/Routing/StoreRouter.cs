@@ -30,10 +30,10 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     {
         var key = grain.Key.ToString() ?? "";
         var silos = ListStorageSilos();
-        if (DirectoryGrainKeys.TryParse(key, out _, out var node, out _) || NodeGrainKeys.TryParse(key, out _, out node))
+        if (grain.Type != SiloRoles.Store && GrainOwner.Of(grain) is { } node)
         {
             return silos.Where(silo => silo.Node == node).MaxBy(silo => silo.Address.Generation)?.Address
-                ?? throw new DoozerUnavailableException($"node {node} is not currently active in this cluster");
+                ?? throw GrainOwner.NotActive(grain, node);
         }
 
         var store = grain.Type == SiloRoles.Store ? StoreGrainKeys.StoreOf(key) : DefaultStore;

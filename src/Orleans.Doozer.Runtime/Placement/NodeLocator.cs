@@ -16,23 +16,12 @@ public sealed class NodeLocator(
     /// <exception cref="DoozerUnavailableException">That node is not active now.</exception>
     public SiloAddress Locate(GrainId grain)
     {
-        var key = grain.Key.ToString() ?? "";
-        if (DirectoryGrainKeys.IsPath(key))
+        if (GrainOwner.Of(grain) is { } node)
         {
-            DoozerPath.Require(key);
-            return FindNearest() ?? throw new DoozerUnavailableException("no node is currently active in this cluster");
+            return Find(node) ?? throw GrainOwner.NotActive(grain, node);
         }
 
-        if (!DirectoryGrainKeys.TryParse(key, out _, out var node, out _) && !NodeGrainKeys.TryParse(key, out _, out node))
-        {
-            throw new DoozerException(
-                DoozerErrorCode.Other,
-                $"the grain key '{key}' is invalid; use a path such as '/shop' for a directory, or 'store/node' for a node");
-        }
-
-        // This is deliberately not an OrleansException, which Orleans would retry for most of a second while the caller could
-        // try other nodes.
-        return Find(node) ?? throw new DoozerUnavailableException($"node {node} is not currently active in this cluster");
+        return FindNearest() ?? throw new DoozerUnavailableException("no node is currently active in this cluster");
     }
 
     /// <summary>Returns the silo of a node, or null if the node is not active.</summary>
