@@ -68,7 +68,7 @@ has_tool() { [ -e "$1" ] || command -v "$1" >/dev/null; }
 # build PROGRAM:PACKAGE... builds the solution while it installs these tools, and those of the native build and the second tier.
 build() {
   [ "$(id -u)" = 0 ] || fail "$0 needs root, because its tests create network namespaces and mount disks; run it with sudo"
-  start tools require_tools chromium:chromium ip:iproute2 clang:clang cc:gcc /usr/include/zlib.h:zlib1g-dev ps:procps "$@"
+  start tools require_tools chromium:chromium ip:iproute2 cc:gcc /usr/include/stdio.h:libc6-dev ps:procps "$@"
   dotnet build Orleans.Doozer.sln -c Release -v q || fail "the build failed"
   finish tools || fail "a required tool is missing; see above"
 }
@@ -97,6 +97,7 @@ use_published_programs() {
   export DOOZER_TEST_DOOZERD="$work/programs/doozerd" DOOZER_TEST_DOOZER="$work/programs/doozer"
   "$DOOZER_TEST_DOOZERD" -v || fail "the published doozerd does not start"
   "$DOOZER_TEST_DOOZER" -v || fail "the published doozer does not start"
+  [ "$(ls "$work/programs")" = $'doozer\ndoozerd' ] || fail "each program must be one file, but found: $(ls "$work/programs")"
 }
 
 # check COMMAND runs a command whose failure fails the run, but does not stop it.

@@ -44,7 +44,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: .ci/release "$GITHUB_REF_NAME" ${{ matrix.steps }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.name }}
           path: artifacts/release
@@ -58,7 +58,7 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           path: artifacts/release
           merge-multiple: true

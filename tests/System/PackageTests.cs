@@ -114,7 +114,9 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         var cluster = await shared.StartAsync();
         Assert.Equal("hello", (await folder.RunAsync("try.cs", Code.Replace("URI", cluster.Uri, StringComparison.Ordinal))).Trim());
 
-        Skip.IfNot((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(directory => File.Exists(Path.Combine(directory, "clang"))), "clang is not installed");
+        var path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        var hasCompiler = path.Any(directory => File.Exists($"{directory}/clang") || File.Exists($"{directory}/gcc"));
+        Skip.IfNot(hasCompiler, "neither clang nor gcc is installed");
         var (program, warnings) = await folder.CompileAsync("try.cs");
         using var native = Programs.Start(program, [], Path.GetTempPath());
         Assert.Equal("hello", (await native.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait)).Trim());

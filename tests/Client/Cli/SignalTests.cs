@@ -44,6 +44,18 @@ public sealed class SignalTests
         Assert.Equal((0, ""), (process.ExitCode, await error));
     }
 
+    [SkippableFact]
+    public async Task Load_StandardInputIsClosed_FailsInsteadOfReadingTheRuntimesSignals()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "the check needs /proc");
+        await using var peer = ScriptedPeer.Answering(_ => new Response { Rev = 10 });
+
+        var result = await Programs.RunAsync("sh", ["-c", "exec \"$0\" load <&-", Programs.Doozer], uri: peer.Uri);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains("it is closed", result.Error, StringComparison.Ordinal);
+    }
+
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int Kill(int process, int signal);
 }
