@@ -64,6 +64,12 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          # A node sizes its heap from the limit. An equal request keeps it from being evicted before pods that exceed theirs.
+          resources:
+            requests:
+              memory: 2Gi
+            limits:
+              memory: 2Gi
           args:
             # Listen on all interfaces, because 'kubectl port-forward' connects to the pod's loopback address.
             - -l

@@ -25,6 +25,11 @@ patches:
     patch: |-
       - { op: add, path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage, value: 10Gi }
       # - { op: add, path: /spec/volumeClaimTemplates/0/spec/storageClassName, value: standard }
+  # The memory of each node, which limits the size of the store; see docs/limits.md.
+  - target: { kind: StatefulSet }
+    patch: |-
+      - { op: add, path: /spec/template/spec/containers/0/resources/requests/memory, value: 2Gi }
+      - { op: add, path: /spec/template/spec/containers/0/resources/limits/memory, value: 2Gi }
   - target: { kind: PersistentVolumeClaim }
     patch: |-
       - { op: add, path: /spec/resources/requests/storage, value: 10Gi }
