@@ -25,6 +25,20 @@ public sealed partial class PageTests
         static string Unindent(string code) => string.Join('\n', code.Trim().Split('\n').Select(line => line.Trim()));
     }
 
+    /// <summary>An interactive zsh, the default shell of macOS, passes a comment to the command as arguments.</summary>
+    [Fact]
+    public void ShellCommands_OfTheManual_HaveNoTrailingComments()
+    {
+        var comments = from page in Manual.Pages
+                       where page.StartsWith(Manual.PathOf("docs"), StringComparison.Ordinal)
+                       from block in Manual.Blocks(Manual.Read(page), "sh")
+                       from line in block.Split('\n')
+                       where line.TrimStart().Contains(" # ", StringComparison.Ordinal)
+                       select $"{page}: {line}";
+
+        Assert.All(comments, comment => Assert.Fail(comment));
+    }
+
     [Fact]
     public void Links_OfAllPages_LeadToFilesAndHeadings()
     {

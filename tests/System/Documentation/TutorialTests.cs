@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -11,15 +10,16 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 /// </summary>
 public sealed partial class TutorialTests : IDisposable
 {
-    private const string EndOfOutput = "end-of-output";
-    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("doozer-tutorial-");
 
-    [SkippableFact]
+    [SkippableTheory]
+    [InlineData("bash")]
+    [InlineData("zsh")]
+    [InlineData("pwsh")]
     [Trait(Tier.Name, Tier.Scheduled)]
-    public async Task Tutorial_FollowedAsWritten_PrintsWhatItShows()
+    public async Task Tutorial_FollowedAsWritten_PrintsWhatItShows(string program)
     {
-        Skip.If(OperatingSystem.IsWindows(), "the tutorial is written for Bash");
+        Skip.If(OperatingSystem.IsWindows() && program != "pwsh", $"Windows has no {program}");
         var node = $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}";
         var page = new StringBuilder(Manual.Read("docs/tutorial.md"))
             .Replace("../doozer-tutorial", _directory.FullName)
@@ -28,33 +28,34 @@ public sealed partial class TutorialTests : IDisposable
             .Replace("127.0.0.1:5002", $"127.0.0.1:{TestPorts.Take()}")
             .ToString();
         var environment = new Dictionary<string, string> { ["DOOZER_LISTEN"] = node, ["DOOZER_WEB"] = "false" };
-        using var shell = Programs.Start("bash", [], Programs.Root, $"doozer:?ca={node}", environment);
-        try
+        environment["DOOZER_URI"] = $"doozer:?ca={node}";
+        using var shell = new Shell(program, environment);
+        var steps = Step().Matches(page);
+        Assert.Equal(Regex.Count(page, "```(sh|json|csharp)"), steps.Count);
+        Assert.Equal(Regex.Count(page, "```powershell"), steps.Count(step => step.Groups["powershell"].Success));
+        foreach (Match step in steps)
         {
-            var steps = Step().Matches(page);
-            Assert.Equal(Regex.Count(page, "```(sh|json|csharp)"), steps.Count);
-            foreach (Match step in steps)
-            {
-                await FollowAsync(shell, step);
-            }
+            await FollowAsync(shell, step);
+        }
 
-            await RunAsync(shell, "wait");
-        }
-        finally
-        {
-            shell.Kill(entireProcessTree: true);
-        }
+        await shell.RunAsync(shell.IsPowerShell ? "$first, $second, $node | Wait-Process" : "wait");
     }
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    private static async Task FollowAsync(Process shell, Match step)
+    private static async Task FollowAsync(Shell shell, Match step)
     {
         var code = step.Groups["code"].Value;
         if (step.Groups["file"] is { Success: true } file)
         {
-            await RunAsync(shell, $"cat > {file.Value} <<'EOF'\n{code}EOF");
+            var directory = await shell.RunAsync("echo \"$PWD\"");
+            await File.WriteAllTextAsync(Path.Combine(directory.Trim(), file.Value), code);
             return;
+        }
+
+        if (shell.IsPowerShell && step.Groups["powershell"] is { Success: true } translation)
+        {
+            code = translation.Value;
         }
 
         var expected = ToPattern(step.Groups["output"].Value);
@@ -62,28 +63,12 @@ public sealed partial class TutorialTests : IDisposable
         // A reader is slower than this test, so a command that only looks at an instance's state may run too early.
         if (code.StartsWith("curl ", StringComparison.Ordinal) || code == "doozer jobs\n")
         {
-            await Wait.UntilAsync(async () => expected.IsMatch(await RunAsync(shell, code)), $"'{code}' prints {expected}");
+            await Wait.UntilAsync(async () => expected.IsMatch(await shell.RunAsync(code)), $"'{code}' prints {expected}");
             return;
         }
 
-        var output = await RunAsync(shell, code);
+        var output = await shell.RunAsync(code);
         Assert.True(expected.IsMatch(output), $"{code}printed:\n{output}");
-    }
-
-    /// <summary>Returns the output of the commands, without the shell's own reports of killed processes.</summary>
-    private static async Task<string> RunAsync(Process shell, string commands)
-    {
-        await shell.StandardInput.WriteLineAsync($"{{ {commands}\n}} </dev/null 2>&1; echo {EndOfOutput}");
-        var output = new StringBuilder();
-        while (await shell.StandardOutput.ReadLineAsync().WaitAsync(HangTimeout) is { } line and not EndOfOutput)
-        {
-            if (!line.StartsWith("bash: ", StringComparison.Ordinal))
-            {
-                output.Append(line).Append('\n');
-            }
-        }
-
-        return output.ToString();
     }
 
     private static Regex ToPattern(string output)
@@ -95,7 +80,9 @@ public sealed partial class TutorialTests : IDisposable
         return new Regex($@"\A\s*{pattern}\s*\z", RegexOptions.Singleline);
     }
 
-    [GeneratedRegex("""(`(?<file>[\w.]+)` with:\n\n```\w+|```sh)\n(?<code>.*?)```(\n\n```text\n(?<output>.*?)```)?""",
+    [GeneratedRegex(
+        @"(`(?<file>[\w.]+)` with:\n\n```\w+|```sh)\n(?<code>.*?)```"
+        + @"(\n\nIn PowerShell:\n\n```powershell\n(?<powershell>.*?)```)?(\n\n```text\n(?<output>.*?)```)?",
         RegexOptions.Singleline)]
     private static partial Regex Step();
 }

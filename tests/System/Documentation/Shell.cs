@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace Orleans.Doozer.SystemTests.Documentation;
+
+/// <summary>A Bash, zsh or PowerShell process in the repository's root, into which a test types commands.</summary>
+internal sealed class Shell : IDisposable
+{
+    private const string EndOfOutput = "end-of-output";
+    private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
+    private readonly Process _process;
+
+    public Shell(string program, IReadOnlyDictionary<string, string> environment)
+    {
+        IsPowerShell = program == "pwsh";
+        string[] arguments = program switch
+        {
+            // An interactive zsh has different syntax from a script. It must not take over the terminal of the test run.
+            "zsh" => ["--no-rcs", "--interactive", "--no-zle", "--no-monitor"],
+
+            // PowerShell's own prompt would write control sequences.
+            "pwsh" => ["-NoProfile", "-Command", "while ($typed = [Console]::In.ReadLine()) { Invoke-Expression $typed }"],
+            _ => [],
+        };
+        _process = Programs.Start(program, arguments, Programs.Root, environment: environment);
+
+        // The commands' errors are redirected to the output, which leaves only prompts here.
+        _process.BeginErrorReadLine();
+    }
+
+    public bool IsPowerShell { get; }
+
+    /// <summary>Returns the output and the errors of the commands, without the shell's own reports of killed processes.</summary>
+    public async Task<string> RunAsync(string commands)
+    {
+        var group = IsPowerShell ? $". {{ {commands.Replace('\n', ';')} }}" : $"{{ {commands}\n}} </dev/null";
+        await _process.StandardInput.WriteLineAsync($"{group} 2>&1\necho {EndOfOutput}");
+        var output = new StringBuilder();
+        while (await _process.StandardOutput.ReadLineAsync().WaitAsync(HangTimeout) is { } line and not EndOfOutput)
+        {
+            if (!line.StartsWith("bash: ", StringComparison.Ordinal))
+            {
+                output.Append(line).Append('\n');
+            }
+        }
+
+        return output.ToString();
+    }
+
+    public void Dispose()
+    {
+        _process.Kill(entireProcessTree: true);
+        _process.Dispose();
+    }
+}
