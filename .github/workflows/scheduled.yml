@@ -9,8 +9,12 @@ permissions:
   contents: read
 jobs:
   scheduled:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [seeds, fuzzing, tests, drills, upgrade, windows, coverage]
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,4 +27,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/scheduled
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/scheduled ${{ matrix.part }}

@@ -81,6 +81,7 @@ internal static class PublicTypes
     private static bool IsSeen(MethodAttributes attributes) =>
         (attributes & MethodAttributes.MemberAccessMask) is MethodAttributes.Public or MethodAttributes.Family or MethodAttributes.FamORAssem;
 
-    private static bool IsEngine(string type) =>
+    /// <summary>Determines whether <c>engine.txt</c> excludes a top-level type from the supported API.</summary>
+    public static bool IsEngine(string type) =>
         Array.Exists(Rules, rule => rule.EndsWith('.') ? type.StartsWith(rule, StringComparison.Ordinal) : type == rule) && !Rules.Contains($"!{type}");
 }

@@ -9,8 +9,8 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 /// </summary>
 internal static class JobRunner
 {
-    /// <summary>The message that the client logs when another process has claimed a run first.</summary>
-    public const string Refused = "Another process was faster";
+    /// <summary>The category and ID of the event that the client logs when another process has claimed a run first.</summary>
+    public const string Refused = "Orleans.Doozer.JobService[4]";
 
     private static readonly TimeSpan LongestWork = TimeSpan.FromSeconds(0.5);
 
@@ -27,7 +27,8 @@ internal static class JobRunner
         builder.Services.AddDoozerClient(uri, client => client.SinglePort = Programs.TakesSinglePort);
         for (var i = 0; i < jobs; i++)
         {
-            builder.Services.AddScheduledJob($"script {i}", cron, WorkAsync);
+            var job = i;
+            builder.Services.AddScheduledJob($"script {job}", cron, (run, stopping) => WorkAsync(job, run, stopping));
         }
 
         using var host = builder.Build();
@@ -35,13 +36,14 @@ internal static class JobRunner
         return 0;
     }
 
-    private static async Task WorkAsync(ScheduledRun run, CancellationToken stopping)
+    private static async Task WorkAsync(int job, ScheduledRun run, CancellationToken stopping)
     {
         Print("began");
         await Task.Delay(LongestWork * Random.Shared.NextDouble(), stopping);
         Print("ended");
 
         void Print(string what) => Console.WriteLine(
-            $"{what} {run.Token} {run.FirstDue.ToUnixTimeSeconds()} {run.Due.ToUnixTimeSeconds()} {run.Count} {run.Attempt} {TimeProvider.System.GetTimestamp()}");
+            $"{what} {run.Token} {run.FirstDue.ToUnixTimeSeconds()} {run.Due.ToUnixTimeSeconds()} {run.Count} {run.Attempt} "
+            + $"{TimeProvider.System.GetTimestamp()} {job}");
     }
 }

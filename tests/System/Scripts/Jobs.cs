@@ -99,7 +99,9 @@ internal sealed class Jobs(ScriptRun run, DoozerdCluster cluster)
 
     private void Read(Process process, string line)
     {
-        if (line.Split(' ') is [var what, .. var rest] && what is "began" && rest.Select(word => long.Parse(word, CultureInfo.InvariantCulture)).ToArray() is [var token, var first, var due, var count, var attempt, var time])
+        if (line.Split(' ') is [var what, .. var rest] && what is "began"
+            && rest.Select(word => long.Parse(word, CultureInfo.InvariantCulture)).ToArray()
+                is [var token, var first, var due, var count, var attempt, var time, _])
         {
             _runs[token] = new(process, first, due, count, attempt, time);
         }

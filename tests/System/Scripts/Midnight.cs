@@ -13,7 +13,7 @@ internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
 
     // The processes have this long to start and register their jobs.
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(20);
-    private readonly ConcurrentQueue<(Process By, DateTimeOffset Time)> _runs = [];
+    private readonly ConcurrentQueue<(string Job, Process By, DateTimeOffset Time)> _runs = [];
     private int _refused;
 
     public static Task<int> RunAsync(ClusterPlan plan, int jobs, CancellationToken stop) => ScriptRun.RunAsync(
@@ -30,7 +30,9 @@ internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
         }
 
         run.Print(ScriptRun.Text($"{jobs} jobs are due at {midnight:T}"));
-        await Wait.UntilAsync(() => Task.FromResult(_runs.Count >= jobs), "all jobs have run", TimeSpan.FromMinutes(4), run.Stop);
+        await Wait.UntilAsync(
+            () => Task.FromResult(_runs.DistinctBy(each => each.Job).Count() == jobs),
+            "every job has run", TimeSpan.FromMinutes(4), run.Stop);
 
         // A duplicate run would start within this delay.
         await Task.Delay(TimeSpan.FromSeconds(5), run.Stop);
@@ -48,7 +50,7 @@ internal sealed class Midnight(ScriptRun run, DoozerdCluster cluster, int jobs)
     {
         if (line.StartsWith("began ", StringComparison.Ordinal))
         {
-            _runs.Enqueue((process, DateTimeOffset.UtcNow));
+            _runs.Enqueue((line.Split(' ')[^1], process, DateTimeOffset.UtcNow));
         }
         else if (line.Contains(JobRunner.Refused, StringComparison.Ordinal))
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Orleans.Doozer.SystemTests.Application;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
@@ -9,7 +8,6 @@ internal static class ScriptCommands
 {
     public static RootCommand Create() => new("Scripts that start real doozerd processes, kill and partition them, and check the replies to clients.")
     {
-        CreateDemo(),
         CreateFailover(),
         CreateJoin(),
         CreateRestarts(),
@@ -30,21 +28,9 @@ internal static class ScriptCommands
         CreateUpgrade(),
         CreateMigrate(),
         CreateKeep(),
+        Released.ApiCoverage.CreateCommand(),
         CreateSilos(),
     };
-
-    private static Command CreateDemo()
-    {
-        var command = new Command("demo", "Runs client/Samples/Demo.");
-        command.SetAction(async (_, _) =>
-        {
-            // The demo shares this terminal, so it receives Ctrl-C itself and must be allowed to clean up.
-            using var demo = Process.Start(Programs.Demo);
-            await demo.WaitForExitAsync(CancellationToken.None);
-            return demo.ExitCode;
-        });
-        return command;
-    }
 
     private static Command CreateFailover()
     {

@@ -121,7 +121,10 @@ public sealed class DataDirectoryTests : IDisposable
         using (DataDirectory.Open(_scratch.Path))
         {
             var error = Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Path));
-            Assert.Contains($"this process already (pid {Environment.ProcessId})", error.Message, StringComparison.Ordinal);
+
+            // Windows does not allow reading the process ID from the locked file.
+            var holder = OperatingSystem.IsWindows() ? "another process" : $"this process already (pid {Environment.ProcessId})";
+            Assert.Contains(holder, error.Message, StringComparison.Ordinal);
             Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Path));
         }
 
