@@ -104,13 +104,21 @@ tests:
       - { series: 'doozer_store_bytes{instance="db2"}', values: 10+0x30 }
       - { series: 'doozer_store_bytes_max{instance="db1"}', values: 100+0x30 }
       - { series: 'doozer_store_bytes_max{instance="db2"}', values: 100+0x30 }
+      - { series: 'doozer_files_memory_bytes{instance="db1"}', values: 100+0x30 }
+      - { series: 'doozer_files_memory_bytes{instance="db2"}', values: 180+0x30 }
+      - { series: 'doozer_files_memory_bytes_max{instance="db1"}', values: 200+0x30 }
+      - { series: 'doozer_files_memory_bytes_max{instance="db2"}', values: 200+0x30 }
     alert_rule_test:
       - eval_time: 25m
         alertname: DoozerStoreAlmostFull
         exp_alerts:
-          - exp_labels: { severity: warning, instance: db1 }
+          - exp_labels: { severity: warning, instance: db1, limit: size }
             exp_annotations:
-              summary: "The store is over 80% of its limit on db1."
+              summary: "The store is over 80% of its size limit on db1."
+              description: "Delete files, or give the nodes more memory."
+          - exp_labels: { severity: warning, instance: db2, limit: memory }
+            exp_annotations:
+              summary: "The store is over 80% of its memory limit on db2."
               description: "Delete files, or give the nodes more memory."
   - interval: 1m
     input_series:

@@ -73,11 +73,13 @@ groups:
           summary: "The disk of {{ $labels.instance }} has less than 256 MiB left."
           description: "Free space. The node stops voting at 32 MiB."
       - alert: DoozerStoreAlmostFull
-        expr: doozer_store_bytes / doozer_store_bytes_max > 0.8
+        expr: |-
+          label_replace(doozer_store_bytes / doozer_store_bytes_max > 0.8, "limit", "size", "", "")
+            or label_replace(doozer_files_memory_bytes / doozer_files_memory_bytes_max > 0.8, "limit", "memory", "", "")
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The store is over 80% of its limit on {{ $labels.instance }}."
+          summary: "The store is over 80% of its {{ $labels.limit }} limit on {{ $labels.instance }}."
           description: "Delete files, or give the nodes more memory."
       - alert: DoozerWritesFailing
         expr: |-

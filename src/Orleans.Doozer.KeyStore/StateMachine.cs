@@ -50,6 +50,9 @@ public sealed class StateMachine
         {
             Leases.Add(path, file);
         }
+
+        CoordinationBytes = Coordination.Directories.SelectMany(view.WalkFiles)
+            .Sum(static found => MemoryCost.OfCoordination(found.Path, found.File));
     }
 
     /// <summary>The store's time after <see cref="Applied"/>, in milliseconds since 1970; 0 when no batch had one yet.</summary>
@@ -83,6 +86,9 @@ public sealed class StateMachine
     public long MemoryBytes =>
         Current.MemoryBytes + Current.VersionBytes + _defragmenter.OverheadBytes(Current)
         + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
+
+    /// <summary>Gets the estimated memory of leases, locks, jobs, services and tokens. Any thread may read it.</summary>
+    internal long CoordinationBytes { get; private set; }
 
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
@@ -301,6 +307,8 @@ public sealed class StateMachine
         foreach (var (change, state) in _changes)
         {
             Leases.Apply(change);
+            CoordinationBytes +=
+                MemoryCost.OfCoordination(change.Path, change.File) - MemoryCost.OfCoordination(change.Path, change.Previous);
             _authors.Replace(change.Path, change.Previous, change.File);
             if (History.Add(change, state, isContinued: change.Revision < after.Revision))
             {

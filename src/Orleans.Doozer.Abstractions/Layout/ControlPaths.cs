@@ -39,6 +39,9 @@ internal static class ControlPaths
     /// <summary>Writing a path to this file removes the versions at and below that path.</summary>
     public const string PurgedVersions = Root + "/versions/purge";
 
+    /// <summary>The leader's limit on the size of the versions, which exists only while its memory is short.</summary>
+    public const string VersionLimit = Root + "/versions/limit";
+
     /// <summary>Determines whether a path is below <see cref="Root"/>.</summary>
     public static bool Contains(string path) => path.StartsWith(Root + "/", StringComparison.Ordinal);
 

@@ -37,6 +37,9 @@ public static class StoreFormat
     /// <summary>The first format in which nodes keep the changes of versioned directories, and snapshots contain them.</summary>
     public const int Versions = VersionList.Format;
 
+    /// <summary>The first format in which versions are evicted by directory, and yield their memory to files.</summary>
+    public const int FairVersions = 6;
+
     /// <summary>
     /// The first format in which a leader reports its votes (<see cref="Heartbeat.VotedTo"/>), so that followers can be ahead of
     /// it.

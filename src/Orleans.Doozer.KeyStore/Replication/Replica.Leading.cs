@@ -96,6 +96,11 @@ public sealed partial class Replica
             }
 
             _commands.AddOwn(_leases.Tick(_machine!.Leases, mayExpire: _commands.OwnCount == 0, nowMs));
+            if (_commands.OwnCount == 0 && _admission.PlanVersionLimit(_machine.Current, Memory) is { } limit)
+            {
+                _commands.AddOwn([limit]);
+            }
+
             if (_leadership.IsHeartbeatDue(nowMs))
             {
                 SendHeartbeat(nowMs, effects);

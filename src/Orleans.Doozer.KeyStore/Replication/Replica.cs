@@ -35,6 +35,7 @@ public sealed partial class Replica
     private readonly ReadRounds _reads;
     private readonly PendingCommands _commands;
     private readonly BatchPacer _pacer = new();
+    private readonly MemoryAdmission _admission = new();
     private readonly VoterReconciler _reconciler;
     private readonly LeaseManager _leases;
     private readonly ReconfigurationBarrier _barrier;
@@ -156,10 +157,10 @@ public sealed partial class Replica
     public CatchUpProgress? CatchUpProgress => _catchUpMeter.Progress;
 
     /// <summary>
-    /// Gets or sets by how many bytes <see cref="StateMachine.MemoryBytes"/> may still grow. The host sets it before it proposes.
+    /// Gets or sets the state of the node's memory. The host sets it before it proposes, and before each tick.
     /// It limits only the commands that this node admits as the leader; every decided command is applied.
     /// </summary>
-    public long FreeBytes { get; set; } = long.MaxValue;
+    public FileMemory Memory { get; set; } = FileMemory.Unlimited;
 
     /// <summary>
     /// Gets or sets the wall clock in Unix milliseconds, or 0 for none. The host sets it before each step, and a leader stamps
@@ -469,16 +470,10 @@ public sealed partial class Replica
             return refusal with { Status = CommandStatus.LosesQuorum };
         }
 
-        var growth = MemoryCost.MaxGrowth(decoded);
-        if (growth > FreeBytes - _commands.GrowthBytes)
+        var verdict = _admission.Check(_machine, decoded, Memory, _commands.GrowthBytes, out var growth);
+        if (verdict != MemoryVerdict.Fits)
         {
-            growth = MemoryCost.Growth(_machine, decoded);
-        }
-
-        if (growth > 0 && growth > FreeBytes - _commands.GrowthBytes)
-        {
-            // If the command would fit without the pending ones, whose growth is only an upper bound, it is retried.
-            var error = growth > FreeBytes ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
+            var error = verdict == MemoryVerdict.Full ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
             return refusal with { Outcome = new(error, _machine.Current.Revision, Duplicate: false) };
         }
 

@@ -39,7 +39,7 @@ public static class SnapshotCodec
         var view = ReadFiles(reader, header, leased, packs: options?.Defragments(header.Files) ?? false);
         if (header.Version == VersionedVersion)
         {
-            view = view.With(VersionState.Of(VersionCodec.Decode(reader, header)));
+            view = view.With(VersionState.Of(VersionCodec.Decode(reader, header, view)));
         }
 
         reader.Finish();

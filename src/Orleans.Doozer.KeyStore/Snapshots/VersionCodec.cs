@@ -28,8 +28,8 @@ internal static class VersionCodec
         }
     }
 
-    /// <summary>Decodes the table of the snapshot with the given header.</summary>
-    public static VersionTable Decode(ChunkReader reader, SnapshotHeader header)
+    /// <summary>Decodes the table of the snapshot with the given header and files.</summary>
+    public static VersionTable Decode(ChunkReader reader, SnapshotHeader header, StoreView files)
     {
         var row = reader.Read(SnapshotVersions.Parser);
         ChunkReader.Require(
@@ -38,7 +38,7 @@ internal static class VersionCodec
         var index = VersionIndex.Empty;
         for (var i = 0; i < row.Children; i++)
         {
-            index = ReadChild(reader, header, list, index);
+            index = ReadChild(reader, header, files, list, index);
         }
 
         ChunkReader.Require(index.Bytes == header.VersionBytes, "the size of its versions does not match its header");
@@ -48,12 +48,14 @@ internal static class VersionCodec
             List = list,
             Floors = VersionTable.Empty.Floors.AddRange(floors),
             Index = index,
+            Rules = VersionRules.Of(files),
             Clock = new(row.AgeMs, row.TimeMs),
             Gaps = [.. row.Gaps.Select(gap => new RevisionGap(new(gap.After), new(gap.Before)))],
         };
     }
 
-    private static VersionIndex ReadChild(ChunkReader reader, SnapshotHeader header, VersionList list, VersionIndex index)
+    private static VersionIndex ReadChild(
+        ChunkReader reader, SnapshotHeader header, StoreView files, VersionList list, VersionIndex index)
     {
         var child = reader.Read(SnapshotChild.Parser);
         ChunkReader.Require(
@@ -66,10 +68,10 @@ internal static class VersionCodec
             ChunkReader.Require(
                 ChildOf(row.Path) == child.Path && row.Revision > last && IsValid(row, header),
                 $"the version of '{row.Path}' at revision {row.Revision} is invalid");
-            changes.Add(ToChange(row));
+            changes.Add(ToChange(row, files));
         }
 
-        return index.Add(new(child.Path, ToFloor(child.Floor)), changes);
+        return index.Add(new(list.Find(child.Path)!.Path, child.Path, ToFloor(child.Floor)), changes);
 
         string? ChildOf(string path) => DoozerPath.IsValid(path) ? list.Find(path)?.ChildOf(path) : null;
     }
@@ -103,7 +105,7 @@ internal static class VersionCodec
         },
     };
 
-    private static VersionedChange ToChange(SnapshotChange row)
+    private static VersionedChange ToChange(SnapshotChange row, StoreView files)
     {
         var previous = row.Previous is not { } file ? null : new DoozerEntry(row.Path, file.Value.Memory, new(file.Revision))
         {
@@ -115,6 +117,7 @@ internal static class VersionCodec
             TimeMs = row.TimeMs,
             Author = NameOrNull(row.AuthorName),
             AgeMs = row.AgeMs,
+            IsDeletion = !FileTree.Find(files.Root, row.Path, out _).File.IsPersistent,
         };
     }
 

@@ -39,6 +39,10 @@ public static class MemoryCost
     /// <summary>Returns the memory of a file, or 0 for a missing one.</summary>
     internal static long OfFile(string path, StoredFile file) => file.Exists ? OfFile(path, file.Length, file.Lease) : 0;
 
+    /// <summary>Returns the memory of a file that serves coordination, with a directory of its own, or 0 for another.</summary>
+    internal static long OfCoordination(string path, StoredFile file) =>
+        file.Exists && Coordination.Contains(path, file.Length, file.Lease) ? OfFile(path, file) + OfDirectory(path.Length) : 0;
+
     /// <summary>Returns the memory of a directory whose name has the given length.</summary>
     internal static long OfDirectory(int nameLength) => DirectoryBytes + nameLength;
 

@@ -3,16 +3,31 @@ using System.Collections.Immutable;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The retained changes below one child of a versioned directory, oldest first, and their total size.</summary>
-internal sealed record ChildVersions(string Path, VersionFloor Floor, ImmutableSortedSet<VersionedChange> Changes, long Bytes)
+internal sealed record ChildVersions(
+    string Directory, string Path, VersionFloor Floor, ImmutableSortedSet<VersionedChange> Changes, long Bytes)
 {
     private static readonly ImmutableSortedSet<VersionedChange> NoChanges =
         ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
             static (left, right) => left.Revision.CompareTo(right.Revision)));
 
-    public ChildVersions(string path, VersionFloor floor)
-        : this(path, floor, NoChanges, 0)
+    public ChildVersions(string directory, string path, VersionFloor floor)
+        : this(directory, path, floor, NoChanges, 0)
     {
     }
+
+    /// <summary>Gets the empty set that orders children by size, smallest first.</summary>
+    public static ImmutableSortedSet<ChildVersions> BySize { get; } = OrderedBy(static child => child.Bytes);
+
+    /// <summary>Gets the size of the changes and of the child itself.</summary>
+    public long TotalBytes => Bytes + OverheadOf(Path);
+
+    /// <summary>Returns the empty set that orders children by a key, and then by path.</summary>
+    public static ImmutableSortedSet<ChildVersions> OrderedBy(Func<ChildVersions, long> key) =>
+        ImmutableSortedSet<ChildVersions>.Empty.WithComparer(Comparer<ChildVersions>.Create((left, right) =>
+        {
+            var order = key(left).CompareTo(key(right));
+            return order == 0 ? string.CompareOrdinal(left.Path, right.Path) : order;
+        }));
 
     /// <summary>Returns what a child itself counts toward the total. Changing it needs a new store format.</summary>
     public static long OverheadOf(string path) => 256 + (2L * path.Length);
@@ -29,9 +44,11 @@ internal sealed record VersionIndex
         ImmutableSortedDictionary.Create<string, ChildVersions>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
 
     /// <summary>Gets the children, smallest first.</summary>
-    public ImmutableSortedSet<ChildVersions> BySize { get; private init; } =
-        ImmutableSortedSet<ChildVersions>.Empty.WithComparer(Comparer<ChildVersions>.Create(static (left, right) =>
-            left.Bytes == right.Bytes ? string.CompareOrdinal(left.Path, right.Path) : left.Bytes.CompareTo(right.Bytes)));
+    public ImmutableSortedSet<ChildVersions> BySize { get; private init; } = ChildVersions.BySize;
+
+    /// <summary>Gets the versioned directories that have children, by path.</summary>
+    public ImmutableSortedDictionary<string, DirectoryVersions> Directories { get; private init; } =
+        ImmutableSortedDictionary.Create<string, DirectoryVersions>(StringComparer.Ordinal, ReferenceEqualityComparer.Instance);
 
     /// <summary>Gets all changes, ordered by path and then by revision.</summary>
     public ImmutableSortedSet<VersionedChange> ByPath { get; private init; } =
@@ -56,17 +73,23 @@ internal sealed record VersionIndex
     {
         var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
         var bytes = child.Bytes - changes.Sum(change => change.Bytes);
-        return Put(new(child.Path, floor, child.Changes.Except(changes), bytes)) with { ByPath = ByPath.Except(changes) };
+        var rest = child with { Floor = floor, Changes = child.Changes.Except(changes), Bytes = bytes };
+        return Put(rest) with { ByPath = ByPath.Except(changes) };
     }
 
     /// <summary>Removes a child with its changes and its floor.</summary>
-    public VersionIndex Drop(ChildVersions child) => this with
+    public VersionIndex Drop(ChildVersions child)
     {
-        Children = Children.Remove(child.Path),
-        BySize = BySize.Remove(child),
-        ByPath = ByPath.Except(child.Changes),
-        Bytes = Bytes - child.Bytes - ChildVersions.OverheadOf(child.Path),
-    };
+        var parent = Directories[child.Directory].Remove(child);
+        return this with
+        {
+            Children = Children.Remove(child.Path),
+            Directories = parent.Bytes > 0 ? Directories.SetItem(parent.Path, parent) : Directories.Remove(parent.Path),
+            BySize = BySize.Remove(child),
+            ByPath = ByPath.Except(child.Changes),
+            Bytes = Bytes - child.TotalBytes,
+        };
+    }
 
     /// <summary>Enumerates the changes at or below a path, ordered by path and then by revision.</summary>
     public IEnumerable<VersionedChange> Within(string path)
@@ -100,11 +123,20 @@ internal sealed record VersionIndex
     private VersionIndex Put(ChildVersions child)
     {
         var old = Children.GetValueOrDefault(child.Path);
+        var parent = Directories.GetValueOrDefault(child.Directory) ?? new(child.Directory);
+        var bySize = BySize;
+        if (old is not null)
+        {
+            parent = parent.Remove(old);
+            bySize = bySize.Remove(old);
+        }
+
         return this with
         {
             Children = Children.SetItem(child.Path, child),
-            BySize = (old is null ? BySize : BySize.Remove(old)).Add(child),
-            Bytes = Bytes + child.Bytes + (old is null ? ChildVersions.OverheadOf(child.Path) : -old.Bytes),
+            Directories = Directories.SetItem(parent.Path, parent.Add(child)),
+            BySize = bySize.Add(child),
+            Bytes = Bytes + child.TotalBytes - (old?.TotalBytes ?? 0),
         };
     }
 }

@@ -46,9 +46,10 @@ internal sealed class VersionTrail
     /// <summary>Returns the trail after an update, or null if a new trail must start.</summary>
     public VersionTrail? TryExtend(VersionUpdate update)
     {
-        // A purge or a new list scans the table, so it is not replayed.
+        // A purge, a new list or new rules scan the table, so they are not replayed.
         var bytes = _bytes + Math.Max(MinUpdateBytes, (update as VersionUpdate.Record)?.Change.Bytes ?? 0);
-        return bytes > MaxBytes || update is VersionUpdate.Purge or VersionUpdate.Configure ? null : new(this, update, bytes);
+        var scans = update is VersionUpdate.Purge or VersionUpdate.Configure or VersionUpdate.ChangeRules;
+        return bytes > MaxBytes || scans ? null : new(this, update, bytes);
     }
 
     public VersionTable Replay()

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <remarks>Every scan is bounded by <see cref="VersionList.TotalBytes"/>.</remarks>
 internal sealed record VersionTable
 {
-    /// <summary>How many of a file's changes are exempt from the age limit.</summary>
+    /// <summary>How many of an existing file's changes are exempt from the age limit.</summary>
     private const int AgelessChanges = 10;
 
     private const int MaxGaps = 64;
@@ -25,6 +25,8 @@ internal sealed record VersionTable
         ImmutableSortedDictionary.Create<string, VersionFloor>(StringComparer.Ordinal);
 
     public VersionIndex Index { get; init; } = VersionIndex.Empty;
+
+    public VersionRules Rules { get; init; }
 
     public AgeClock Clock { get; init; }
 
@@ -42,7 +44,9 @@ internal sealed record VersionTable
         {
             VersionUpdate.Record record => table.Add(record.Change),
             VersionUpdate.Purge purge => table.Remove(table.Index.Within(purge.Path)),
-            VersionUpdate.Configure configure => table.Configure(configure.List, new(configure.Revision, update.TimeMs)),
+            VersionUpdate.Configure configure =>
+                (table with { Rules = configure.Rules }).Configure(configure.List, new(configure.Revision, update.TimeMs)),
+            VersionUpdate.ChangeRules change => (table with { Rules = change.Rules }).LimitTotal(),
             _ => table,
         };
     }
@@ -84,13 +88,37 @@ internal sealed record VersionTable
 
         var child = ChildOf(directory, path);
         var overhead = Index.Children.ContainsKey(child.Path) ? 0 : ChildVersions.OverheadOf(child.Path);
-        return Math.Min(directory.Bytes - child.Bytes + overhead, List.TotalBytes - Index.Bytes);
+        var room = Math.Min(directory.Bytes - child.Bytes + overhead, List.TotalBytes - Index.Bytes);
+        if (Rules.Limit is not { } limit)
+        {
+            return room;
+        }
+
+        var belowFloor = Math.Max(0, limit.FloorBytes - (Index.Directories.GetValueOrDefault(directory.Path)?.Bytes ?? 0));
+        return Math.Min(room, Math.Max(belowFloor, limit.TotalBytes - Index.Bytes));
+    }
+
+    /// <summary>Returns how many bytes a <see cref="VersionLimit"/> with the given floor can evict.</summary>
+    public long BytesAbove(long floorBytes)
+    {
+        if (!Rules.IsFair || Index.Bytes <= floorBytes)
+        {
+            return 0;
+        }
+
+        long bytes = 0;
+        foreach (var (_, directory) in Index.Directories)
+        {
+            bytes += Math.Max(0, directory.Bytes - floorBytes);
+        }
+
+        return bytes;
     }
 
     private ChildVersions ChildOf(VersionedDirectory directory, string path)
     {
         var child = directory.ChildOf(path);
-        return Index.Children.GetValueOrDefault(child) ?? new(child, Floors[directory.Path]);
+        return Index.Children.GetValueOrDefault(child) ?? new(directory.Path, child, Floors[directory.Path]);
     }
 
     private VersionTable Add(VersionedChange change)
@@ -135,12 +163,22 @@ internal sealed record VersionTable
 
     private IEnumerable<VersionedChange> FindExpired()
     {
-        var (path, newer) = ("", 0);
+        var path = "";
+        var exempt = 0;
         foreach (var change in Index.ByPath.Reverse())
         {
-            newer = change.Path == path ? newer + 1 : 0;
-            path = change.Path;
-            if (newer >= AgelessChanges && Clock.HasPassed(List.Find(path)!.Days, change.AgeMs))
+            var isOld = Clock.HasPassed(List.Find(change.Path)!.Days, change.AgeMs);
+            if (change.Path != path)
+            {
+                path = change.Path;
+                exempt = Rules.IsFair && change.IsDeletion && isOld ? 0 : AgelessChanges;
+            }
+
+            if (exempt > 0)
+            {
+                exempt--;
+            }
+            else if (isOld)
             {
                 yield return change;
             }
@@ -173,28 +211,45 @@ internal sealed record VersionTable
     private VersionTable LimitTotal()
     {
         var table = this;
-        while (table.Index.Bytes > List.TotalBytes)
+        while (table.NextToEvict() is { } child)
         {
-            table = table.EvictOne();
+            table = table.EvictFrom(child);
         }
 
         return table;
     }
 
-    private VersionTable EvictOne()
+    /// <summary>Returns the child that must shrink, or null if the table is within its limits.</summary>
+    private ChildVersions? NextToEvict()
     {
-        var (smallest, largest) = (Index.BySize.Min!, Index.BySize.Max!);
-        if (!smallest.Changes.IsEmpty)
+        var exceedsList = Index.Bytes > List.TotalBytes;
+        var exceedsLimit = Index.Bytes > Rules.Limit?.TotalBytes;
+        if (!exceedsList && !exceedsLimit)
         {
-            return this with { Index = Index.Remove(largest, [largest.Changes.Min!]) };
+            return null;
         }
 
-        // Children without changes go first; otherwise they would accumulate until they fill the table.
-        var directory = List.Find(smallest.Path)!.Path;
+        if (!Rules.IsFair)
+        {
+            // Children without changes go first; otherwise they would accumulate until they fill the table.
+            return Index.BySize.Min!.Changes.IsEmpty ? Index.BySize.Min : Index.BySize.Max;
+        }
+
+        var largest = Index.Directories.Values.MaxBy(static directory => directory.Bytes)!;
+        return exceedsList || largest.Bytes > Rules.Limit?.FloorBytes ? largest.NextToEvict : null;
+    }
+
+    private VersionTable EvictFrom(ChildVersions child)
+    {
+        if (child.Changes.Min is { } oldest)
+        {
+            return this with { Index = Index.Remove(child, [oldest]) };
+        }
+
         return this with
         {
-            Index = Index.Drop(smallest),
-            Floors = Floors.SetItem(directory, Floors[directory].RaiseTo(smallest.Floor)),
+            Index = Index.Drop(child),
+            Floors = Floors.SetItem(child.Directory, Floors[child.Directory].RaiseTo(child.Floor)),
         };
     }
 }

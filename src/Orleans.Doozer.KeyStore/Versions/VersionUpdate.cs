@@ -32,7 +32,12 @@ internal record VersionUpdate(long TimeMs)
         }
 
         var previous = change.Previous.IsPersistent ? change.Previous.Detach().ToEntry(change.Path, view.Authors.Names) : null;
-        return new(new VersionedChange(change.Path, change.Revision, previous) { TimeMs = change.Stamp.TimeMs, Author = author });
+        return new(new VersionedChange(change.Path, change.Revision, previous)
+        {
+            TimeMs = change.Stamp.TimeMs,
+            Author = author,
+            IsDeletion = !change.File.IsPersistent,
+        });
     }
 
     private static VersionUpdate? OfControlFile(HistoryRecord change, VersionTable table, StoreView view)
@@ -41,6 +46,12 @@ internal record VersionUpdate(long TimeMs)
         {
             var path = Encoding.UTF8.GetString(change.File.Value.Span);
             return table.IsActive && DoozerPath.IsValid(path) ? new Purge(change.Stamp.TimeMs, path) : null;
+        }
+
+        if (table.IsActive && VersionRules.DependOn(change.Path))
+        {
+            var rules = VersionRules.Of(view);
+            return rules == table.Rules ? null : new ChangeRules(change.Stamp.TimeMs, rules);
         }
 
         var mayRaiseFormat = !table.IsActive && StoreFormat.DependsOn(change.Path);
@@ -57,12 +68,12 @@ internal record VersionUpdate(long TimeMs)
 
         if (view.GetEntry(ControlPaths.VersionedDirectories) is not { } file)
         {
-            return table.IsActive ? new Configure(change.Stamp.TimeMs, VersionList.Empty, change.Revision) : null;
+            return table.IsActive ? new Configure(change.Stamp.TimeMs, VersionList.Empty, default, change.Revision) : null;
         }
 
         // Nodes reject an invalid list, but an older node may have admitted one. It must not erase any versions.
         return VersionList.TryParse(file.Value.Span, out var list, out _)
-            ? new Configure(change.Stamp.TimeMs, list, change.Revision)
+            ? new Configure(change.Stamp.TimeMs, list, VersionRules.Of(view), change.Revision)
             : null;
     }
 
@@ -73,5 +84,8 @@ internal record VersionUpdate(long TimeMs)
     public sealed record Purge(long TimeMs, string Path) : VersionUpdate(TimeMs);
 
     /// <summary>Replaces the directories and limits from a revision on.</summary>
-    public sealed record Configure(long TimeMs, VersionList List, Revision Revision) : VersionUpdate(TimeMs);
+    public sealed record Configure(long TimeMs, VersionList List, VersionRules Rules, Revision Revision) : VersionUpdate(TimeMs);
+
+    /// <summary>Replaces the eviction rules.</summary>
+    public sealed record ChangeRules(long TimeMs, VersionRules Rules) : VersionUpdate(TimeMs);
 }

@@ -22,6 +22,12 @@ internal sealed record VersionedChange(string Path, Revision Revision, DoozerEnt
     /// <summary>Gets the reading of the <see cref="AgeClock"/> at the change.</summary>
     public long AgeMs { get; init; }
 
+    /// <summary>
+    /// Gets whether the file is missing after the change. A snapshot derives this from its files, so it is valid only for a
+    /// file's last change.
+    /// </summary>
+    public bool IsDeletion { get; init; }
+
     /// <summary>Gets the size that counts toward the limits, which approximates the memory.</summary>
     public long Bytes => SizeOf(Path, Previous?.Value.Length ?? 0, (Author?.Length ?? 0) + (Previous?.Author?.Length ?? 0));
 

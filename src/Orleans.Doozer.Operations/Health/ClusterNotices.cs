@@ -21,7 +21,10 @@ internal static class ClusterNotices
     internal static IEnumerable<string> Of(ClusterState state, NodeState node)
     {
         IEnumerable<string> reported = node.Report?.Notice ?? [];
-        return node.LacksMemory && !state.IsStoreFull ? reported.Prepend(DescribeLowMemory(node.Report!)) : reported;
+
+        // If all nodes are full, the leader's limit is the one that rejects writes.
+        bool isReported = node.LacksMemory && (!state.IsStoreFull || node.Report!.Node == state.Leader);
+        return isReported ? reported.Prepend(DescribeLowMemory(node.Report!)) : reported;
     }
 
     /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>
@@ -37,12 +40,25 @@ internal static class ClusterNotices
     }
 
     /// <summary>Describes a node whose size limit or memory is too small for the store.</summary>
-    internal static string DescribeLowMemory(StatusReport report)
+    internal static string DescribeLowMemory(StatusReport report) =>
+        $"{ServerError.Printable(report.Address)} has too little memory: {DescribeExhaustedLimit(report)}. Give it more.";
+
+    /// <summary>Names the limit that a node with a full store has reached.</summary>
+    private static string DescribeExhaustedLimit(StatusReport report)
     {
-        string cause = report.Bytes > report.MaxBytes
-            ? $"the store has {report.Bytes} bytes, and this node takes {report.MaxBytes} "
-                + "(MaxStoreBytes, at most an eighth of the memory it may use)"
-            : $"it has no room for more than the store's {report.Files} files";
-        return $"{ServerError.Printable(report.Address)} has too little memory: {cause}. Give it more.";
+        if (report.Bytes > report.MaxBytes)
+        {
+            return $"the store has {report.Bytes} bytes, and this node takes {report.MaxBytes} "
+                + "(MaxStoreBytes, at most an eighth of the memory it may use)";
+        }
+
+        if (report.MaxMemoryBytes == 0)
+        {
+            // An older node does not report its share.
+            return $"it has no room for more than the store's {report.Files} files";
+        }
+
+        return $"the files' share of its memory, {report.MaxMemoryBytes} bytes, is used up; this store has {report.Files} files, "
+            + $"and {report.VersionBytes} bytes of versions (see 'doozer versions')";
     }
 }

@@ -105,8 +105,8 @@ internal static class Authorizer
             return (request, denial);
         }
 
-        if (node is IInternalStoreNode store && WriteLimits.MayGrowStore(request)
-            && !await store.HasRoomAsync(node.Current.SizeBytes * 100 / TokenQuotaPercent))
+        if (node is IInternalStoreNode store
+            && !await store.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / TokenQuotaPercent))
         {
             return (request, new(
                 DoozerErrorCode.LimitExceeded,

@@ -83,6 +83,10 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.store.files", "Files in the store.", status => status.Files);
         Gauge("doozer.store.bytes", "Bytes of all paths and values.", status => status.Bytes);
         Gauge("doozer.store.bytes.max", "The store size limit of this node, in bytes.", status => status.MaxBytes);
+        Gauge("doozer.store.versions.bytes", "Bytes of the versions.", status => status.VersionBytes);
+        Gauge("doozer.files.memory.bytes", "Memory of the files of all stores, without versions that can be evicted.",
+            status => status.MemoryBytes);
+        Gauge("doozer.files.memory.bytes.max", "The files' share of this node's memory.", status => status.MaxMemoryBytes);
         Gauge("doozer.slot.applied", "The last slot applied on this node.", status => status.Applied.Value);
         Gauge("doozer.slot.decided", "The highest slot that this node knows to be decided.", status => status.Decided.Value);
         Gauge("doozer.slot.accepted", "The highest slot in this node's acceptor.", status => status.Accepted.Value);

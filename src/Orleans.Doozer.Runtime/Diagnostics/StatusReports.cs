@@ -33,6 +33,8 @@ internal static class StatusReports
             DiskFull = status.IsDiskFull,
             StoreFull = status.IsStoreFull,
             MaxBytes = status.MaxBytes,
+            MaxMemoryBytes = status.MaxMemoryBytes,
+            VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
             DiskDamaged = status.IsDiskDamaged,
             Broken = status.Broken ?? "",

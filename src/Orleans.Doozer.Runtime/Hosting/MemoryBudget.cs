@@ -81,17 +81,23 @@ internal sealed class MemoryBudget
         + WindowBytes + LogBytes + LagBytes + DecodedBytes;
 
     /// <summary>Gets by how many bytes the stores may still grow. It is negative if they exceed their share.</summary>
-    public long FreeBytes
+    public long FreeBytes => FileBytes - Files.UsedBytes;
+
+    /// <summary>Gets how the stores use <see cref="FileBytes"/>.</summary>
+    public FileMemory Files
     {
         get
         {
-            var free = FileBytes;
+            var files = new FileMemory(FileBytes);
             foreach (var machine in _machines)
             {
-                free -= machine() is { } state ? SizeOf(state) : 0;
+                if (machine() is { } state)
+                {
+                    files = files.Add(state, SizeOf(state));
+                }
             }
 
-            return free;
+            return files;
         }
     }
 

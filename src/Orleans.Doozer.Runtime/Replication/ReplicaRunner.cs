@@ -135,7 +135,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 Receive(message, nowMs, effects);
                 break;
             case ProposeInput propose:
-                _replica.FreeBytes = _services.Memory.FreeBytes;
+                _replica.Memory = _services.Memory.Files;
                 for (var i = 0; i < propose.Commands.Length; i++)
                 {
                     _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects, propose.Origin);
@@ -157,6 +157,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             case TickInput:
                 _clock.TickTaken();
                 _host.ProtocolTap.Expire();
+                _replica.Memory = _services.Memory.Files;
                 _replica.MayLead = !_host.IsLeaving;
                 _replica.Disk.IsFull = _services.Journal.IsFull;
                 _replica.Disk.IsSuspended = _services.Journal.Suspension is not null;

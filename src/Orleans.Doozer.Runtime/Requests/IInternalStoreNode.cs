@@ -12,9 +12,10 @@ internal interface IInternalStoreNode
     WatchStreams Streams { get; }
 
     /// <summary>
-    /// Determines whether the store may have the given size. A node with less memory than the leader uses the leader's limit.
+    /// Determines whether a store of the given size admits a transaction. Coordination has a reserve, and a node with less memory
+    /// than the leader uses the leader's limit.
     /// </summary>
-    ValueTask<bool> HasRoomAsync(long bytes);
+    ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
 
     /// <summary>Submits an authorized write of an access token, within the token's rate and quota.</summary>
     Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request);

@@ -152,6 +152,18 @@ public sealed record NodeStatus
     [Id(34)]
     public bool IsMemoryFull { get; init; }
 
+    /// <summary>Gets the memory that all stores need for their files. Versions that can be evicted do not count.</summary>
+    [Id(50)]
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Gets the <see cref="MemoryBytes"/> at which this node rejects more data.</summary>
+    [Id(51)]
+    public long MaxMemoryBytes { get; init; }
+
+    /// <summary>Gets the size of the store's versions.</summary>
+    [Id(52)]
+    public long VersionBytes { get; init; }
+
     /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
     [Id(35)]
     public string? CatchUp { get; init; }

@@ -20,6 +20,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         var damage = services.Journal.Suspension ?? repair.Problem;
         var machine = host.Machine;
         var view = machine?.Current;
+        var memory = services.Memory.Files;
         return new NodeStatus
         {
             Node = host.Self,
@@ -55,7 +56,10 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Repairs = repair.Count,
             VotersWanted = services.Options.Voters,
             MaxBytes = services.Options.MaxStoreBytes,
-            IsMemoryFull = services.Memory.FreeBytes < SmallFileBytes,
+            IsMemoryFull = memory.FreeBytes + memory.EvictableBytes < SmallFileBytes,
+            MemoryBytes = memory.UsedBytes - memory.EvictableBytes,
+            MaxMemoryBytes = memory.MaxDataBytes,
+            VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.Snapshots.Progress),
         };

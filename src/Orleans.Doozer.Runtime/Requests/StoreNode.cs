@@ -79,9 +79,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             return new(problem.Error, problem.Detail, revision, position);
         }
 
-        if (size > services.Options.MaxStoreBytes
-            && WriteLimits.MayGrowStore(request)
-            && !await HasRoomAsync(size).ConfigureAwait(false))
+        if (size > services.Options.MaxStoreBytes && !await HasRoomAsync(request.Transaction, size).ConfigureAwait(false))
         {
             return new(
                 DoozerErrorCode.LimitExceeded,
@@ -128,10 +126,11 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
 
-    public async ValueTask<bool> HasRoomAsync(long bytes)
+    public async ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes)
     {
         var leader = host.Leader;
         return bytes <= services.Options.MaxStoreBytes
+            || services.Memory.Files.RoomFor(transaction, services.Options.MaxStoreBytes - bytes) > 0
             || (leader.Node != Self
                 && bytes <= await _leaderLimit.GetAsync(leader, () => QueryLimitAsync(leader)).ConfigureAwait(false));
     }

@@ -162,10 +162,7 @@ internal sealed class WriteForwarder
                         + "upgrade them first (/ctl/node/*/version shows which)");
                     break;
                 case CommandStatus.NotProposed when result.Error == DoozerErrorCode.LimitExceeded:
-                    batch[i].Abandon(
-                        DoozerErrorCode.LimitExceeded,
-                        $"the store is full: the memory of its leader, node {leader.Node}, cannot hold more files; "
-                        + "nothing was changed; delete files, or give the nodes more memory");
+                    batch[i].Abandon(DoozerErrorCode.LimitExceeded, WriteLimits.DescribeFullMemory(leader.Node, _host.Machine));
                     break;
                 // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
                 case CommandStatus.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:

@@ -88,7 +88,7 @@ public sealed class ProposeTests
         Propose(1, Set("/a", "12", request: Request(1)));
         Propose(2, Set("/b", request: Request(2)));
         Pump();
-        _replica.FreeBytes = -1;
+        _replica.Memory = new(0) { UsedBytes = 1 };
 
         Command[] commands =
         [
@@ -110,7 +110,7 @@ public sealed class ProposeTests
     [Fact]
     public void Propose_PendingCommandsMayFillTheMemory_IsToBeRetried()
     {
-        _replica.FreeBytes = 100;
+        _replica.Memory = new(100);
 
         Propose(1, Set("/a", request: Request(1)));
         Propose(2, Set("/b", request: Request(2)));

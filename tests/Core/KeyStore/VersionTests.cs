@@ -54,6 +54,63 @@ public sealed class VersionTests
         Assert.Equal(["v", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14"], Changes().Select(change => change.Text));
     }
 
+    [Theory]
+    [InlineData("/flags/user-N", 6, true)]
+    [InlineData("/flags/user-N/on", 6, true)]
+    [InlineData("/config/user-N", 6, true)]
+    [InlineData("/flags/user-N", 5, false)]
+    public void Apply_FloodOfNewNames_LeavesOtherVersionsFromFormat6(string pattern, int format, bool areKept)
+    {
+        const string List = "total=30000\n/config days=30 bytes=30000\n/flags days=30 bytes=30000";
+        Apply(Set(Format, $"{format}"), Set(ControlPaths.VersionedDirectories, List));
+        Apply([.. Enumerable.Range(0, 10).Select(i => Set("/config/shop/x", $"{i}"))]);
+
+        Apply([.. Enumerable.Range(0, 200).Select(i => Set(pattern.Replace("N", $"{i}", StringComparison.Ordinal)))]);
+
+        Assert.InRange(_machine.Current.VersionBytes, 29_000, 30_000);
+        Assert.Equal(areKept, Changes().Count(change => change.Path == "/config/shop/x") == 10);
+    }
+
+    [Theory]
+    [InlineData(5, 3)]
+    [InlineData(6, 1)]
+    public void Apply_FileWasDeletedLongAgo_RemovesItsChangesFromFormat6(int format, int remaining)
+    {
+        Apply(Set(Format, $"{format}"), Set("/config/a/kept"), Set("/config/a/x"), Delete("/config/a/x"));
+        for (var hour = 0; hour < 31 * 24; hour++, _now += Hour)
+        {
+            Apply(Nop());
+        }
+
+        Assert.Equal(remaining, Changes().Count);
+    }
+
+    [Fact]
+    public void Apply_AfterASnapshotAtAnySlot_EvictsTheSameVersions()
+    {
+        var random = new Random(1);
+        Apply(Set(ControlPaths.VersionedDirectories, "total=16000\n/config days=1 bytes=3000\n/flags days=1 bytes=3000"));
+        for (var i = 0; i < 1000; i++, _now += Hour)
+        {
+            var path = random.GetItems(["/config/", "/flags/"], 1)[0] + random.Next(6) + random.GetItems(["", "/x"], 1)[0];
+            var command = random.Next(20) switch
+            {
+                _ when i == 200 => Set(Format, "6"),
+                0 => Set(ControlPaths.VersionLimit, $"total={random.Next(16_000)} floor=2000"),
+                1 or 2 => Delete(ControlPaths.VersionLimit),
+                < 10 => Delete(path),
+                _ => Set(path),
+            };
+            var restarted = Reload(_machine, _machine.Applied);
+
+            restarted.Apply(restarted.Applied.Next, BatchCodec.Encode([CommandCodec.Encode(command)], _now));
+            Apply(command);
+
+            Assert.Equal(VersionCodec.Encode(_machine.Current.Versions.Table), VersionCodec.Encode(restarted.Current.Versions.Table));
+            Assert.Equal(_machine.CoordinationBytes, restarted.CoordinationBytes);
+        }
+    }
+
     [Fact]
     public void Apply_Purge_ErasesOnlyThatPathAndRaisesTheFloor()
     {

@@ -1,0 +1,57 @@
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>
+/// The files' share of a node's memory, and how all its stores use it. It holds the files, their versions and the remembered
+/// requests. Data leaves two reserves free: one for acquisitions, and one more for completions (<see cref="WritePriority"/>).
+/// </summary>
+/// <param name="ShareBytes">The size of the share, including the reserves.</param>
+public readonly record struct FileMemory(long ShareBytes)
+{
+    private const long MiB = 1 << 20;
+
+    /// <summary>Gets a share that no store can fill.</summary>
+    public static FileMemory Unlimited { get; } = new(long.MaxValue / 2);
+
+    /// <summary>Gets the memory in use.</summary>
+    public long UsedBytes { get; init; }
+
+    /// <summary>Gets the part of <see cref="UsedBytes"/> that versions give up before a write is rejected.</summary>
+    public long EvictableBytes { get; private init; }
+
+    /// <summary>Gets the memory that data may fill.</summary>
+    public long MaxDataBytes => ShareBytes - (2 * ReserveBytes);
+
+    /// <summary>Gets by how much data may grow without evicting versions. It can be negative.</summary>
+    public long FreeBytes => MaxDataBytes - UsedBytes;
+
+    /// <summary>Gets the size of the versions that each versioned directory keeps when memory is short.</summary>
+    internal long VersionFloorBytes => Math.Min(ShareBytes / 64, 4 * MiB);
+
+    /// <summary>Gets the memory that versions leave free, so that a write seldom waits for an eviction.</summary>
+    internal long HeadroomBytes => Math.Min(ShareBytes / 16, 8 * MiB);
+
+    private long ReserveBytes => Math.Min(ShareBytes / 64, 8 * MiB);
+
+    private long CoordinationBytes { get; init; }
+
+    /// <summary>Returns the share with one more store, which takes <paramref name="bytes"/> of it.</summary>
+    public FileMemory Add(StateMachine store, long bytes) => this with
+    {
+        UsedBytes = UsedBytes + bytes,
+        EvictableBytes = EvictableBytes + store.Current.Versions.Table.BytesAbove(VersionFloorBytes),
+        CoordinationBytes = CoordinationBytes + store.CoordinationBytes,
+    };
+
+    /// <summary>Returns how much a transaction may add under a limit that leaves <paramref name="freeBytes"/> for data.</summary>
+    public long RoomFor(DoozerTransaction transaction, long freeBytes) => Coordination.PriorityOf(transaction) switch
+    {
+        WritePriority.Release => long.MaxValue,
+        WritePriority.Completion => RoomWith(2 * ReserveBytes, freeBytes),
+        WritePriority.Acquisition => RoomWith(ReserveBytes, freeBytes),
+        _ => freeBytes,
+    };
+
+    // Data can exceed its limit: remembered requests accumulate, and an earlier leader may have had more memory. Coordination
+    // then still has the reserve, less what it already uses.
+    private long RoomWith(long reserveBytes, long freeBytes) => reserveBytes + Math.Max(freeBytes, -CoordinationBytes);
+}

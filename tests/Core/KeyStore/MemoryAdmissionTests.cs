@@ -1,0 +1,111 @@
+using static Orleans.Doozer.KeyStore.Tests.Commands;
+
+namespace Orleans.Doozer.KeyStore.Tests;
+
+/// <summary>Tests what yields, and what is still admitted, when the files' share of the memory is used up.</summary>
+public sealed class MemoryAdmissionTests
+{
+    private const string Format = "/ctl/node/A/format";
+    private static readonly LeaseId Lease = new(7);
+    private static readonly DoozerWrite TakeLock = new(WriteKind.Append, "/lock/a", new byte[40], Lease);
+    private readonly StateMachine _store = NewMachine();
+    private readonly MemoryAdmission _admission = new();
+    private long _shareBytes = 1 << 20;
+
+    public MemoryAdmissionTests() => _store.Apply(
+        Set(Format, "5"), Set("/ctl/node/A/addr"), Set(Lease.Path, "1000 me"),
+        Set(ControlPaths.VersionedDirectories, "total=33554432\n/config days=30 bytes=4194304\n/flags days=30 bytes=4194304"));
+
+    private FileMemory Memory => new FileMemory(_shareBytes).Add(_store, _store.MemoryBytes);
+
+    [Fact]
+    public void Check_VersionsFillTheShare_EvictsThemDownToTheFloorUntilFilesAreDeleted()
+    {
+        _store.Apply(Set(Format, "6"), Set("/flags/a"), Set("/flags/a"));
+        Assert.Equal(1000, Fill(_ => Write("/config/a/x", 3000)));
+        Assert.InRange(_store.Current.VersionBytes, 850_000, Memory.MaxDataBytes);
+
+        Assert.True(TryWrite(Write("/large", 500_000)));
+        Assert.InRange(Fill(i => Write($"/data/{i}", 1000)), 450, 500);
+        Assert.InRange(_store.Current.VersionBytes, Memory.VersionFloorBytes - 4000, Memory.VersionFloorBytes + 2000);
+        Assert.Equal(2, new StoreVersions(_store.Current).ChangesIn("/flags").Count());
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory));
+
+        Assert.True(TryWrite(new DoozerWrite(WriteKind.Delete, "/large")));
+        Assert.Equal(1000, Fill(_ => Write("/config/a/x", 3000)));
+        Assert.InRange(_store.Current.VersionBytes, 350_000, 500_000);
+    }
+
+    [Fact]
+    public void Check_OlderMember_RejectsInsteadOfEvicting()
+    {
+        Assert.InRange(Fill(_ => Write("/config/a/x", 3000)), 250, 350);
+        Assert.Null(_store.Current.GetEntry(ControlPaths.VersionLimit));
+    }
+
+    [Fact]
+    public void Check_VersionsOfAnotherStoreFillTheShare_WaitsForTheirEviction()
+    {
+        Fill(_ => Write("/config/a/x", 3000));
+        _store.Apply(Set(Format, "6"));
+        var command = Set("/a", new string('x', 10_000), request: Request(1));
+
+        Assert.Equal(MemoryVerdict.Later, new MemoryAdmission().Check(NewMachine(), command, Memory, 0, out _));
+        Tick();
+        Assert.Equal(MemoryVerdict.Fits, new MemoryAdmission().Check(NewMachine(), command, Memory, 0, out _));
+    }
+
+    [Theory]
+    [InlineData(1 << 20)]
+    [InlineData(1 << 19)]
+    public void Check_DataFillsOrExceedsTheShare_AdmitsCoordinationWithinItsReserves(long shareBytes)
+    {
+        Fill(i => Write($"/data/{i}", 10_000));
+        Fill(i => Write($"/small/{i}", 0));
+        _shareBytes = shareBytes;
+
+        Assert.False(TryWrite(Write("/lock/a/persistent", 10)));
+        Assert.False(TryWrite(TakeLock with { Path = "/data" }));
+        Assert.False(TryWrite(TakeLock with { Value = new byte[5000] }));
+        Assert.False(TryWrite(TakeLock, Write("/data/more", 10)));
+        Assert.True(TryWrite(new DoozerWrite(WriteKind.Set, new LeaseId(8).Path, "1000 me"u8.ToArray())));
+        Assert.True(TryWrite(Write("/job/a/claim", 40) with { Lease = Lease }, Write("/job/a/state", 200)));
+        Assert.InRange(Fill(_ => TakeLock), 10, 100);
+
+        Assert.True(TryWrite(Write("/job/a/state", 2000), new(WriteKind.Delete, "/job/a/claim")));
+        Assert.InRange(Fill(i => Write($"/ctl/access/{i}", 0)), 10, 300);
+        Assert.True(TryWrite(new(WriteKind.Set, "/lock/b/1", LockQueueFiles.Released), new(WriteKind.Delete, "/lock/b/1")));
+    }
+
+    private static DoozerWrite Write(string path, int bytes) => new(WriteKind.Set, path, new byte[bytes]);
+
+    /// <summary>Returns how many of 1,000 writes are admitted before the first rejection.</summary>
+    private int Fill(Func<int, DoozerWrite> write) => Enumerable.Range(0, 1000).TakeWhile(i => TryWrite(write(i))).Count();
+
+    private bool TryWrite(params DoozerWrite[] writes)
+    {
+        var command = new Command(Request(1), new DoozerTransaction([], writes, []));
+        var verdict = _admission.Check(_store, command, Memory, 0, out _);
+        Tick();
+        if (verdict == MemoryVerdict.Full)
+        {
+            return false;
+        }
+
+        if (verdict == MemoryVerdict.Later)
+        {
+            Assert.Equal(MemoryVerdict.Fits, _admission.Check(_store, command, Memory, 0, out _));
+        }
+
+        _store.Apply(command with { Request = null });
+        return true;
+    }
+
+    private void Tick()
+    {
+        if (_admission.PlanVersionLimit(_store.Current, Memory) is { } limit)
+        {
+            _store.Apply(limit);
+        }
+    }
+}
