@@ -9,7 +9,7 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Copies;
 
 /// <summary>Reads the two states that a rollback of a path compares.</summary>
-internal sealed class RollbackReader(Session session, string path)
+internal sealed class RollbackReader(Session session, string path, SavedRollback saved)
 {
     /// <summary>Returns the plan that leads from the current revision to the target, and both revisions.</summary>
     internal async Task<(RollbackPlan Plan, long From, long To)> PlanAsync(
@@ -22,31 +22,25 @@ internal sealed class RollbackReader(Session session, string path)
                 $"there is no revision {target.Revision}: the latest is {now}; choose one from 'doozer log'");
         }
 
-        // An access token for a directory's files may not read the directory's own path, and the reverse.
-        var patterns = new List<string>();
-        CommandException? denial = null;
-        long to = now;
-        foreach (string pattern in RollbackPlan.PatternsOf(path))
+        try
         {
-            try
+            (List<string> patterns, long to, CommandException? denial) = await ResolveAllAsync(target, now, cancellationToken);
+            List<RollbackFile> current = await ReadAsync(patterns, now, cancellationToken);
+            List<RollbackFile> earlier = await ReadAsync(patterns, to, cancellationToken);
+            if (current.Count + earlier.Count == 0)
             {
-                to = Math.Min(to, await ResolveAsync(pattern, target, cancellationToken));
-                patterns.Add(pattern);
+                throw denial ?? new ExitException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
             }
-            catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.AccessDenied)
-            {
-                denial = exception;
-            }
-        }
 
-        List<RollbackFile> current = await ReadAsync(patterns, now, cancellationToken);
-        List<RollbackFile> earlier = await ReadAsync(patterns, to, cancellationToken);
-        if (current.Count + earlier.Count == 0)
+            return (RollbackPlan.Create(current, earlier), now, to);
+        }
+        catch (ServerErrorException exception)
+            when (exception.Code == ServerError.TooLate && target.Revision is { Value: var gone } && saved.Exists(gone))
         {
-            throw denial ?? new ExitException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
+            (List<string> patterns, _, _) = await ResolveAllAsync(new(new Revision(now), null), now, cancellationToken);
+            List<RollbackFile> current = await ReadAsync(patterns, now, cancellationToken);
+            return (RollbackPlan.Create(current, await saved.ApplyAsync(current, gone, cancellationToken)), now, gone);
         }
-
-        return (RollbackPlan.Create(current, earlier), now, to);
     }
 
     /// <summary>
@@ -73,6 +67,30 @@ internal sealed class RollbackReader(Session session, string path)
         HistoryChange? kept = newestFirst.FirstOrDefault(change => change.Rev <= revision);
         HistoryChange? undone = newestFirst.LastOrDefault(change => change.Rev > revision);
         return kept is { TimeMs: > 0 } && kept.TimeMs == undone?.TimeMs && kept.Author == undone.Author;
+    }
+
+    /// <summary>Returns the readable patterns, the target's revision, and the denial of another pattern.</summary>
+    private async Task<(List<string> Patterns, long To, CommandException? Denial)> ResolveAllAsync(
+        RollbackTarget target, long now, CancellationToken cancellationToken)
+    {
+        // An access token for a directory's files may not read the directory's own path, and the reverse.
+        var patterns = new List<string>();
+        CommandException? denial = null;
+        long to = now;
+        foreach (string pattern in RollbackPlan.PatternsOf(path))
+        {
+            try
+            {
+                to = Math.Min(to, await ResolveAsync(pattern, target, cancellationToken));
+                patterns.Add(pattern);
+            }
+            catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.AccessDenied)
+            {
+                denial = exception;
+            }
+        }
+
+        return (patterns, to, denial);
     }
 
     /// <summary>Returns the target's revision. READ also checks a given revision, because only its errors state a cause.</summary>

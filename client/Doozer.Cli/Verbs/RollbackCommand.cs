@@ -53,7 +53,8 @@ internal sealed class RollbackCommand : Verb
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        var reader = new RollbackReader(session, path);
+        var saved = new SavedRollback(context.Console, await session.TryGetReportAsync(cancellationToken), path);
+        var reader = new RollbackReader(session, path, saved);
         (RollbackPlan plan, long from, long to) = await reader.PlanAsync(target, cancellationToken);
         foreach (string blocked in plan.Blocked)
         {
@@ -63,6 +64,11 @@ internal sealed class RollbackCommand : Verb
         if (plan.Changes.Count == 0)
         {
             context.Console.WriteError($"{path} needs no change to match revision {to}");
+            if (!context.Get(DryRun))
+            {
+                saved.Delete(to);
+            }
+
             return ExitCode.Success;
         }
 
@@ -90,7 +96,13 @@ internal sealed class RollbackCommand : Verb
                 + "see the states between them; choose a smaller directory, or add --force");
         }
 
+        if (transactions.Count > 1)
+        {
+            await saved.SaveAsync(plan, to, cancellationToken);
+        }
+
         await CommitAsync(context, session, plan, transactions, to, cancellationToken);
+        saved.Delete(to);
         await context.Output.FlushAsync(cancellationToken);
         context.Console.WriteError($"rolled {path} back to revision {to}; to undo that, run the command with --to {from}");
         return ExitCode.Success;

@@ -68,6 +68,7 @@ internal sealed class VersionsCommand : Verb
 
         (VersionList list, long revision) = await ReadAsync(session, cancellationToken);
         await WarnOfOldNodesAsync(context, session, cancellationToken);
+        await WarnOfMemoryLimitAsync(context, session, cancellationToken);
         if (path is not null)
         {
             list = context.Path == "add" ? Add(context, list, path) : Remove(context, list, path);
@@ -178,6 +179,18 @@ internal sealed class VersionsCommand : Verb
         if (!(await session.CommitAsync(call, path, cancellationToken)).Succeeded)
         {
             throw new ExitException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
+        }
+    }
+
+    private static async Task WarnOfMemoryLimitAsync(VerbContext context, Session session, CancellationToken cancellationToken)
+    {
+        // A token that may read only the list gets no warning.
+        var request = new Request { Verb = DoozerVerb.Get, Path = ControlPaths.VersionLimit };
+        if (await session.SendAsync(request, cancellationToken) is { HasErrCode: false, Rev: > 0 } limit)
+        {
+            context.Console.WriteWarning(
+                $"versions are limited to {ServerError.Printable(limit.Value.ToStringUtf8())}, because the leader is short of "
+                + "memory; to keep more, delete files or give the nodes more memory");
         }
     }
 

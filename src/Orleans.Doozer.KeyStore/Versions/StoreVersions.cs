@@ -33,6 +33,27 @@ public sealed class StoreVersions(StoreView view)
         }
     }
 
+    /// <summary>Determines whether changing files of a versioned scope would evict its state at a revision.</summary>
+    public bool WouldEvict(string scope, Revision revision, IEnumerable<string> paths)
+    {
+        if (_table.List.Find(scope) is not { } directory)
+        {
+            return false;
+        }
+
+        var table = _table;
+        var next = view.Revision;
+        var longestAuthor = new string('a', AuthorName.MaxLength);
+        foreach (var path in paths)
+        {
+            next = next.Next;
+            var change = new VersionedChange(path, next, FindPersistent(path)) { Author = longestAuthor };
+            table = table.Apply(new VersionUpdate.Record(change with { TimeMs = table.Clock.TimeMs }));
+        }
+
+        return table.FloorOf(directory, scope).Floor.Revision > revision;
+    }
+
     /// <summary>Throws unless <see cref="Reconstruct"/> can answer for a scope and a revision.</summary>
     /// <exception cref="DoozerTooLateException">The scope's state at that revision is not known.</exception>
     public void RequireKnown(string scope, Revision revision)

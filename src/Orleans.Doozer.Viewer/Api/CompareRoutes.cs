@@ -44,9 +44,11 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         var listed = plan.Changes.Take(FilesMax)
             .OrderBy(static change => change.Path, StringComparer.Ordinal)
             .Select(change => Describe(change, changed[change.Path].Last, values == true));
+        var evicts = baseline is null
+            && new StoreVersions(view).WouldEvict(directory, from, plan.Changes.Take(FilesMax).Select(change => change.Path));
         var reply = new CompareReply(
             view.Revision.Value, directory, from.Value, plan.Changes.Count, isShort ? true : null, [.. listed],
-            plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax)] : null);
+            plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax)] : null, evicts ? true : null);
         return TypedResults.Json(reply, ViewerJson.Shapes.CompareReply);
     }
 

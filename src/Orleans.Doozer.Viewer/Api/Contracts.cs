@@ -111,6 +111,7 @@ internal sealed record FileDifference(
     ValuePreview? Was, ValuePreview? Now);
 
 internal sealed record CompareReply(
-    long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked);
+    long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,
+    bool? Evicts);
 
 internal sealed record WriteResult(long Revision);

@@ -136,6 +136,49 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal("keep\n", (await RunAsync("ls", "/config")).Output);
     }
 
+    [Fact]
+    public async Task Rollback_StopsAfterEvictingItsTarget_IsCompletedFromTheSavedCopy()
+    {
+        DirectoryInfo state = Directory.CreateTempSubdirectory();
+        await RunAsync("versions", "add", "/config", "--size", "48KiB", "--force");
+        long target = Enumerable.Range(100, 100).Max(i => Store.Set($"/config/shop/{i}", "good"));
+        string expected = (await RunAsync("dump", "/config/**")).Output;
+        _ = Enumerable.Range(100, 101).Max(i => Store.Set($"/config/shop/{i}", "bad"));
+        for (int i = 0; i < 1100; i++)
+        {
+            Store.Nop();
+        }
+
+        string[] command = ["rollback", "/config/shop", "--to", $"{target}", "--force"];
+        Store.OnWrite = _ =>
+        {
+            Store.Set("/config/shop/199", "concurrent");
+            return Task.FromResult<WriteReply?>(null);
+        };
+        CommandResult stopped = await RunWithStateAsync();
+        Store.OnWrite = null;
+        CommandResult elsewhere = await RunAsync(command);
+        CommandResult resumed = await RunWithStateAsync();
+        FileInfo[] left = state.GetFiles("*", SearchOption.AllDirectories);
+        state.Delete(recursive: true);
+
+        Assert.Equal((1, 2, 0), (stopped.ExitCode, elsewhere.ExitCode, resumed.ExitCode));
+        Assert.Equal(expected, (await RunAsync("dump", "/config/**")).Output);
+        Assert.Empty(left);
+
+        Task<CommandResult> RunWithStateAsync() => new CommandRun { Environment = { ["XDG_STATE_HOME"] = state.FullName } }
+            .RunAsync(["-a", $"doozer:?ca={_host.Address}", .. command], []);
+    }
+
+    [Fact]
+    public async Task Versions_LeaderHasSetALimit_Warns()
+    {
+        Assert.Empty((await RunAsync("versions")).Error);
+        Store.Set("/ctl/versions/limit", "total=5000 floor=1000");
+
+        Assert.Contains("limited to total=5000", (await RunAsync("versions")).Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("versions purge /config", "--force")]
     [InlineData("versions remove /config", "--force")]

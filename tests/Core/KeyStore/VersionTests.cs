@@ -111,6 +111,21 @@ public sealed class VersionTests
         }
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(6, true)]
+    public void WouldEvict_RewriteOfSomeFiles_PredictsTheLossOfTheRevision(int files, bool expected)
+    {
+        string[] paths = [.. Enumerable.Range(0, files).Select(i => $"/config/a/{i}")];
+        var rewrite = Array.ConvertAll(paths, path => Set(path, new string('x', 2000)));
+        var target = Apply([Set(ControlPaths.VersionedDirectories, "total=20000\n/config days=30 bytes=20000"), .. rewrite]);
+        Apply(rewrite);
+
+        Assert.Equal(expected, new StoreVersions(_machine.Current).WouldEvict("/config/a", target, paths));
+        Apply(rewrite);
+        Assert.Equal(expected, Record.Exception(() => Past("/config/a", target)) is DoozerTooLateException);
+    }
+
     [Fact]
     public void Apply_Purge_ErasesOnlyThatPathAndRaisesTheFloor()
     {

@@ -9,6 +9,19 @@ namespace Orleans.Doozer.Providers.Tests;
 public sealed class FullStoreTests
 {
     [Fact]
+    public async Task Lock_InAFullStore_IsTakenAndReleased()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
+        await cluster.Client.SetAsync("/large", new string('n', 10_000), Revision.Clobber);
+        await Assert.ThrowsAnyAsync<DoozerException>(() => cluster.Client.SetAsync("/small", "1", Revision.Clobber));
+
+        await (await cluster.Client.AcquireLockAsync("a")).DisposeAsync();
+
+        Assert.False((await cluster.Client.StatAsync("/lock/a")).IsDirectory);
+    }
+
+    [Fact]
     public async Task State_ClearedInAFullStore_MakesRoom()
     {
         await using var cluster = await TestCluster.StartAsync(

@@ -16,7 +16,7 @@ import { DirectoryLog } from './directory-log.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
- * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, blocked?: string[], files: Difference[] }} Comparison
+ * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, evicts?: boolean, blocked?: string[], files: Difference[] }} Comparison
  */
 
 const MINUTE = 60_000;
@@ -141,8 +141,14 @@ export class DirectoryView {
     }
 
     /** @param {Comparison} found */
-    #confirm({ files, from, path }) {
+    #confirm({ files, from, path, evicts }) {
         const steps = toRestoreSteps(files, this.app.session.current.value?.maxValueBytes ?? Infinity);
+        if (evicts && steps.length > 1) {
+            fill(this.result, h('p', { class: 'notice warning', role: 'alert' },
+                'Nothing was changed, because the first transactions would evict versions that the later ones need. Run ',
+                h('code', {}, 'doozer rollback ', visible(path), ` --to ${from} --force`), ', which reads them all first.'));
+            return;
+        }
         const note = h('div', { role: 'alert' }, steps.length > 1 && h('p', { class: 'notice warning' },
             `This takes ${steps.length} transactions, so applications see a mix of both states until it completes. It stops at the first conflict, and can be repeated.`));
         const button = h('button', { type: 'button', class: 'button danger', 'data-testid': 'confirm-restore-all', on: { click: () => void restore() } }, 'Restore');
