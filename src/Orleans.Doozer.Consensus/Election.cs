@@ -128,6 +128,9 @@ public sealed class Election(ConsensusTimes times, DeterministicRandom random)
         _deadline = nowMs + random.Between(times.ElectionMinMs, times.ElectionMaxMs);
     }
 
+    /// <summary>Multiplies the election timeout that has just been restarted (<see cref="BallotBackoff"/>).</summary>
+    public void ExtendTimeout(long factor, long nowMs) => _deadline = nowMs + ((_deadline - nowMs) * factor);
+
     /// <summary>Gets the time at which the election timeout expires.</summary>
     public long DueMs => _deadline;
 

@@ -7,8 +7,8 @@ namespace Orleans.Doozer.KeyStore;
 /// <see cref="PeerWindow"/> for each peer. The protocol tolerates lost messages, so withholding one never affects safety.
 /// </summary>
 /// <remarks>
-/// The transport sends in order, and keeps a request queued after its call has timed out. A timeout therefore frees nothing. A
-/// reply frees its own request and all earlier ones, which have then either arrived or been lost.
+/// The transport keeps a request queued after its call has timed out, so a timeout frees nothing. It can also have two
+/// connections to a peer, so a reply proves only that its own request has left (<see cref="OvertakenRequests"/>).
 /// </remarks>
 public sealed class FlowControl
 {
@@ -45,6 +45,15 @@ public sealed class FlowControl
         }
 
         window.OnReply(request, reply, nowMs);
+    }
+
+    /// <summary>Records that a connection has closed and dropped its queue. The transport does not identify its peer.</summary>
+    public void OnConnectionClosed()
+    {
+        foreach (var window in _windows)
+        {
+            window.OnConnectionClosed(_sequence);
+        }
     }
 
     /// <summary>Discards a peer's window, because its process is gone and the transport has dropped its queue.</summary>

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>
 /// Tracks the current leader. On the leader, it also tracks the followers, their liveness and the heartbeat schedule.
 /// </summary>
-internal sealed class Leadership(ConsensusTimes times)
+internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
 {
     private const long AnnounceMs = 3;
     private readonly SortedDictionary<NodeId, long> _lastReplyMs = [];
@@ -73,6 +73,9 @@ internal sealed class Leadership(ConsensusTimes times)
         _isBusy = false;
     }
 
+    /// <summary>Records that a majority has voted for a proposal of this leader.</summary>
+    public void OnDecided(long nowMs) => _sinceMs = nowMs;
+
     public void OnReply(NodeId follower, long nowMs) => _lastReplyMs[follower] = nowMs;
 
     /// <summary>
@@ -80,7 +83,7 @@ internal sealed class Leadership(ConsensusTimes times)
     /// </summary>
     public bool IsLost(bool leading, VotingConfiguration voters, NodeId self, long nowMs)
     {
-        var timeoutMs = leading ? times.LeaderSilenceMs : 2 * times.ElectionMaxMs;
+        var timeoutMs = backoff.Factor * (leading ? times.LeaderSilenceMs : 2 * times.ElectionMaxMs);
         return nowMs - _sinceMs > timeoutMs
             && !(leading && voters.IsQuorum(
                 voter => voter == self || (_lastReplyMs.TryGetValue(voter, out var heard) && nowMs - heard <= timeoutMs)));

@@ -11,12 +11,13 @@ namespace Orleans.Doozer.KeyStore;
 /// It replicates again when it lacks less than a window, or when a retry shows that the other voters are not enough.</item>
 /// </list>
 /// A request that carries or returns batches is never repeated while it is unacknowledged. A probe takes its place, whose reply
-/// reveals a loss.
+/// suggests a loss. It does not prove one, so <see cref="OvertakenRequests"/> bounds the repetitions.
 /// </summary>
 internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
 {
     // Beyond this number, small requests are sent only at the pace of probes.
     private const int MaxSmallRequests = 256;
+    private const int MaxOvertakenFetches = 3;
     private const int BatchOverheadBytes = 256;
     private const long RoundTripLifetimeMs = 60_000;
 
@@ -24,11 +25,14 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     private static readonly HighestAcceptedQuery Probe = new(0);
     private readonly Queue<Unacknowledged> _unacknowledged = new();
     private readonly SortedDictionary<Slot, Accept> _deferred = [];
+    private readonly OvertakenRequests _overtakenBatches = new();
+    private readonly OvertakenRequests _overtakenFetches = new();
     private long _batchBytes;
     private int _smallRequests;
     private (Ballot Ballot, Slot Slot) _newestBatch;
     private (long Sequence, long SentMs) _fetch;
-    private (long Sequence, Prepare? Request) _prepare;
+    private long _prepareSequence;
+    private long _closedSequence;         // requests up to this one may have been lost with a connection
     private long _acknowledged;
     private SkippedBatches? _skipped;     // null unless the peer is catching up
     private RetryTimer? _probes;
@@ -48,10 +52,10 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
         var earlierCopy = request switch
         {
             Fetch => _fetch.Sequence,
-            Prepare prepare when prepare == _prepare.Request => _prepare.Sequence,
+            Prepare => _prepareSequence,
             _ => 0,
         };
-        if (earlierCopy > _acknowledged)
+        if (earlierCopy > _acknowledged || (request is Fetch && _overtakenFetches.HaveReached(MaxOvertakenFetches, nowMs)))
         {
             return IsProbeDue(nowMs) ? Probe : null;
         }
@@ -90,9 +94,9 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
         {
             _fetch = (sequence, nowMs);
         }
-        else if (request is Prepare prepare)
+        else if (request is Prepare)
         {
-            _prepare = (sequence, prepare);
+            _prepareSequence = sequence;
         }
 
         if (request is Accept { Entry: var entry })
@@ -113,9 +117,24 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     /// <summary>Returns when a fetch was sent, or null if it is not the latest one.</summary>
     public long? SentAtMs(Outgoing fetch) => fetch.Sequence == _fetch.Sequence ? _fetch.SentMs : null;
 
-    /// <summary>Frees a request and all earlier ones.</summary>
+    /// <summary>Stops counting overtaken requests up to <paramref name="sequence"/>, because a send queue was dropped.</summary>
+    public void OnConnectionClosed(long sequence)
+    {
+        _closedSequence = sequence;
+        _overtakenBatches.Clear();
+        _overtakenFetches.Clear();
+    }
+
+    /// <summary>Frees a request. The earlier ones leave the window too, but count as overtaken.</summary>
     public void OnReply(Outgoing request, Message? reply, long nowMs)
     {
+        _overtakenBatches.Remove(request.Sequence);
+        _overtakenFetches.Remove(request.Sequence);
+        if (IsOvertaken(_fetch.Sequence, request) && _fetch.Sequence > _acknowledged)
+        {
+            _overtakenFetches.Add(_fetch.Sequence, weight: 1, nowMs);
+        }
+
         _acknowledged = Math.Max(_acknowledged, request.Sequence);
         _probes = null;
         while (_unacknowledged.TryPeek(out var oldest) && oldest.Sequence <= request.Sequence)
@@ -126,6 +145,10 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
             if (oldest.Sequence == request.Sequence && reply is not null)
             {
                 RecordRoundTrip(nowMs - oldest.SentMs, nowMs);
+            }
+            else if (oldest.BatchBytes > 0 && IsOvertaken(oldest.Sequence, request))
+            {
+                _overtakenBatches.Add(oldest.Sequence, oldest.BatchBytes, nowMs);
             }
         }
 
@@ -145,6 +168,8 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     }
 
     private static int SizeOf(AcceptedEntry entry) => entry.Batch.Length + BatchOverheadBytes;
+
+    private bool IsOvertaken(long sequence, Outgoing answered) => sequence > _closedSequence && sequence < answered.Sequence;
 
     private void RecordRoundTrip(long sampleMs, long nowMs)
     {
@@ -190,8 +215,16 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
 
     // The last batch may exceed the limit, so that a batch of any size can be sent. Empty batches never wait for one another,
     // because a new leader must fill many slots before it can expire a lease.
-    private bool HasRoom(Accept accept, long limitBytes, long nowMs) =>
-        !IsSilent(nowMs) && (_batchBytes == 0 || _batchBytes < limitBytes || accept.Entry.Batch.Length == 0);
+    private bool HasRoom(Accept accept, long limitBytes, long nowMs)
+    {
+        // The margin covers the batches of a healthy peer, whose heartbeat replies overtake the votes that wait for its disk.
+        if (IsSilent(nowMs) || _overtakenBatches.HaveReached(limitBytes + (2L * options.BatchBytes), nowMs))
+        {
+            return false;
+        }
+
+        return _batchBytes == 0 || _batchBytes < limitBytes || accept.Entry.Batch.Length == 0;
+    }
 
     private bool IsSilent(long nowMs) =>
         _unacknowledged.TryPeek(out var oldest) && nowMs - oldest.SentMs > options.Times.ElectionMaxMs;

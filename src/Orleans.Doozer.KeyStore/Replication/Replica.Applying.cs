@@ -121,6 +121,7 @@ public sealed partial class Replica
             return;
         }
 
+        _backoff.OnDecided();
         _proposer.OnApplied(Applied);
         _leases.OnApplied(Applied, _machine!.Leases, nowMs);
         _pacer.OnApplied(Applied, _commands.Waiting, nowMs);

@@ -208,6 +208,7 @@ public sealed partial class Replica
         if (_leadership.Follow(leader, ballot))
         {
             _election.OnLeaderMessage(nowMs, idleHeartbeatMs);
+            _election.ExtendTimeout(_backoff.Factor, nowMs);
         }
     }
 

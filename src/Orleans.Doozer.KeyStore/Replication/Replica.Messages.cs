@@ -9,7 +9,13 @@ public sealed partial class Replica
     {
         var reply = _acceptor.Receive(prepare, effects.Writes);
         _proposer.Observe(prepare.Ballot);
-        if (reply is Promise && from != _self)
+        if (reply is not Promise)
+        {
+            return reply;
+        }
+
+        _backoff.OnPromised(prepare.Ballot);
+        if (from != _self)
         {
             // Another node has a higher ballot than any with which this node could still succeed.
             _election.ResetTimeout(nowMs);
@@ -17,6 +23,8 @@ public sealed partial class Replica
             {
                 StepDown(nowMs, effects);
             }
+
+            _election.ExtendTimeout(_backoff.Factor, nowMs);
         }
 
         return reply;
@@ -98,6 +106,7 @@ public sealed partial class Replica
         }
 
         RequireNoLostVotes(from, heartbeat);
+        _backoff.OnHeartbeat(hasUndecidedSlots: _acceptor.Log.Highest > Applied);
         Follow(from, heartbeat.Ballot, nowMs, effects, heartbeat.RestMs);
         _learner.Announce(heartbeat.Ballot, heartbeat.DecidedTo);
         _early.OnLeaderVote(heartbeat.Ballot, heartbeat.VotedTo);
@@ -220,9 +229,8 @@ public sealed partial class Replica
                 _early.OnOwnVote(own);
                 ApplyDecided(nowMs, effects);
                 break;
-            case Accepted accepted when _proposer.Receive(from, accepted) is { } decided:
-                _learner.Decide(decided);
-                ApplyDecided(nowMs, effects);
+            case Accepted accepted:
+                OnAccepted(from, accepted, nowMs, effects);
                 break;
             case Rejected rejected when _proposer.Receive(rejected):
                 // The owner of the higher ballot may have abandoned it already. If it leads, its heartbeat arrives soon.
@@ -238,6 +246,7 @@ public sealed partial class Replica
                 break;
             case HeartbeatReply reply when IsLeading && reply.Ballot == _proposer.Ballot:
                 _leadership.OnReply(from, nowMs);
+                _backoff.OnHeartbeat(hasUndecidedSlots: _proposer.InFlight > 0);
                 _leases.OnConfirmed(from, reply.Round);
                 _reconciler.OnReply(from, Applied - reply.Applied <= _options.CandidateLagSlots, nowMs);
 
@@ -262,6 +271,17 @@ public sealed partial class Replica
         }
 
         return null;
+    }
+
+    private void OnAccepted(NodeId from, Accepted accepted, long nowMs, Effects effects)
+    {
+        if (_proposer.Receive(from, accepted) is { } decided)
+        {
+            // Heartbeats that waited behind the batch may have timed out, but the decision shows that a majority follows.
+            _leadership.OnDecided(nowMs);
+            _learner.Decide(decided);
+            ApplyDecided(nowMs, effects);
+        }
     }
 
     private void OnPromise(NodeId from, Promise promise, long nowMs, Effects effects)

@@ -28,6 +28,7 @@ public sealed partial class Replica
     private readonly Acceptor _acceptor;
     private readonly Proposer _proposer;
     private readonly Election _election;
+    private readonly BallotBackoff _backoff;
     private readonly Leadership _leadership;
     private readonly CatchUp _catchUp;
     private readonly CatchUpMeter _catchUpMeter;
@@ -70,7 +71,8 @@ public sealed partial class Replica
         _acceptor = new Acceptor(persisted with { TruncatedTo = truncatedTo, Entries = [] });
         _proposer = new Proposer(self, options.Times, options.Alpha);
         _election = new Election(options.Times, new DeterministicRandom(seed));
-        _leadership = new Leadership(options.Times);
+        _backoff = new BallotBackoff(options.MaxElectionMs / options.Times.ElectionMaxMs);
+        _leadership = new Leadership(options.Times, _backoff);
         _reads = new ReadRounds(self, options.Times);
         _commands = new PendingCommands(options);
         _reconciler = new VoterReconciler(options.Voters, options.Times);

@@ -17,6 +17,9 @@ public sealed record ReplicaOptions
     /// <summary>Gets the timing options of the protocol.</summary>
     public ConsensusTimes Times { get; init; } = new();
 
+    /// <summary>Gets how far <see cref="BallotBackoff"/> extends an election timeout. The default is 20,000.</summary>
+    public long MaxElectionMs { get; init; } = 20_000;
+
     /// <summary>Gets the options for managing the voters.</summary>
     public VoterOptions Voters { get; init; } = new();
 

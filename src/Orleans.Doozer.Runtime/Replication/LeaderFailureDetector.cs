@@ -12,7 +12,12 @@ internal sealed class LeaderFailureDetector(StoreHost host, StoreHostServices se
     private const int MaxProbes = 10;
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(25);
 
-    public void Probe() => _ = ProbeAsync();
+    /// <summary>Reports a closed connection to the flow control, and probes the leader.</summary>
+    public void Probe()
+    {
+        host.Post(new ActionInput(static (replica, _, _) => replica.Flow.OnConnectionClosed()));
+        _ = ProbeAsync();
+    }
 
     /// <summary>Probes until the leader replies or changes. One probe is not enough: it may be lost with a closing connection,
     /// and a delayed message from the dead leader may make the replica follow it again.</summary>

@@ -72,7 +72,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services, Flo
         }
         catch (Exception exception)
         {
-            OnFailed(request, exception);
+            OnFailed([request], exception);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services, Flo
         }
         catch (Exception exception)
         {
-            OnFailed(requests[^1], exception);
+            OnFailed(requests, exception);
         }
     }
 
@@ -106,14 +106,14 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services, Flo
         host.Post(inputs.AsSpan(0, count));
     }
 
-    private void OnFailed(Outgoing request, Exception exception)
+    private void OnFailed(Outgoing[] requests, Exception exception)
     {
-        StoreLogMessages.MessageLost(services.Logger, host.Store, request.To, exception.Message);
+        StoreLogMessages.MessageLost(services.Logger, host.Store, requests[0].To, exception.Message);
 
         // A request that timed out may still be queued. Any other failure comes from the peer or from a closed connection.
         if (exception is not TimeoutException)
         {
-            host.Post(new ActionInput((_, nowMs, _) => flow.OnReply(request, null, nowMs)));
+            host.Post(new ActionInput((_, nowMs, _) => Array.ForEach(requests, request => flow.OnReply(request, null, nowMs))));
         }
     }
 

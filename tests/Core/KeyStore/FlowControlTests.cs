@@ -114,6 +114,49 @@ public sealed class FlowControlTests
         Assert.Equal([1, 2], SlotsOf(Admit(retries)));
     }
 
+    [Theory]
+    [InlineData(nameof(Accept), "reply")]
+    [InlineData(nameof(Accept), "close")]
+    [InlineData(nameof(Accept), "timeout")]
+    [InlineData(nameof(Fetch), "reply")]
+    [InlineData(nameof(Fetch), "close")]
+    public void Admit_OnlyLaterRequestsAreAnswered_StopsRepeatingUntilTheEarlierOnesHaveLeft(string kind, string end)
+    {
+        Message request = kind == nameof(Fetch)
+            ? new Fetch(new(1))
+            : new Accept(new(new(1), _proposer.Ballot, new byte[400_000]), Slot.Zero);
+        var copies = new List<Outgoing>();
+        for (var i = 0; i < 10; i++)
+        {
+            copies.AddRange(Send(request).Where(sent => sent.Message == request));
+            Reply(Assert.Single(Send(Beat)), applied: 0);
+        }
+
+        Assert.Equal(3, copies.Count);
+        switch (end)
+        {
+            case "reply":
+                _flow.OnReply(copies[1], null, _nowMs);
+                break;
+            case "close":
+                _flow.OnConnectionClosed();
+                break;
+            default:
+                _nowMs += StallDetector.TimeoutMs;
+                break;
+        }
+
+        Assert.Same(request, Assert.Single(Send(request)).Message);
+    }
+
+    [Fact]
+    public void Admit_PrepareOfAnEarlierBallotIsUnanswered_Probes()
+    {
+        Assert.Single(Send(new Prepare(new(1, Self), new(1))));
+
+        Assert.IsType<HighestAcceptedQuery>(Assert.Single(Send(new Prepare(new(2, Self), new(1)))).Message);
+    }
+
     [Fact]
     public void Forget_PeerWithAFullWindow_GetsBatchesAgain()
     {

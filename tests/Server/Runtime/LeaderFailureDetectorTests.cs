@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Reflection;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -46,7 +47,7 @@ public sealed class LeaderFailureDetectorTests : IDisposable
         host.Start();
         await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), machine.ChainHash, 0));
         await FollowsAsync();
-        var connections = new SiloConnections();
+        var connections = new SiloConnections(TimeProvider.System, NullLogger<SiloConnections>.Instance);
         connections.Closed += new LeaderFailureDetector(host, services).Probe;
 
         await CloseAsync(connections);
@@ -78,9 +79,13 @@ public sealed class LeaderFailureDetectorTests : IDisposable
         ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options).ConfigureSiloInboundBuilder(builder);
         builder.Run(_ => Task.CompletedTask);
         using var closed = new CancellationTokenSource();
-        await builder.Build()(new DefaultConnectionContext { ConnectionClosed = closed.Token });
+        var pipe = new Pipe();
+        var transport = new Transport(pipe.Reader, pipe.Writer);
+        await builder.Build()(new DefaultConnectionContext { ConnectionClosed = closed.Token, Transport = transport });
         await closed.CancelAsync();
     }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class Peers(bool isReached) : IPeers, IPeer
     {

@@ -9,6 +9,16 @@ internal static class VersionChecker
     public static Command Enable { get; } = new(
         null, WriteKind.Set, "/ctl/versions/directories", "total=6000\n/k days=30 bytes=2000\n"u8.ToArray(), Revision.Missing);
 
+    /// <summary>
+    /// Returns a node's memory for a tick. Until the faults heal, it is short in every third second, so that leaders set and
+    /// lift the limit of the versions.
+    /// </summary>
+    public static FileMemory MemoryOf(SimNode node, World world)
+    {
+        var isShort = !world.Network.Calm && ((world.Queue.NowUs / 1_000_000) + node.Index) % 3 == 0;
+        return isShort ? new FileMemory(64_000) { UsedBytes = 58_500 } : FileMemory.Unlimited;
+    }
+
     /// <summary>Requires that a file's versions are its latest changes, and that each reconstructs the state before it.</summary>
     public static void Require(Model model, SimNode node, string path, StoreView view)
     {

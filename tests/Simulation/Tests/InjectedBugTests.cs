@@ -1,85 +1,93 @@
 using Orleans.Doozer.Testing;
+using Xunit.Abstractions;
 
 namespace Orleans.Doozer.Simulation;
 
 [Trait(Tier.Name, Tier.Ci)]
-public class InjectedBugTests
+public class InjectedBugTests(ITestOutputHelper output)
 {
     /// <summary>
+    /// Each bug names the check that must catch it, so that a side effect cannot hide a check that no longer works.
     /// The number of seeds that each injected bug may survive is about three times what its detection rate requires
     /// (`--injected-bugs`). The search for a rarely caught bug starts at a seed that is known to catch it. If a change to the
     /// simulator outdates that seed, the search covers the same range of seeds and only takes longer.
     /// </summary>
     [Theory]
-    [InlineData(nameof(InjectedBug.ReconfigurationBarrierSkipped), 50)]
-    [InlineData(nameof(InjectedBug.PromiseLostAtRestart), 20)]
-    [InlineData(nameof(InjectedBug.ReplyBeforeSync), 20)]
-    [InlineData(nameof(InjectedBug.ReplyBeforeWrites), 20)]
-    [InlineData(nameof(InjectedBug.DiskLosesWrites), 50)]
-    [InlineData(nameof(InjectedBug.PromiseHidesHighestVote), 600)]
-    [InlineData(nameof(InjectedBug.ReadWithoutQuorum), 20)]
-    [InlineData(nameof(InjectedBug.SentVotesNotRecorded), 20)]
-    [InlineData(nameof(InjectedBug.WipedDiskKeepsId), 20)]
-    [InlineData(nameof(InjectedBug.StaleDiskRestored), 20)]
-    [InlineData(nameof(InjectedBug.SnapshotMissesLastBatch), 50)]
-    [InlineData(nameof(InjectedBug.TruncatedOneTooFar), 50)]
-    [InlineData(nameof(InjectedBug.RequestIdsDropped), 20)]
-    [InlineData(nameof(InjectedBug.LearnerMixesBallots), 300)]
-    [InlineData(nameof(InjectedBug.BallotReusedAtRestart), 20)]
-    [InlineData(nameof(InjectedBug.AcceptedIsDecidedAtRestart), 100)]
-    [InlineData(nameof(InjectedBug.FetchReturnsUndecided), 20)]
-    [InlineData(nameof(InjectedBug.ConfigurationOneSlotEarly), 50)]
-    [InlineData(nameof(InjectedBug.VoteForged), 20)]
-    [InlineData(nameof(InjectedBug.AcceptsBelowPromise), 150)]
-    [InlineData(nameof(InjectedBug.ProposesBeyondAlpha), 20)]
-    [InlineData(nameof(InjectedBug.LearnerSkipsGap), 20)]
-    [InlineData(nameof(InjectedBug.RetriesAreNewRequests), 50)]
-    [InlineData(nameof(InjectedBug.WatchResumesOneLate), 20)]
-    [InlineData(nameof(InjectedBug.TornRecordRead), 100)]
-    [InlineData(nameof(InjectedBug.ChecksumsIgnored), 200)]
-    [InlineData(nameof(InjectedBug.BoundIgnored), 100, 1, "vote")]
-    [InlineData(nameof(InjectedBug.BoundWrittenBeforeSync), 20, 1, "false alarm")]
-    [InlineData(nameof(InjectedBug.DamagedVoteSkipped), 100, 1, "vote")]
-    [InlineData(nameof(InjectedBug.HoleLowersDecidedMark), 20, 1, "vote")]
-    [InlineData(nameof(InjectedBug.RepairReportedBeforeSync), 100, 1, "repair")]
-    [InlineData(nameof(InjectedBug.RepairSavesOlderSnapshot), 200, 1, "invariant")]
-    [InlineData(nameof(InjectedBug.DamageNotReported), 50, 1, "liveness")]
-    [InlineData(nameof(InjectedBug.AcceptMarksOwnSlotDecided), 20)]
-    [InlineData(nameof(InjectedBug.JournalReturnsUndecided), 100)]
-    [InlineData(nameof(InjectedBug.SnapshotOfNewestState), 50)]
-    [InlineData(nameof(InjectedBug.RenewalWithoutMajority), 1000, 243)]
-    [InlineData(nameof(InjectedBug.RenewalAfterRevocation), 400)]
-    [InlineData(nameof(InjectedBug.LeaseDeadlinesInherited), 20)]
-    [InlineData(nameof(InjectedBug.LeaderPauseShortensLeases), 200)]
-    [InlineData(nameof(InjectedBug.LeasesCheckedOnlyAtHeartbeat), 200)]
-    [InlineData(nameof(InjectedBug.LeaseCountedFromReply), 50)]
-    [InlineData(nameof(InjectedBug.LeaseLostWithoutMargin), 200)]
-    [InlineData(nameof(InjectedBug.ForeignMembersCopied), 20)]
-    [InlineData(nameof(InjectedBug.InvalidMessagesAccepted), 50)]
-    [InlineData(nameof(InjectedBug.UnsupportedFormatAdvertised), 100)]
-    [InlineData(nameof(InjectedBug.ClockReadOnlyAtStartup), 20)]
-    [InlineData(nameof(InjectedBug.PreVoteIgnoresLeader), 20)]
-    [InlineData(nameof(InjectedBug.ReadReliesOnElectionTimeout), 800, 753)]
-    [InlineData(nameof(InjectedBug.HeartbeatIntervalNotAnnounced), 20)]
-    [InlineData(nameof(InjectedBug.PolicyDiffersByNode), 5)]
-    [InlineData(nameof(InjectedBug.TakesOverWithoutOffer), 5)]
-    [InlineData(nameof(InjectedBug.SendQueueNotCounted), 150, 30)]
-    [InlineData(nameof(InjectedBug.EveryPageFetchesAnother), 10)]
-    [InlineData(nameof(InjectedBug.LogNotRetainedForCopy), 20)]
-    [InlineData(nameof(InjectedBug.DiskBacklogIgnored), 100)]
-    [InlineData(nameof(InjectedBug.HungDiskNotReported), 150)]
-    [InlineData(nameof(InjectedBug.SnapshotOmitsVersions), 20)]
-    [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), 50)]
-    [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), 50)]
-    [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), 200)]
-    public void Checkers_InjectedBug_CaughtWithinSeeds(string name, int seeds, int firstSeed = 1, string? check = null)
+    [InlineData(nameof(InjectedBug.ReconfigurationBarrierSkipped), "reconfiguration barrier", 50)]
+    [InlineData(nameof(InjectedBug.PromiseLostAtRestart), "promise", 20)]
+    [InlineData(nameof(InjectedBug.ReplyBeforeSync), "vote", 20)]
+    [InlineData(nameof(InjectedBug.ReplyBeforeWrites), "vote", 20)]
+    [InlineData(nameof(InjectedBug.DiskLosesWrites), "vote", 50)]
+    [InlineData(nameof(InjectedBug.PromiseHidesHighestVote), "one batch per slot", 600)]
+    [InlineData(nameof(InjectedBug.ReadWithoutQuorum), "linearizable read", 20)]
+    [InlineData(nameof(InjectedBug.SentVotesNotRecorded), "linearizable read", 20)]
+    [InlineData(nameof(InjectedBug.WipedDiskKeepsId), "promise", 20)]
+    [InlineData(nameof(InjectedBug.StaleDiskRestored), "promise", 20)]
+    [InlineData(nameof(InjectedBug.SnapshotMissesLastBatch), "chain hash", 50)]
+    [InlineData(nameof(InjectedBug.TruncatedOneTooFar), "invariant", 50)]
+    [InlineData(nameof(InjectedBug.RequestIdsDropped), "request ids", 20)]
+    [InlineData(nameof(InjectedBug.LearnerMixesBallots), "one batch per slot", 300)]
+    [InlineData(nameof(InjectedBug.BallotReusedAtRestart), "promise", 20)]
+    [InlineData(nameof(InjectedBug.AcceptedIsDecidedAtRestart), "decided", 100)]
+    [InlineData(nameof(InjectedBug.FetchReturnsUndecided), "decided", 20)]
+    [InlineData(nameof(InjectedBug.ConfigurationOneSlotEarly), "configuration", 50)]
+    [InlineData(nameof(InjectedBug.VoteForged), "decided", 20)]
+    [InlineData(nameof(InjectedBug.AcceptsBelowPromise), "below promise", 150)]
+    [InlineData(nameof(InjectedBug.ProposesBeyondAlpha), "alpha", 20)]
+    [InlineData(nameof(InjectedBug.LearnerSkipsGap), "one batch per slot", 20)]
+    [InlineData(nameof(InjectedBug.RetriesAreNewRequests), "written twice", 50)]
+    [InlineData(nameof(InjectedBug.WatchResumesOneLate), "history", 20)]
+    [InlineData(nameof(InjectedBug.TornRecordRead), "invariant", 100)]
+    [InlineData(nameof(InjectedBug.ChecksumsIgnored), "one batch per slot", 200)]
+    [InlineData(nameof(InjectedBug.BoundIgnored), "vote", 100)]
+    [InlineData(nameof(InjectedBug.BoundWrittenBeforeSync), "false alarm", 20)]
+    [InlineData(nameof(InjectedBug.DamagedVoteSkipped), "vote", 100)]
+    [InlineData(nameof(InjectedBug.HoleLowersDecidedMark), "vote", 20)]
+    [InlineData(nameof(InjectedBug.RepairReportedBeforeSync), "repair", 100)]
+    [InlineData(nameof(InjectedBug.RepairSavesOlderSnapshot), "invariant", 200)]
+    [InlineData(nameof(InjectedBug.DamageNotReported), "liveness", 50)]
+    [InlineData(nameof(InjectedBug.AcceptMarksOwnSlotDecided), "decided", 20)]
+    [InlineData(nameof(InjectedBug.JournalReturnsUndecided), "fetched", 100)]
+    [InlineData(nameof(InjectedBug.SnapshotOfNewestState), "history retention", 50)]
+    [InlineData(nameof(InjectedBug.RenewalWithoutMajority), "early expiry", 1000, 243)]
+    [InlineData(nameof(InjectedBug.RenewalAfterRevocation), "early expiry", 400)]
+    [InlineData(nameof(InjectedBug.LeaseDeadlinesInherited), "early expiry", 20)]
+    [InlineData(nameof(InjectedBug.LeaderPauseShortensLeases), "early expiry", 200)]
+    [InlineData(nameof(InjectedBug.LeasesCheckedOnlyAtHeartbeat), "late expiry", 200)]
+    [InlineData(nameof(InjectedBug.LeaseCountedFromReply), "late loss detection", 50)]
+    [InlineData(nameof(InjectedBug.LeaseLostWithoutMargin), "late loss detection", 200)]
+    [InlineData(nameof(InjectedBug.ForeignMembersCopied), "voters", 20)]
+    [InlineData(nameof(InjectedBug.InvalidMessagesAccepted), "one batch per slot", 50)]
+    [InlineData(nameof(InjectedBug.UnsupportedFormatAdvertised), "format", 100)]
+    [InlineData(nameof(InjectedBug.ClockReadOnlyAtStartup), "time", 20)]
+    [InlineData(nameof(InjectedBug.PreVoteIgnoresLeader), "leader stickiness", 20)]
+    [InlineData(nameof(InjectedBug.ReadReliesOnElectionTimeout), "linearizable read", 800, 753)]
+    [InlineData(nameof(InjectedBug.HeartbeatIntervalNotAnnounced), "stable leader", 20)]
+    [InlineData(nameof(InjectedBug.PolicyDiffersByNode), "liveness", 5)]
+    [InlineData(nameof(InjectedBug.TakesOverWithoutOffer), "transfer", 5)]
+    [InlineData(nameof(InjectedBug.SendQueueNotCounted), "memory budget", 150, 30)]
+    [InlineData(nameof(InjectedBug.EveryPageFetchesAnother), "catch-up traffic", 10)]
+    [InlineData(nameof(InjectedBug.LogNotRetainedForCopy), "catch-up traffic", 20)]
+    [InlineData(nameof(InjectedBug.DiskBacklogIgnored), "memory budget", 100)]
+    [InlineData(nameof(InjectedBug.HungDiskNotReported), "hung leader", 150)]
+    [InlineData(nameof(InjectedBug.TimeoutsNeverGrow), "election convergence", 30)]
+    [InlineData(nameof(InjectedBug.ReplyFreesEarlierRequests), "stalled queue", 30)]
+    [InlineData(nameof(InjectedBug.StalledConnectionKept), "stalled connection", 30)]
+    [InlineData(nameof(InjectedBug.SnapshotOmitsVersions), "versions", 20)]
+    [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), "decided", 50)]
+    [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), "decided", 50)]
+    [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), "lease reply", 200)]
+    public void Checkers_InjectedBug_CaughtWithinSeeds(string name, string check, int seeds, int firstSeed = 1)
     {
         var bug = Enum.Parse<InjectedBug>(name);
         var order = Enumerable.Range(1, seeds).OrderBy(seed => seed < firstSeed);
 
-        var isCaught = order.Any(seed => SimRun.Run((ulong)seed, bug).Check is { } failed && failed == (check ?? failed));
+        var earlier = order.Select(seed => SimRun.Run((ulong)seed, bug)).TakeWhile(result => result.Check != check).ToList();
 
-        Assert.True(isCaught, $"{check ?? "every check"} missed {bug} in seeds 1 to {seeds}");
+        var others = earlier.Where(result => result.Check is not null).DistinctBy(result => result.Check);
+        output.WriteLine($"other checks: {string.Join(", ", others.Select(result => $"'{result.Check}' in seed {result.Seed}"))}");
+        Assert.True(earlier.Count < seeds, $"the check '{check}' missed {bug} in seeds 1 to {seeds}");
+        output.WriteLine($"caught in seed {order.ElementAt(earlier.Count)}");
     }
 
     [Fact]

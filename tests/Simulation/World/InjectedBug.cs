@@ -181,6 +181,15 @@ internal enum InjectedBug
     /// <summary>The host does not report that a sync has not completed.</summary>
     HungDiskNotReported,
 
+    /// <summary>A ballot has the configured timeouts, however many before it have decided nothing.</summary>
+    TimeoutsNeverGrow,
+
+    /// <summary>A reply frees all earlier requests, as if there were only one connection to a peer.</summary>
+    ReplyFreesEarlierRequests,
+
+    /// <summary>The host never closes a connection that has stalled.</summary>
+    StalledConnectionKept,
+
     /// <summary>A snapshot omits the versions of the versioned directories.</summary>
     SnapshotOmitsVersions,
 

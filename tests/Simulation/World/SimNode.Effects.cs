@@ -147,8 +147,15 @@ internal sealed partial class SimNode : IReplicaHost
             Replica!.Flow.Forget(to.Id);
         }
 
+        if (!to.IsUp && _world.Options.HasLimitedResources)
+        {
+            // A refused connection queues nothing, and the call fails.
+            Replica!.Flow.OnReply(outgoing, null, NowMs);
+            return;
+        }
+
         // These are the response timeouts of the grain interfaces.
-        var deadlineUs = _world.Queue.NowUs + (outgoing.Message is Fetch ? 60_000_000 : 2_000_000);
+        var deadlineUs = _world.Queue.NowUs + (outgoing.Message is Fetch or Prepare or Accept ? 60_000_000 : 2_000_000);
         var caller = new Caller(Life, outgoing, _world.Options.HasLimitedResources ? deadlineUs : long.MaxValue);
         _world.Network.Send(Index, to.Index, outgoing.Message, () => to.Arrive(this, caller, outgoing.Message));
         if (!_world.DiesAt(this, "sent") && _world.Mangler.PrematureReport(this, outgoing.Message) is { } report)

@@ -97,6 +97,11 @@ internal sealed partial class SimNode
         try
         {
             var options = _world.Options.ForReplica(AlphaError(), Format, ConfigurePlacement());
+            if (_world.InjectedBug == InjectedBug.TimeoutsNeverGrow)
+            {
+                options = options with { MaxElectionMs = 0 };
+            }
+
             Replica = new Replica(Id, options, persisted, snapshot, _random.Next());
         }
         catch (NewerStoreException problem)
@@ -187,7 +192,8 @@ internal sealed partial class SimNode
     public void Propose(byte[] command, Action<CommandCompletion> completed, NodeId origin = default)
     {
         _commands.Add(++_tokens, completed);
-        Replica!.Propose(_tokens, command, _driver!.Effects, origin);
+        Replica!.Memory = FileMemory.Unlimited;
+        Replica.Propose(_tokens, command, _driver!.Effects, origin);
         FinishLater();
     }
 
@@ -286,6 +292,10 @@ internal sealed partial class SimNode
         if (message is not PeerRequest && caller.Request is { } request)
         {
             Replica!.Flow.OnReply(request, message is Refused ? null : message, NowMs);
+            if (_world.InjectedBug == InjectedBug.ReplyFreesEarlierRequests)
+            {
+                Replica.Flow.OnConnectionClosed();
+            }
         }
 
         if (message is Refused)
@@ -482,6 +492,13 @@ internal sealed partial class SimNode
     private void Tick()
     {
         Replica!.MayLead = MayLead;
+        Replica.Memory = VersionChecker.MemoryOf(this, _world);
+        if (!_world.Options.HasLimitedResources)
+        {
+            // This network drops messages at any time, which TCP does only by closing a connection.
+            Replica.Flow.OnConnectionClosed();
+        }
+
         _mangler.Ticks(Replica!, NowMs, _driver!.Effects);
         var life = Life;
         Step(static (replica, nowMs, effects) => replica.Tick(nowMs, effects));

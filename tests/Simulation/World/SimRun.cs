@@ -40,8 +40,7 @@ internal static class SimRun
             InjectedBug.LeaseCountedFromReply => SimOptions.UnreliableTenants,
             >= InjectedBug.ChecksumsIgnored and <= InjectedBug.DamageNotReported => SimOptions.DamagedDisks,
             InjectedBug.PolicyDiffersByNode => SimOptions.Rebalancing,
-            InjectedBug.SendQueueNotCounted or InjectedBug.EveryPageFetchesAnother or InjectedBug.LogNotRetainedForCopy
-                or InjectedBug.DiskBacklogIgnored or InjectedBug.HungDiskNotReported =>
+            >= InjectedBug.SendQueueNotCounted and <= InjectedBug.StalledConnectionKept =>
                 SimOptions.DrawLimitedResources(new(seed)),
             _ => null,
         };
@@ -130,7 +129,7 @@ internal static class SimRun
         if (bulk is not null)
         {
             new CatchUpTrial(world, world.Fork()).Run();
-            bulk.Stopped = true;
+            new LinkTrials(world, world.Fork()).Run(bulk);
         }
 
         new Liveness(world, @operator).Check(LivenessUs);
