@@ -74,7 +74,7 @@ public static class DoozerSiloBuilderExtensions
         builder.AddGrainDirectory<NodeGrainDirectory>(
             NodeGrainDirectory.Name, (provider, _) => new NodeGrainDirectory(provider.GetRequiredService<NodeLocator>()));
         services.AddOptions<GrainDirectoryOptions>().Configure<IOptions<DoozerOptions>>((directory, options) =>
-            directory.CacheSize = options.Value.HasApplication ? directory.CacheSize : MemoryBudget.DirectoryCacheEntries);
+            directory.CacheSize = options.Value.RefuseOtherGrains ? MemoryBudget.DirectoryCacheEntries : directory.CacheSize);
         builder.AddPlacementDirector<AcceptorQuorumPlacement, AcceptorQuorumPlacementDirector>();
         services.TryAddSingleton<IQuorumPlacementPolicy, BalancedPlacementPolicy>();
         services.AddOptions<DoozerOptions>().PostConfigure<IQuorumPlacementPolicy>(
