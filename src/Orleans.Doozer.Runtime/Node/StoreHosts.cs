@@ -20,7 +20,8 @@ namespace Orleans.Doozer.Runtime.Node;
 /// The root of a node, with its identity, its journal and one host for each store. It is part of the silo's lifecycle: it opens
 /// before the first grain call and closes after the last.
 /// </summary>
-internal sealed class StoreHosts : IStoreNodes, IStoreInspectors, ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+internal sealed partial class StoreHosts
+    : IStoreNodes, IStoreInspectors, ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     // At this stage the membership table is available but does not list this silo yet. A peer that sees the silo in the table
     // therefore finds its stores open and registered.
