@@ -10,6 +10,17 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class HostingTests
 {
     [Fact]
+    public async Task HostedServices_StoppedAfterTheHostWasDisposed_DoNotThrow()
+    {
+        var provider = new ServiceCollection().AddLogging().AddDoozerClient().BuildServiceProvider();
+        var services = provider.GetServices<IHostedService>().ToList();
+        await provider.DisposeAsync();
+
+        Assert.NotEmpty(services);
+        await Assert.AllAsync(services, service => service.StopAsync(default));
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task AddDoozerClient_InASiloAndForTwoStores_RegistersSeparateClients()
     {

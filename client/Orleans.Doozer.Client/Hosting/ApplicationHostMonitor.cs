@@ -27,8 +27,21 @@ internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHoste
     /// Revokes the client's lease, if it is unused, before Orleans stops. Services are disposed only after that, when the calls
     /// would fail with dozens of warnings.
     /// </summary>
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        (services.GetService<IDoozer>() as DoozerClient)?.EndIdleLeaseAsync().WaitAsync(cancellationToken) ?? Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        DoozerClient? client;
+        try
+        {
+            client = services.GetService<IDoozer>() as DoozerClient;
+        }
+        catch (ObjectDisposedException)
+        {
+            // WebApplicationFactory and the application both stop the host. The first stop has already revoked the lease.
+            return Task.CompletedTask;
+        }
+
+        return client?.EndIdleLeaseAsync().WaitAsync(cancellationToken) ?? Task.CompletedTask;
+    }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

@@ -10,6 +10,9 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class ConfigurationLogBinder(IServiceProvider services) : IHostedService
 {
+    // WebApplicationFactory and the application both stop the host, so a stop may follow the disposal of its services.
+    private readonly IConfiguration? _configuration = services.GetService<IConfiguration>();
+
     public Task StartAsync(CancellationToken cancellationToken) =>
         SetLoggerAsync(services.GetService<ILoggerFactory>()?.CreateLogger<DoozerConfigurationSource>());
 
@@ -17,7 +20,7 @@ internal sealed class ConfigurationLogBinder(IServiceProvider services) : IHoste
 
     private Task SetLoggerAsync(ILogger? logger)
     {
-        foreach (var provider in DoozerConfigurationProvider.FindAll(services.GetService<IConfiguration>()))
+        foreach (var provider in DoozerConfigurationProvider.FindAll(_configuration))
         {
             provider.SetLogger(logger);
         }
