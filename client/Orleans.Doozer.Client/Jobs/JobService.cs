@@ -184,6 +184,7 @@ internal sealed partial class JobService(
 
         foreach (var change in changes)
         {
+            _storeClock.Observe(change.Time);
             if (change.Kind == DoozerEventKind.Delete)
             {
                 _scheduler.ApplyDelete(change.Path, change.Revision.Value);

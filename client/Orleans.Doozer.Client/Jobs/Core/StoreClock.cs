@@ -7,6 +7,7 @@ internal sealed class StoreClock(Func<CancellationToken, Task<DateTimeOffset>> q
 {
     // A machine's clock drifts by less than this fraction of the elapsed time, which amounts to milliseconds here.
     private const double MaxDrift = 0.001;
+    private static readonly TimeSpan JumpTolerance = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FreshAge = TimeSpan.FromMinutes(1);
 
     // A process that waits for a distant due time notices a correction of the store's clock after this time.
@@ -31,6 +32,18 @@ internal sealed class StoreClock(Func<CancellationToken, Task<DateTimeOffset>> q
         var slept = time.GetUtcNow() - _syncLocalTime;
         var age = elapsed > slept ? elapsed : slept;
         return !_isKnown || age > MaxAge || (age > FreshAge && due - _storeTime - age < FreshAge);
+    }
+
+    /// <summary>
+    /// Discards the estimate if a change's timestamp shows that the store's clock has jumped forward. The timestamp itself is no
+    /// lower bound, because the clock may have been set back since.
+    /// </summary>
+    public void Observe(DateTimeOffset? stamp)
+    {
+        if (stamp - Now > JumpTolerance + (time.GetElapsedTime(_syncTimestamp) * 2 * MaxDrift))
+        {
+            _isKnown = false;
+        }
     }
 
     /// <summary>Queries the store's time.</summary>
