@@ -1,9 +1,8 @@
-using System.Globalization;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -15,23 +14,29 @@ namespace Orleans.Doozer.TestingHost;
 /// An in-process Doozer cluster with real silos, grains, consensus and journals, on Orleans' in-memory transport and membership.
 /// Node 0 bootstraps the cluster and the others join it. When <see cref="StartAsync"/> returns, all nodes are voters.
 /// </summary>
-public sealed class DoozerTestCluster : IAsyncDisposable
+public sealed partial class DoozerTestCluster : IAsyncDisposable
 {
     private const int AddVoterAttempts = 10;
-    private readonly DoozerTestClusterOptions _options;
+    private readonly Lock _lock = new();
     private readonly InProcessTestCluster _cluster;
     private readonly string? _root;
-    private readonly List<DoozerTestNode?> _nodes;
+    private readonly ConcurrentQueue<InProcessSiloHandle> _routingSilos = [];
+    private volatile ImmutableList<DoozerTestNode?> _nodes;
+    private int _routingSiloNumber = FirstRoutingSilo;
+    private int _isDisposed;
 
     private DoozerTestCluster(int nodes, DoozerTestClusterOptions options)
     {
-        _options = options;
+        Options = options;
         _nodes = [.. new DoozerTestNode?[nodes]];
         _root = options.OnDisk ? Directory.CreateTempSubdirectory("doozer-test-").FullName : null;
+        DefaultStore = new(this, new(StoreReplicas.DefaultName, new(options.Log), journals: null));
+        _stores[DefaultStore.Name] = DefaultStore;
         var builder = new InProcessTestClusterBuilder(0);
+        builder.Options.ClusterId = Name;
         builder.Options.GatewayPerSilo = true;
 
-        // Orleans would write one log file per silo into the working directory. Tests configure logging with ConfigureSilo.
+        // Orleans would write one log file per silo into the working directory.
         builder.Options.ConfigureFileLogging = false;
         builder.ConfigureSilo(ConfigureSilo);
         builder.ConfigureClient(ConfigureClient);
@@ -49,6 +54,8 @@ public sealed class DoozerTestCluster : IAsyncDisposable
 
     /// <summary>Gets the number of nodes, including stopped ones.</summary>
     public int Size => _nodes.Count;
+
+    internal DoozerTestClusterOptions Options { get; }
 
     /// <summary>Starts a cluster and waits until all its nodes have joined and are voters.</summary>
     /// <exception cref="TimeoutException">Startup timed out. The message reports the state of each node.</exception>
@@ -86,10 +93,15 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     /// <summary>Gets the client that a node's grains receive. It is disposed when the node stops.</summary>
     public IDoozer ClientOf(int index) => GetService<IDoozer>(index);
 
-    /// <summary>Waits until all running nodes agree on a leader, and returns it.</summary>
+    /// <summary>Waits until all reachable nodes agree on the default store's leader, and returns it.</summary>
     /// <exception cref="TimeoutException">The nodes did not agree in time.</exception>
     public async Task<DoozerTestNode> LeaderAsync(CancellationToken cancellationToken = default)
     {
+        if (!DefaultStore.Replicas.Partitions.IsEmpty)
+        {
+            return await DefaultStore.LeaderAsync(cancellationToken);
+        }
+
         DoozerTestNode? leader = null;
         await UntilAsync(
             () =>
@@ -101,12 +113,32 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Stops a node gracefully, as SIGTERM does. To test a crash, kill a real process.</summary>
+    /// <summary>Stops a node gracefully, as SIGTERM does.</summary>
     public async Task StopNodeAsync(int index)
     {
-        var node = Node(index);
-        _nodes[index] = null;
+        var node = await RemoveNodeAsync(index, isGraceful: true);
         await _cluster.StopSiloAsync(node.Silo);
+        CloseGateway(index);
+    }
+
+    /// <summary>
+    /// Stops a node abruptly: it hands over neither leadership nor votes, and its grains cannot save to the store or release
+    /// their locks. When this method returns, each store that keeps a quorum has a leader.
+    /// </summary>
+    public async Task KillNodeAsync(int index, CancellationToken cancellationToken = default)
+    {
+        GetService<FaultFilter>(index).Kill();
+        foreach (var name in GetService<IOptions<DoozerOptions>>(index).Value.Stores)
+        {
+            Node(index).Stores.GetHost(name).Stop(new DoozerUnavailableException("the test has killed this node"));
+        }
+
+        // The silo's client would otherwise retry its last calls until they time out.
+        Node(index).Services.GetService<ClusterConnection>()?.Close("the test has killed this node");
+        CloseGateway(index);
+        var node = await RemoveNodeAsync(index, isGraceful: false);
+        await _cluster.KillSiloAsync(node.Silo, CancellationToken.None);
+        await Task.WhenAll(_stores.Values.Select(store => store.SettleAsync(cancellationToken)));
     }
 
     /// <summary>Starts a stopped node with its data directory. An in-memory node returns as a new, non-voting node.</summary>
@@ -118,14 +150,31 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         }
 
         var silo = await _cluster.StartSiloAsync(index, _cluster.Options);
-        return _nodes[index] = new DoozerTestNode(index, silo);
+        var node = new DoozerTestNode(index, silo);
+        lock (_lock)
+        {
+            _nodes = _nodes.SetItem(index, node);
+            foreach (var store in _stores.Values)
+            {
+                store.Replicas.Add([node]);
+            }
+        }
+
+        await Task.WhenAll(_stores.Values.Select(store => store.AnnounceTimeAsync(CancellationToken.None)));
+        return node;
     }
 
     /// <summary>Adds a node and waits until it has joined and, if <paramref name="votes"/> is true, is a voter.</summary>
     public async Task<DoozerTestNode> AddNodeAsync(bool votes = true, CancellationToken cancellationToken = default)
     {
-        _nodes.Add(null);
-        var node = await StartNodeAsync(_nodes.Count - 1);
+        int index;
+        lock (_lock)
+        {
+            index = _nodes.Count;
+            _nodes = _nodes.Add(null);
+        }
+
+        var node = await StartNodeAsync(index);
         await UntilAsync(() => node.Store.HasJoined, $"node {node.Index} has not joined", cancellationToken);
         if (votes)
         {
@@ -134,6 +183,18 @@ public sealed class DoozerTestCluster : IAsyncDisposable
         }
 
         return node;
+    }
+
+    /// <summary>
+    /// Adds a routing silo: it runs grains, whose <see cref="IDoozer"/> uses the nodes. It has no replica and no index, and stops
+    /// with the cluster.
+    /// </summary>
+    public async Task<InProcessSiloHandle> AddRoutingSiloAsync(CancellationToken cancellationToken = default)
+    {
+        var number = Interlocked.Increment(ref _routingSiloNumber);
+        var silo = await _cluster.StartSiloAsync(number, _cluster.Options, cancellationToken);
+        _routingSilos.Enqueue(silo);
+        return silo;
     }
 
     /// <summary>Stops a node and restarts it with its data directory.</summary>
@@ -149,30 +210,58 @@ public sealed class DoozerTestCluster : IAsyncDisposable
     public async Task UntilAsync(Func<bool> condition, string problem, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(condition);
-        var started = TimeProvider.System.GetTimestamp();
-        while (!condition())
+        await WaitAsync(
+            () => Task.FromResult(condition()),
+            () => $"{problem}; " + string.Join("; ", Nodes.Select(node => node.Describe())),
+            cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
         {
-            if (TimeProvider.System.GetElapsedTime(started) > _options.StartTimeout)
+            return;
+        }
+
+        await Task.WhenAll(_stores.Values.Select(store => store.CloseAsync()));
+        await _cluster.StopClusterClientAsync();
+        await Task.WhenAll(_routingSilos.Select(silo => _cluster.StopSiloAsync(silo)));
+        await Task.WhenAll(Nodes.Select(node => _cluster.StopSiloAsync(node.Silo)));
+        await _cluster.DisposeAsync();
+        _gateways.Keys.ToList().ForEach(CloseGateway);
+        DefaultStore.Replicas.Loggers.Close();
+        if (_root is not null)
+        {
+            Directory.Delete(_root, recursive: true);
+        }
+    }
+
+    internal async Task WaitAsync(Func<Task<bool>> condition, Func<string> describe, CancellationToken cancellationToken)
+    {
+        var started = TimeProvider.System.GetTimestamp();
+        while (!await condition())
+        {
+            if (TimeProvider.System.GetElapsedTime(started) > Options.StartTimeout)
             {
-                throw new TimeoutException(
-                    $"after {_options.StartTimeout.TotalSeconds:0.#} s {problem}; "
-                    + string.Join("; ", Nodes.Select(node => node.Describe())));
+                throw new TimeoutException($"after {Options.StartTimeout.TotalSeconds:0.#} s {describe()}");
             }
 
             await Task.Delay(10, cancellationToken);
         }
     }
 
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    private async Task<DoozerTestNode> RemoveNodeAsync(int index, bool isGraceful)
     {
-        await _cluster.StopClusterClientAsync();
-        await Task.WhenAll(Nodes.Select(node => _cluster.StopSiloAsync(node.Silo)));
-        await _cluster.DisposeAsync();
-        if (_root is not null)
+        DoozerTestNode node;
+        lock (_lock)
         {
-            Directory.Delete(_root, recursive: true);
+            node = Node(index);
+            _nodes = _nodes.SetItem(index, null);
         }
+
+        await Task.WhenAll(_stores.Values.Select(store => store.RemoveNodeAsync(node, isGraceful)));
+        return node;
     }
 
     private async Task StartAllAsync(CancellationToken cancellationToken)
@@ -229,32 +318,4 @@ public sealed class DoozerTestCluster : IAsyncDisposable
 
     private bool SeesAllVoters(DoozerTestNode node) =>
         node.IsVoter && ControlFiles.Voters(node.Store.Current).Count == _nodes.Count;
-
-    private void ConfigureSilo(InProcessTestSiloSpecificOptions silo, ISiloBuilder builder)
-    {
-        // Before a silo exists, the test cluster exposes only its name: Silo_0, Silo_1 and so on.
-        var number = silo.SiloName.AsSpan(silo.SiloName.IndexOf('_', StringComparison.Ordinal) + 1);
-        var index = int.Parse(number, CultureInfo.InvariantCulture);
-        builder.AddDoozer(options =>
-        {
-            options.InMemory = _root is null;
-            options.DataDirectory = _root is null ? null : Path.Combine(_root, $"node-{index}");
-            options.Address = $"127.0.0.1:{8046 + index}";
-            _options.ConfigureNode?.Invoke(index, options);
-        });
-        _options.ConfigureSilo?.Invoke(builder);
-        if (!builder.Services.Any(service => service.ServiceType == typeof(IDoozer) && !service.IsKeyedService))
-        {
-            builder.Services.AddDoozerClient();
-        }
-    }
-
-    private void ConfigureClient(IClientBuilder builder)
-    {
-        // A restarted silo has a new port, and Orleans looks for new gateways once a minute by default.
-        builder.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromMilliseconds(250));
-        builder.UseDoozer(options => _options.ConfigureDoozerClient?.Invoke(options));
-        builder.Services.TryAddSingleton(TimeProvider.System);
-        _options.ConfigureClient?.Invoke(builder);
-    }
 }

@@ -17,8 +17,11 @@ public sealed class DoozerTestClusterOptions
     /// <summary>Gets or sets a callback that configures the Orleans client.</summary>
     public Action<IClientBuilder>? ConfigureClient { get; set; }
 
-    /// <summary>Gets or sets a callback that configures <see cref="DoozerTestCluster.Client"/>.</summary>
+    /// <summary>Gets or sets a callback that configures the clients of the cluster, its stores and their connections.</summary>
     public Action<DoozerClientOptions>? ConfigureDoozerClient { get; set; }
+
+    /// <summary>Gets or sets a callback that receives the log of the silos and the default store, line by line.</summary>
+    public Action<string>? Log { get; set; }
 
     /// <summary>Gets or sets the timeout for startup and for waiting on a condition. The default is 30 seconds.</summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);

@@ -45,6 +45,8 @@ public sealed class DoozerTestNode
     /// <summary>Gets a store on this node by name.</summary>
     public IStoreNode GetStore(string store) => _stores.Get(store);
 
+    internal StoreHosts Stores => _stores;
+
     internal string Describe() =>
         $"node {Index} ({Id}): "
         + (Store.HasJoined ? $"applied slot {Store.Current.Position}, revision {Store.Current.Revision}, " : "not joined, ")

@@ -22,6 +22,10 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
     private volatile IDoozer? _client;
     private volatile string? _problem;
+    private volatile bool _isReloading;
+
+    /// <summary>Gets whether the settings may have changed without all listeners having been notified yet.</summary>
+    public bool IsReloading => _isReloading;
 
     /// <summary>Returns the providers in a configuration, including those of chained configurations.</summary>
     public static IEnumerable<DoozerConfigurationProvider> FindAll(IConfiguration? configuration) =>
@@ -262,6 +266,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                     + "wrong directory, correct it; 'doozer find /' lists all files.");
             }
 
+            _isReloading = true;
             lock (_lock)
             {
                 (Data, _problem) = (settings, null);
@@ -269,6 +274,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             }
 
             NotifyListeners();
+            _isReloading = false;
             await (_cache?.SaveAsync(settings) ?? Task.CompletedTask).ConfigureAwait(false);
         }
     }
