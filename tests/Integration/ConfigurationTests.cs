@@ -29,8 +29,10 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
         using var settings = Build(shared.Client, source => source.LastCopy = _copy);
         Assert.Equal("10", settings["prices:discount"]);
 
-        await ChangeAsync(() => shared.Client.SetAsync($"{_directory}/Prices/Discount", "20", Revision.Clobber), expected: "20");
-        await ChangeAsync(() => shared.Client.DeleteAsync($"{_directory}/Prices/Discount", Revision.Clobber), expected: null);
+        await shared.Client.SetAsync($"{_directory}/Prices/Discount", "20", Revision.Clobber);
+        await shared.Store.WaitForSettingAsync(settings, "Prices:Discount", "20");
+        await shared.Client.DeleteAsync($"{_directory}/Prices/Discount", Revision.Clobber);
+        await shared.Store.WaitForSettingAsync(settings, "Prices:Discount", null);
 
         await shared.Client.CreateAsync($"{_directory}/Open", "yes");
         await shared.Cluster.UntilAsync(
@@ -39,17 +41,6 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
         using var withoutCluster = Build(
             unreachable, source => (source.LastCopy, source.Timeout) = (_copy, TimeSpan.FromMilliseconds(1)));
         Assert.Equal("yes", withoutCluster["Open"]);
-
-        // The notification of the initial load may arrive late, so only one with the expected value counts.
-        async Task ChangeAsync(Func<Task> change, string? expected)
-        {
-            var reloaded = new TaskCompletionSource();
-            using var registration = ChangeToken.OnChange(
-                settings.GetReloadToken, () => _ = settings["Prices:Discount"] == expected && reloaded.TrySetResult());
-            await change();
-            await reloaded.Task.WaitAsync(TestTimes.Hang);
-            Assert.Equal(expected, settings["Prices:Discount"]);
-        }
     }
 
     [Fact]
@@ -81,7 +72,7 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
         await shared.Client.CreateAsync($"{_directory}/Every", "two");
         await shared.Client.SetAsync($"{_directory}/Every", "2", Revision.Clobber);
 
-        await shared.Cluster.UntilAsync(() => settings["Every"] == "2", "the corrected setting was not loaded");
+        await shared.Store.WaitForSettingAsync(settings, "Every", "2");
         Assert.All(_reports, report => Assert.Contains("'two' is not a number", report, StringComparison.Ordinal));
     }
 
@@ -116,16 +107,11 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
             .AddFeatureManagement().Services.BuildServiceProvider();
         var features = services.GetRequiredService<IFeatureManager>();
         Assert.False(await features.IsEnabledAsync("Beta"));
-        var reloaded = new TaskCompletionSource();
-        using var registration = ChangeToken.OnChange(settings.GetReloadToken, () => reloaded.TrySetResult());
 
         await shared.Client.CreateAsync($"{_directory}/FeatureManagement/Beta", "true");
+        await shared.Store.WaitForSettingAsync(settings, "FeatureManagement:Beta", "true");
 
-        await reloaded.Task.WaitAsync(TestTimes.Hang);
-
-        // The feature manager is notified of the same change, possibly a moment later.
-        await shared.Cluster.UntilAsync(
-            () => features.IsEnabledAsync("Beta").GetAwaiter().GetResult(), "the feature is still off");
+        Assert.True(await features.IsEnabledAsync("Beta"));
     }
 
     private ConfigurationRoot Build(IDoozer doozer, Action<DoozerConfigurationSource> configure) =>

@@ -35,7 +35,6 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
     public async Task Job_OfTwoProcesses_RunsOnceInItsOwnScopeAndRecordsItsCompletion()
     {
         var runs = new List<ScheduledRun>();
-        var ran = new SemaphoreSlim(0);
         for (var i = 0; i < 2; i++)
         {
             await StartAsync(async (run, stopping) =>
@@ -43,16 +42,13 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
                 Assert.True((await run.Transaction().Set($"/{_name}", "done"u8.ToArray()).CommitAsync(stopping)).Succeeded);
                 Assert.NotNull(run.Services.GetRequiredService<IDoozer>());
                 runs.Add(run);
-                ran.Release();
             });
         }
 
-        var asked = await TriggerAsync();
+        var result = await RunAsync();
 
-        Assert.True(await ran.WaitAsync(TestTimes.Hang));
-        var state = await EndAsync(asked);
         Assert.Equal((0, 1, _name), (runs.Single().Count, runs[0].Attempt, runs[0].Job));
-        Assert.Null(state.Last!.Error);
+        Assert.Null(result.Error);
         Assert.False((await runs[0].Transaction().Delete($"/{_name}").CommitAsync()).Succeeded);
         Assert.Equal("done", (await shared.Client.GetAsync($"/{_name}")).Text());
     }
@@ -97,9 +93,9 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         using var measured = Measure();
         var host = await StartAsync((_, _) => throw new InvalidOperationException("no paper"));
 
-        var state = await EndAsync(await TriggerAsync());
+        await RunAsync();
 
-        Assert.Equal(("InvalidOperationException: no paper", null), (state.Last!.Error, state.Turn));
+        Assert.Equal("InvalidOperationException: no paper", Assert.Single(await shared.Store.WaitForJobAsync(_name)).Error);
         await shared.Cluster.UntilAsync(
             () => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper",
             "the health check did not report the job");
@@ -111,7 +107,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
     {
         using var measured = Measure();
         var host = await StartAsync((_, stopping) => Task.Delay(Timeout.Infinite, stopping));
-        await TriggerAsync();
+        using var abandon = new CancellationTokenSource();
+        var running = RunAsync(abandon.Token);
         var begun = await FollowAsync(state => state?.Turn?.Attempt == 1);
 
         var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddMinutes(-2) };
@@ -121,6 +118,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             () => Check(host).StartsWith($"Degraded: {_name} is late by 00:02:", StringComparison.Ordinal),
             "the health check did not report the job");
         Assert.InRange(measured.Of("doozer.job.delay").Single().Value, 120, 180);
+        await abandon.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
     [Theory]
@@ -134,7 +133,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             begun.TrySetResult();
             return WaitForCancellationAsync(wrapsCancellation, stopping);
         });
-        var asked = await TriggerAsync();
+        var running = RunAsync();
         await begun.Task.WaitAsync(TestTimes.Hang);
         var again = new TaskCompletionSource<ScheduledRun>();
         await StartAsync((run, _) =>
@@ -147,7 +146,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         await first.StopAsync();
 
         Assert.Equal(2, (await again.Task.WaitAsync(TestTimes.Hang)).Attempt);
-        await EndAsync(asked);
+        await running;
     }
 
     [Theory]
@@ -159,7 +158,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             (_, stopping) => WaitForCancellationAsync(wrapsCancellation, stopping),
             options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await EndAsync(await TriggerAsync())).Last!.Error);
+        Assert.Equal("exceeded the time limit of 00:00:00.0010000", (await RunAsync()).Error);
     }
 
     [Fact]
@@ -168,7 +167,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         var hung = new TaskCompletionSource();
         var host = await StartAsync((_, _) => hung.Task, options => options.TimeLimit = TimeSpan.FromMilliseconds(1));
 
-        var asked = await TriggerAsync();
+        var running = RunAsync();
 
         await _log.UntilAsync(line => line.Contains("has exceeded its time limit", StringComparison.Ordinal));
         await shared.Cluster.UntilAsync(
@@ -176,7 +175,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             "the health check did not report the job");
         Assert.NotNull(await shared.Client.GetAsync(JobFiles.ClaimOf(_name)));
         hung.SetResult();
-        Assert.StartsWith("exceeded the time limit", (await EndAsync(asked)).Last!.Error, StringComparison.Ordinal);
+        Assert.StartsWith("exceeded the time limit", (await running).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -189,7 +188,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             options.RetryDelay = TimeSpan.FromMilliseconds(1);
         });
 
-        await TriggerAsync();
+        await RunAsync();
 
         var history = JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Attempt == 2)).Value.Span)!.History!;
         Assert.Equal([null, "InvalidOperationException: no report ---> IOException: no paper"], history.Select(run => run.Error));
@@ -203,7 +202,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         RequestContext.Set("tenant", "acme");
         await StartAsync((_, _) => Task.FromResult(tenant = RequestContext.Get("tenant")));
 
-        await EndAsync(await TriggerAsync());
+        await RunAsync();
 
         Assert.Null(tenant);
     }
@@ -220,9 +219,9 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         await _log.UntilAsync(line => line.StartsWith($"Check the schedule of the job '{_name}'", StringComparison.Ordinal));
 
         await StartAsync((_, _) => Task.CompletedTask);
-        var state = await EndAsync(await TriggerAsync());
+        await RunAsync();
 
-        Assert.Equal(Never, state.Plan.Cron);
+        Assert.Equal(Never, JobState.Parse((await FollowAsync(state => state is not null)).Value.Span)!.Plan.Cron);
         var first = await shared.Client.WaitAsync(JobFiles.StateOf(_name), before.Next);
         Assert.Equal(Never, JobState.Parse(first.Value.Span)!.Plan.Cron);
     }
@@ -304,17 +303,11 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         return host;
     }
 
-    private async Task<DateTimeOffset> TriggerAsync()
+    private async Task<JobResult> RunAsync(CancellationToken cancellationToken = default)
     {
-        var file = await FollowAsync(state => state is not null);
-        var now = DateTimeOffset.UtcNow;
-        await shared.Client.SetAsync(
-            file.Path, JobRules.RequestRun(JobState.Parse(file.Value.Span)!, now)!.Format(), file.Revision);
-        return now;
+        await shared.Store.WaitForJobAsync(_name, cancellationToken);
+        return await shared.Client.RunJobAsync(_name, cancellationToken).WaitAsync(TestTimes.Hang, cancellationToken);
     }
-
-    private async Task<JobState> EndAsync(DateTimeOffset asked) =>
-        JobState.Parse((await FollowAsync(state => state?.Last?.Turn.Due == asked)).Value.Span)!;
 
     private async Task<DoozerEntry> FollowAsync(Predicate<JobState?> isIt)
     {

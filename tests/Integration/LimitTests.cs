@@ -47,16 +47,8 @@ public sealed class LimitTests
     [Fact]
     public async Task Stores_Several_AreIsolated()
     {
-        var ports = TestPorts.Take(1);
-        await using var cluster = await StartAsync(node =>
-        {
-            node.Address = $"127.0.0.1:{ports[0]}";
-            node.Stores.Add("other");
-        });
-        await using var port = await NodeListeners.StartAsync(cluster, ports, gateway => gateway.OtherStores.Add("other"));
-        var options = new DoozerClientOptions { Store = "other", SinglePort = true };
-        TestCluster.UseLongTimeouts(options);
-        await using var other = DoozerClient.Connect($"doozer:?ca=127.0.0.1:{ports[0]}", options);
+        await using var cluster = await StartAsync(node => node.Stores.Add("other"));
+        var other = cluster.DefaultStore.Connect(client => client.Store = "other").Client;
         await cluster.Client.CreateAsync("/f", Bytes.Of("default"));
         await other.CreateAsync("/f", Bytes.Of("other"));
         Assert.Equal("default", (await cluster.Client.GetAsync("/f")).Text());

@@ -15,8 +15,8 @@ public sealed class PortMappingTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var cluster = await ListeningCluster.Concurrent.Value;
-        _proxy = new(_port, DoozerUri.Parse(cluster.Uri).Addresses[0].Port, int.MaxValue);
+        var cluster = await TestCluster.Concurrent.Value;
+        _proxy = new(_port, DoozerUri.Parse(cluster.ConnectionString).Addresses[0].Port, int.MaxValue);
     }
 
     public async Task DisposeAsync() => await _proxy.DisposeAsync();
@@ -38,7 +38,7 @@ public sealed class PortMappingTests : IAsyncLifetime
     {
         List<string> reports = [];
         var directory = SharedCluster.NewDirectory();
-        await (await ListeningCluster.Concurrent.Value).Cluster.Client.CreateAsync($"{directory}/Limit", "5");
+        await (await TestCluster.Concurrent.Value).Client.CreateAsync($"{directory}/Limit", "5");
 
         using var settings = (ConfigurationRoot)new ConfigurationBuilder()
             .AddDoozer(Uri, directory, source => source.Report = reports.Add).Build();

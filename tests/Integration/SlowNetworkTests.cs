@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Configuration;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -109,13 +110,12 @@ public sealed class SlowNetworkTests
     /// <summary>Runs a test while its client holds a lock, which it must not lose.</summary>
     private static async Task UseAsync(int bytesPerSecond, TimeSpan leaseTime, Func<DoozerClient, ThrottledProxy, Task> use)
     {
-        var ports = TestPorts.Take(2);
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, settings => settings.ConfigureNode = (_, node) => node.Address = $"127.0.0.1:{ports[0]}");
-        await using var listener = await NodeListeners.StartAsync(cluster, [ports[1]]);
-        await using var proxy = new ThrottledProxy(ports[0], ports[1], bytesPerSecond);
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        var node = IPEndPoint.Parse(cluster.DefaultStore.Connect().ConnectionString.Split('=')[1]);
+        var port = TestPorts.Take();
+        await using var proxy = new ThrottledProxy(port, node.Port, bytesPerSecond);
         await using var client = DoozerClient.Connect(
-            $"doozer:?ca=127.0.0.1:{ports[0]}",
+            $"doozer:?ca=127.0.0.1:{port}",
             new() { SinglePort = true, LeaseTime = leaseTime, RequestTimeout = TestTimes.Hang });
         await using var held = await client.AcquireLockAsync("report");
 

@@ -9,9 +9,10 @@ public abstract class SharedCluster(bool isTcp, bool isExclusive) : IAsyncLifeti
     // The counter is static, because fixtures share clusters, and because metrics that carry a name are process-wide.
     private static int _names;
     private readonly ConcurrentQueue<DoozerClient> _clients = [];
-    private ListeningCluster _listening = null!;
 
-    public DoozerTestCluster Cluster => _listening.Cluster;
+    public DoozerTestCluster Cluster { get; private set; } = null!;
+
+    public DoozerTestStore Store => Cluster.DefaultStore;
 
     /// <summary>Gets a client that uses the transport under test.</summary>
     public IDoozer Client { get; private set; } = null!;
@@ -22,7 +23,7 @@ public abstract class SharedCluster(bool isTcp, bool isExclusive) : IAsyncLifeti
         options ??= new();
         options.SinglePort = isTcp;
         TestCluster.UseLongTimeouts(options);
-        var client = isTcp ? DoozerClient.Connect(_listening.Uri, options) : new DoozerClient(Cluster.ClusterClient, options);
+        var client = isTcp ? DoozerClient.Connect(Cluster.ConnectionString, options) : new(Cluster.ClusterClient, options);
         _clients.Enqueue(client);
         return client;
     }
@@ -32,7 +33,7 @@ public abstract class SharedCluster(bool isTcp, bool isExclusive) : IAsyncLifeti
 
     public async Task InitializeAsync()
     {
-        _listening = await (isExclusive ? ListeningCluster.Exclusive : ListeningCluster.Concurrent).Value;
+        Cluster = await (isExclusive ? TestCluster.Exclusive : TestCluster.Concurrent).Value;
         Client = NewClient();
     }
 

@@ -8,6 +8,18 @@ internal static class TestCluster
     /// <summary>Gets a lease TTL that outlasts every test, so that only a release frees a lock.</summary>
     public static TimeSpan LongLease { get; } = TimeSpan.FromHours(1);
 
+    // xUnit has no fixture that classes in different collections can share, so these three clusters start on first use and run
+    // until the process exits.
+
+    /// <summary>Gets the cluster whose default store test classes use concurrently.</summary>
+    public static Lazy<Task<DoozerTestCluster>> Concurrent { get; } = new(() => Task.Run(StartRegisteredAsync));
+
+    /// <summary>Gets the cluster of <see cref="ExclusiveCluster"/>.</summary>
+    public static Lazy<Task<DoozerTestCluster>> Exclusive { get; } = new(() => Task.Run(StartRegisteredAsync));
+
+    /// <summary>Gets the cluster of <see cref="IsolatedStoreTest"/>, whose partitions need elections.</summary>
+    public static Lazy<Task<DoozerTestCluster>> WithElections { get; } = new(() => Task.Run(() => StartWithElectionsAsync(3)));
+
     /// <summary>Starts a cluster whose leader changes only by a handover.</summary>
     public static Task<DoozerTestCluster> StartAsync(
         int nodes, Action<DoozerTestClusterOptions>? configure = null, CancellationToken cancellationToken = default) =>
@@ -50,6 +62,13 @@ internal static class TestCluster
             && node.Store.Current.Get($"/ctl/node/{node.Id}/writable").Revision.IsFile
             && cluster.Nodes.All(other => other.Store.Current.Revision == node.Store.Current.Revision)),
         "the nodes have not all registered");
+
+    private static async Task<DoozerTestCluster> StartRegisteredAsync()
+    {
+        var cluster = await StartAsync(nodes: 3);
+        await cluster.UntilRegisteredAsync();
+        return cluster;
+    }
 
     private static void UseLongElections(int index, DoozerOptions node) => node.Times = TestTimes.LongElections;
 }
