@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using System.IO.Hashing;
 using System.Text;
 using Doozer.Cli.Calls;
 using Google.Protobuf;
@@ -79,8 +79,8 @@ internal sealed class SavedRollback(CliConsole console, StatusReport? node, stri
     private string? FileOf(long revision)
     {
         string? state = DirectoryIn("XDG_STATE_HOME") ?? DirectoryIn("LOCALAPPDATA") ?? DirectoryIn("HOME", ".local", "state");
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{node?.ClusterId}\n{node?.Store}\n{path}"));
-        string name = $"rollback-{Convert.ToHexStringLower(hash, 0, 8)}-{revision}";
+        byte[] hash = XxHash3.Hash(Encoding.UTF8.GetBytes($"{node?.ClusterId}\n{node?.Store}\n{path}"));
+        string name = $"rollback-{Convert.ToHexStringLower(hash)}-{revision}";
         return state is null ? null : Path.Combine(state, "doozer", name);
     }
 
