@@ -17,7 +17,7 @@ internal enum WritePriority
 }
 
 /// <summary>
-/// Distinguishes coordination from data by the files that a transaction writes, so that clients of every version benefit. A client
+/// Distinguishes coordination from data by the files that a transaction writes, so that older clients benefit too. A client
 /// can imitate these writes, so each reserve needs a bound. The result decides only admission, and may differ between versions.
 /// </summary>
 internal static class Coordination

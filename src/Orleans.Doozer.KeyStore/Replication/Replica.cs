@@ -159,10 +159,14 @@ public sealed partial class Replica
     public CatchUpProgress? CatchUpProgress => _catchUpMeter.Progress;
 
     /// <summary>
-    /// Gets or sets the state of the node's memory. The host sets it before it proposes, and before each tick.
+    /// Gets or sets the state of the node's memory. The host sets it before it proposes, and before a tick that needs it.
     /// It limits only the commands that this node admits as the leader; every decided command is applied.
     /// </summary>
     public FileMemory Memory { get; set; } = FileMemory.Unlimited;
+
+    /// <summary>Gets whether the next tick needs a current <see cref="Memory"/>, to set or lift the limit of versions.</summary>
+    public bool MayLimitVersions =>
+        IsLeading && _machine!.Current.Versions.Table is { Index.Bytes: > 0 } or { Rules.Limit: not null };
 
     /// <summary>
     /// Gets or sets the wall clock in Unix milliseconds, or 0 for none. The host sets it before each step, and a leader stamps

@@ -157,7 +157,12 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             case TickInput:
                 _clock.TickTaken();
                 _host.ProtocolTap.Expire();
-                _replica.Memory = _services.Memory.Files;
+                if (_replica.MayLimitVersions)
+                {
+                    // This visits every store, so an idle store does it only when it must.
+                    _replica.Memory = _services.Memory.Files;
+                }
+
                 _replica.MayLead = !_host.IsLeaving;
                 _replica.Disk.IsFull = _services.Journal.IsFull;
                 _replica.Disk.IsSuspended = _services.Journal.Suspension is not null;

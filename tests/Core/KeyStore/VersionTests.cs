@@ -106,7 +106,8 @@ public sealed class VersionTests
             restarted.Apply(restarted.Applied.Next, BatchCodec.Encode([CommandCodec.Encode(command)], _now));
             Apply(command);
 
-            Assert.Equal(VersionCodec.Encode(_machine.Current.Versions.Table), VersionCodec.Encode(restarted.Current.Versions.Table));
+            Assert.Equal(
+                VersionCodec.Encode(_machine.Current.Versions.Table), VersionCodec.Encode(restarted.Current.Versions.Table));
             Assert.Equal(_machine.CoordinationBytes, restarted.CoordinationBytes);
         }
     }
@@ -183,6 +184,21 @@ public sealed class VersionTests
         Assert.Equal(expected, Describe(restored.Reconstruct("/config", first)));
         Assert.Equal(Describe(_machine.Current), Describe(restored.Reconstruct("/config", last)));
         Assert.Throws<DoozerTooLateException>(() => restored.Reconstruct("/config/a", last.Next));
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void CreateSuccessor_BackupWithALimit_HasTheRulesOfItsOwnFiles(int format)
+    {
+        Apply(Set(Format, $"{format}"), Set("/config/a"), Set(ControlPaths.VersionLimit, "total=5000 floor=1000"));
+        var self = Consensus.NodeId.Parse("B");
+        Command[] genesis = [.. ControlFiles.Genesis("local", self, "a", "h", "v"), ControlFiles.RecordFormat(self)];
+
+        var restored = Backup.CreateSuccessor(_machine.Current, _now * 1000, genesis).View;
+
+        Assert.Equal(new VersionRules(IsFair: true, Limit: null), restored.Versions.Table.Rules);
+        Assert.Equal(VersionRules.Of(restored), restored.Versions.Table.Rules);
     }
 
     [Fact]
