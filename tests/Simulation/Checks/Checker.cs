@@ -15,6 +15,7 @@ internal sealed class Checker
     private readonly Stamps _stamps = new();
     private readonly KeptHistory _kept;
     private readonly Dictionary<int, Slot> _seen = [];
+    private readonly Dictionary<int, Slot> _decidedAtStart = [];
 
     public Checker(World world, List<byte[]> genesis)
     {
@@ -89,6 +90,7 @@ internal sealed class Checker
         Loyalty.Forget(node);
         Rebalancing.Started(node);
         _seen[node.Index] = Slot.Zero;
+        _decidedAtStart[node.Index] = Slot.Max(persisted.DecidedTo, persisted.DamagedSnapshot ?? Slot.Zero);
         CheckApplied(node);
     }
 
@@ -192,9 +194,12 @@ internal sealed class Checker
     /// </summary>
     private void RequireBarrier(SimNode node, ConfigurationChange change) => SimFailure.Require(
         Applied >= change.From
-            || change.Configuration.IsQuorum(voter => _seen.GetValueOrDefault(_world.Find(voter)!.Index).Next >= change.From),
+            || change.Configuration.IsQuorum(voter => StoredTo(_world.Find(voter)!.Index).Next >= change.From),
         "reconfiguration barrier",
         $"node {node.Index} proposed to the voters of slot {change.From} before a quorum had caught up");
+
+    // A node that restarts with damaged data has applied less than it had stored when it answered the leader.
+    private Slot StoredTo(int node) => Slot.Max(_seen.GetValueOrDefault(node), _decidedAtStart.GetValueOrDefault(node));
 
     private static bool IsVoterChange(byte[] batch) =>
         batch.AsSpan().IndexOf(System.Text.Encoding.UTF8.GetBytes(ControlFiles.VotersDirectory)) >= 0;

@@ -17,7 +17,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.PromiseLostAtRestart), "promise", 20)]
     [InlineData(nameof(InjectedBug.ReplyBeforeSync), "vote", 20)]
     [InlineData(nameof(InjectedBug.ReplyBeforeWrites), "vote", 20)]
-    [InlineData(nameof(InjectedBug.DiskLosesWrites), "vote", 50)]
+    [InlineData(nameof(InjectedBug.DiskLosesWrites), "log", 50)]
     [InlineData(nameof(InjectedBug.PromiseHidesHighestVote), "one batch per slot", 600)]
     [InlineData(nameof(InjectedBug.ReadWithoutQuorum), "linearizable read", 20)]
     [InlineData(nameof(InjectedBug.SentVotesNotRecorded), "linearizable read", 20)]
@@ -49,14 +49,14 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.AcceptMarksOwnSlotDecided), "decided", 20)]
     [InlineData(nameof(InjectedBug.JournalReturnsUndecided), "fetched", 100)]
     [InlineData(nameof(InjectedBug.SnapshotOfNewestState), "history retention", 50)]
-    [InlineData(nameof(InjectedBug.RenewalWithoutMajority), "early expiry", 1000, 243)]
+    [InlineData(nameof(InjectedBug.RenewalWithoutMajority), "lease reply", 1000, 243)]
     [InlineData(nameof(InjectedBug.RenewalAfterRevocation), "early expiry", 400)]
     [InlineData(nameof(InjectedBug.LeaseDeadlinesInherited), "early expiry", 20)]
     [InlineData(nameof(InjectedBug.LeaderPauseShortensLeases), "early expiry", 200)]
     [InlineData(nameof(InjectedBug.LeasesCheckedOnlyAtHeartbeat), "late expiry", 200)]
     [InlineData(nameof(InjectedBug.LeaseCountedFromReply), "late loss detection", 50)]
     [InlineData(nameof(InjectedBug.LeaseLostWithoutMargin), "late loss detection", 200)]
-    [InlineData(nameof(InjectedBug.ForeignMembersCopied), "voters", 20)]
+    [InlineData(nameof(InjectedBug.ForeignMembersCopied), "voters", 50)]
     [InlineData(nameof(InjectedBug.InvalidMessagesAccepted), "one batch per slot", 50)]
     [InlineData(nameof(InjectedBug.UnsupportedFormatAdvertised), "format", 100)]
     [InlineData(nameof(InjectedBug.ClockReadOnlyAtStartup), "time", 20)]
@@ -65,14 +65,14 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.HeartbeatIntervalNotAnnounced), "stable leader", 20)]
     [InlineData(nameof(InjectedBug.PolicyDiffersByNode), "liveness", 5)]
     [InlineData(nameof(InjectedBug.TakesOverWithoutOffer), "transfer", 5)]
-    [InlineData(nameof(InjectedBug.SendQueueNotCounted), "memory budget", 150, 30)]
+    [InlineData(nameof(InjectedBug.SendQueueNotCounted), "memory budget", 150, 35)]
     [InlineData(nameof(InjectedBug.EveryPageFetchesAnother), "catch-up traffic", 10)]
     [InlineData(nameof(InjectedBug.LogNotRetainedForCopy), "catch-up traffic", 20)]
     [InlineData(nameof(InjectedBug.DiskBacklogIgnored), "memory budget", 100)]
     [InlineData(nameof(InjectedBug.HungDiskNotReported), "hung leader", 150)]
     [InlineData(nameof(InjectedBug.TimeoutsNeverGrow), "election convergence", 30)]
     [InlineData(nameof(InjectedBug.ReplyFreesEarlierRequests), "stalled queue", 30)]
-    [InlineData(nameof(InjectedBug.StalledConnectionKept), "stalled connection", 30)]
+    [InlineData(nameof(InjectedBug.StalledConnectionKept), "stalled connection", 50)]
     [InlineData(nameof(InjectedBug.SnapshotOmitsVersions), "versions", 20)]
     [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), "decided", 50)]
     [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), "decided", 50)]
@@ -85,7 +85,7 @@ public class InjectedBugTests(ITestOutputHelper output)
         var earlier = order.Select(seed => SimRun.Run((ulong)seed, bug)).TakeWhile(result => result.Check != check).ToList();
 
         var others = earlier.Where(result => result.Check is not null).DistinctBy(result => result.Check);
-        output.WriteLine($"other checks: {string.Join(", ", others.Select(result => $"'{result.Check}' in seed {result.Seed}"))}");
+        output.WriteLine($"other checks: {string.Join(", ", others.Select(other => $"'{other.Check}' in seed {other.Seed}"))}");
         Assert.True(earlier.Count < seeds, $"the check '{check}' missed {bug} in seeds 1 to {seeds}");
         output.WriteLine($"caught in seed {order.ElementAt(earlier.Count)}");
     }

@@ -499,6 +499,7 @@ internal sealed partial class SimNode
             Replica.Flow.OnConnectionClosed();
         }
 
+        ReadClock();
         _mangler.Ticks(Replica!, NowMs, _driver!.Effects);
         var life = Life;
         Step(static (replica, nowMs, effects) => replica.Tick(nowMs, effects));
