@@ -56,12 +56,15 @@ public sealed class ElasticDrillTests(ITestOutputHelper output) : IAsyncLifetime
         await using (var client = DoozerClient.Connect(UriOf(_ports), new() { SinglePort = true }))
         {
             await using var held = await client.AcquireLockAsync("drill");
-            await StepAsync("scale out", AddAsync("bc"));
-            await StepAsync("scale in", StopAsync(Running.Take(2)));
+            var first = Running;
+            await StepAsync("scale out", AddAsync("b"));
+            await StepAsync("scale out further", AddAsync("c"));
+            await StepAsync("scale in", StopAsync(first.Take(2)));
             var blue = Running;
-            await StepAsync("start green", AddAsync("aabbc"));
-            green = [.. _nodes.TakeLast(5)];
+            await StepAsync("start green", AddAsync("aabb"));
             await StepAsync("stop blue", StopAsync(blue));
+            await StepAsync("add a third zone", AddAsync("c"));
+            green = [.. _nodes.TakeLast(5)];
             Assert.False(held.Lost.IsCancellationRequested);
             Assert.True((await held.Transaction().CommitAsync()).Succeeded);
         }
@@ -112,6 +115,13 @@ public sealed class ElasticDrillTests(ITestOutputHelper output) : IAsyncLifetime
         var uri = UriOf(_nodes.Where(node => node.IsRunning).Select(node => node.Port));
         var status = await Programs.RunAsync(Programs.Doozer, ["status", "--wait", "--timeout", "60s"], uri: uri, seconds: 90);
         Assert.True(status.ExitCode == 0, status.Output + status.Error);
+        if (_host != DrillHost.Doozerd)
+        {
+            // The load uses only the default store.
+            var read = await Programs.RunAsync(Programs.Doozer, ["--store", "prices", "rev"], uri: uri);
+            Assert.True(read.ExitCode == 0, read.Error);
+        }
+
         return status.Output;
     }
 
