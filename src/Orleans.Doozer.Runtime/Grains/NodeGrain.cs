@@ -16,6 +16,13 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
+        _host = stores.GetHost(RequireOwnKey());
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Returns the store in this grain's key, or throws if the key names another node.</summary>
+    protected string RequireOwnKey()
+    {
         // The grain directory already rejects the wrong silo; this check is defense in depth.
         if (!NodeGrainKeys.TryParse(this.GetPrimaryKeyString(), out var store, out var node) || node != stores.Self.Value)
         {
@@ -23,8 +30,7 @@ internal abstract class NodeGrain(StoreHosts stores) : Grain
                 DoozerErrorCode.Other, $"the grain '{this.GetPrimaryKeyString()}' does not belong on node {stores.Self}");
         }
 
-        _host = stores.GetHost(store);
-        return Task.CompletedTask;
+        return store;
     }
 
     /// <summary>Returns the sender, or throws if it does not belong to this node's cluster.</summary>

@@ -56,6 +56,7 @@ internal sealed partial class StoreHosts
     private readonly StoreBootstrap _bootstrap;
     private readonly MemoryBudget _memory;
     private readonly IMembershipRegister? _register;
+    private readonly SharedTicks? _ticks;
     private RegisterReconciler? _reconciler;
     private DiskMonitor? _disk;
 
@@ -98,6 +99,10 @@ internal sealed partial class StoreHosts
         _resumeCheck = resumeCheck;
         _register = register;
         _bootstrap = new StoreBootstrap(table, identity, grains, locator, _options, time, logger) { Records = journal };
+        if (_options.Stores.Count > 1)
+        {
+            _ticks = new(time, _options.Times, HeartbeatBatch.Collect);
+        }
     }
 
     public NodeId Self => _identity.Self;
@@ -172,6 +177,8 @@ internal sealed partial class StoreHosts
             _identity, _grains, _locator, _journal.Journal, _options, _time, _logger, _metrics, NewSeed(), Fault)
         {
             Memory = _memory,
+            Ticks = _ticks,
+            Peers = new GrainPeers(_grains, _locator) { FormatOf = FormatOf },
             ResumeCheck = _resumeCheck,
             Directories = new DirectoryGrains(_grains, _locator, _address, store, Self),
         };
@@ -311,6 +318,8 @@ internal sealed partial class StoreHosts
         await Task.WhenAll(_agents.Select(agent => agent.DisposeAsync().AsTask()));
         await Task.WhenAll(_hosts.Values.Select(host => host.LeaveAsync(cancellationToken)));
     }
+
+    private int FormatOf(string store) => _hosts.GetValueOrDefault(store)?.Format ?? StoreFormat.First;
 
     private void Fault(Exception reason) => _ = StopAsync(reason);
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Placement;
 
@@ -11,6 +12,9 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 {
     // The references are cached because the grain factory inspects attributes on every call.
     private readonly ConcurrentDictionary<(string Store, NodeId Node), GrainPeer> _known = [];
+
+    /// <summary>Gets the function that returns a store's current <see cref="StoreFormat"/>.</summary>
+    public Func<string, int> FormatOf { get; init; } = _ => StoreFormat.First;
 
     /// <inheritdoc/>
     /// <remarks>An inactive node gets no calls, because each would throw and add a line to Orleans' log. Nothing is cached for it
@@ -24,14 +28,28 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 
         return _known.GetOrAdd(
             (store, node),
-            static (key, grains) => new GrainPeer(grains, NodeGrainKeys.Create(key.Store, key.Node.Value)),
-            grains);
+            static (key, shared) => new GrainPeer(shared.grains, key.Store, key.Node, shared.FormatOf),
+            (grains, FormatOf));
     }
 
-    private sealed class GrainPeer(IGrainFactory grains, string key) : IPeer
+    private sealed class GrainPeer(IGrainFactory grains, string store, NodeId node, Func<string, int> formatOf)
+        : IPeer, IHeartbeatRoute
     {
-        private readonly IAcceptorGrain _acceptor = grains.GetGrain<IAcceptorGrain>(key);
-        private readonly IKeyStoreGrain _keyStore = grains.GetGrain<IKeyStoreGrain>(key);
+        private readonly IAcceptorGrain _acceptor = grains.GetGrain<IAcceptorGrain>(NodeGrainKeys.Create(store, node.Value));
+        private readonly IKeyStoreGrain _keyStore = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
+        private IHeartbeatGrain? _heartbeats;
+
+        public string Store => store;
+
+        public NodeId Node => node;
+
+        public Task<Message> SendAloneAsync(Envelope envelope, Heartbeat heartbeat) => _keyStore.Heartbeat(envelope, heartbeat);
+
+        public Task<HeartbeatReply?[]> SendTogetherAsync(Envelope envelope, string[] stores, Heartbeat[] heartbeats)
+        {
+            _heartbeats ??= grains.GetGrain<IHeartbeatGrain>(HeartbeatGrain.KeyOf(node));
+            return _heartbeats.Heartbeats(envelope, stores, heartbeats);
+        }
 
         public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => _acceptor.Accept(envelope, accepts);
 
@@ -39,7 +57,9 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
         {
             Prepare prepare => _acceptor.Prepare(envelope, prepare),
             HighestAcceptedQuery query => _acceptor.HighestAccepted(envelope, query),
-            Heartbeat heartbeat => _keyStore.Heartbeat(envelope, heartbeat),
+            Heartbeat heartbeat when formatOf(store) >= StoreFormat.Handover =>
+                HeartbeatBatch.SendAsync(this, envelope, heartbeat),
+            Heartbeat heartbeat => SendAloneAsync(envelope, heartbeat),
             AppliedQuery query => _keyStore.Applied(envelope, query),
             PreVote preVote => _keyStore.PreVote(envelope, preVote),
             Fetch fetch => _keyStore.Fetch(envelope, fetch),

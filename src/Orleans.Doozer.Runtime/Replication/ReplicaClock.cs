@@ -8,13 +8,16 @@ internal sealed class ReplicaClock : IDisposable
     private readonly long _created;
     private readonly ITimer _nextTick;
     private readonly ITimer _extraTick;
+    private readonly SharedTicks? _shared;
     private volatile bool _isStarted;
     private int _isTickQueued;
 
     /// <param name="time">The node's clock.</param>
     /// <param name="postTick">Delivers a tick to the replica, whose step must call <see cref="TickTaken"/>.</param>
-    public ReplicaClock(TimeProvider time, Action postTick)
+    /// <param name="shared">The timers that this store shares with others, if any.</param>
+    public ReplicaClock(TimeProvider time, Action postTick, SharedTicks? shared = null)
     {
+        _shared = shared;
         (_time, _postTick, _created) = (time, postTick, time.GetTimestamp());
         _nextTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _extraTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -43,7 +46,11 @@ internal sealed class ReplicaClock : IDisposable
     public void TickTaken() => Volatile.Write(ref _isTickQueued, 0);
 
     /// <summary>Sets the regular tick.</summary>
-    public void SetNextTick(long delayMs) => Set(_nextTick, delayMs);
+    public void SetNextTick(long delayMs)
+    {
+        var isShared = _isStarted && _shared is not null && _shared.TrySet(this, delayMs);
+        Set(_nextTick, isShared ? Timeout.Infinite : delayMs);
+    }
 
     /// <summary>Requests one more tick, without moving the regular one.</summary>
     public void WakeAt(long atMs) => Set(_extraTick, Math.Max(1, atMs - NowMs));

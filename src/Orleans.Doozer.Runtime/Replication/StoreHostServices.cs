@@ -29,6 +29,9 @@ internal sealed class StoreHostServices(
     /// <summary>Gets the node's memory budget, which all its stores share.</summary>
     public MemoryBudget Memory { get; init; } = new(options);
 
+    /// <summary>Gets the timers that the node's stores share, or null if it has only one store.</summary>
+    public SharedTicks? Ticks { get; init; }
+
     /// <summary>Gets the check after a long pause, or null if no other cluster can replace this one.</summary>
     public IResumeCheck? ResumeCheck { get; init; }
 
