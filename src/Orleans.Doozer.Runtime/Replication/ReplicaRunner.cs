@@ -28,7 +28,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     {
         (_host, _services, _replica, _publisher) = (host, services, replica, publisher);
         _stepper = new(StepAsync);
-        _clock = new(services.Time, () => Post(TickInput.Instance));
+        _clock = new(services.Time, () => Post(TickInput.Instance), services.Ticks);
         _effects = new(host, services, replica, _clock);
         _driver = new(host.Self, replica, _effects);
         _stopped = AbandonAfterLastStepAsync();
