@@ -13,7 +13,7 @@ internal static class SiloCommand
     /// <summary>The exit code for an error that the user must fix before the next start.</summary>
     public const int UsageError = 1;
 
-    private const int FatalError = 2;
+    public const int FatalError = 2;
 
     /// <summary>Runs the command.</summary>
     /// <returns>The exit code.</returns>

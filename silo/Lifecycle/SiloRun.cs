@@ -189,6 +189,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         builder.Services.AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.Membership)
             .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
         builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
+        BoundedGateway.AddTo(builder.Services);
         if (!RuntimeFeature.IsDynamicCodeSupported)
         {
             CodecServices.Add(builder.Services);

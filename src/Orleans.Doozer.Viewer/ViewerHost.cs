@@ -35,7 +35,7 @@ public sealed class ViewerHost : IAsyncDisposable
     internal const string CsrfHeader = "X-Doozer-Csrf";
     private static readonly string[] CollectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];
     internal const int MaxConnections = 1000;
-    private const int MaxBodyBytes = 2 << 20;
+    internal const int MaxBodyBytes = 2 << 20;
     private readonly WebApplication _app;
 
     private ViewerHost(WebApplication app, Uri address)
@@ -105,6 +105,7 @@ public sealed class ViewerHost : IAsyncDisposable
     private static void Listen(IWebHostBuilder web, DoozerViewerOptions options) => web
         .UseKestrelCore()
         .UseKestrelHttpsConfiguration()
+        .UseBoundedBuffers()
         .UseFileDescriptorLimit(MaxConnections)
         .ConfigureKestrel(kestrel =>
         {
@@ -192,6 +193,7 @@ public sealed class ViewerHost : IAsyncDisposable
             KeepAliveTimeout = TimeSpan.FromSeconds(15),
         });
         app.UseMiddleware<AccessGuard>();
+        app.UseMiddleware<TransferLimiter>();
         var services = app.Services;
         services.GetRequiredService<SessionRoutes>().Map(app);
         services.GetRequiredService<ReadRoutes>().Map(app);

@@ -1,11 +1,17 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
+using Orleans.Doozer.SystemTests;
 using Orleans.Doozer.SystemTests.Elastic;
 using Orleans.Doozer.SystemTests.Scripts;
 
 if (args is [ElasticSilo.Command, var settings])
 {
     return await ElasticSilo.RunAsync(settings);
+}
+
+if (args is [OutOfMemoryTests.Command])
+{
+    return OutOfMemoryTests.ExhaustHeap();
 }
 
 // An interrupted script must still clean up its processes and namespaces, even after a second interrupt.

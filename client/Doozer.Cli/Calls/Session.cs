@@ -16,6 +16,10 @@ internal sealed class Session : IDisposable
     /// <summary>The nodes' default limit for the size of a value, in bytes.</summary>
     internal const int DefaultMaxValueBytes = 1 << 20;
 
+    private const int MaxRatePauseMs = 5000;
+
+    // At the lowest rate, a full transaction delays the next one by 128 s.
+    private static readonly TimeSpan MaxRateWait = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
     private readonly RawCaller caller;
@@ -114,6 +118,31 @@ internal sealed class Session : IDisposable
     /// </remarks>
     /// <returns>The result, or null if the node is too old to support transactions.</returns>
     internal async Task<TransactionAnswer?> TryCommitAsync(
+        TransactionCall call, string? path, CancellationToken cancellationToken)
+    {
+        long started = console.Time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await TryCommitOnceAsync(call, path, cancellationToken);
+            }
+            catch (ServerErrorException rejection)
+                when (rejection.RetryAfterMs > 0 && console.Time.GetElapsedTime(started) < MaxRateWait)
+            {
+                // An operator may raise the rate meanwhile, so a long wait is split.
+                TimeSpan pause = RetrySchedule.Default.Spread(Math.Min(rejection.RetryAfterMs, MaxRatePauseMs));
+                await Task.Delay(pause, console.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (cancellationToken.IsCancellationRequested)
+                {
+                    // The rejection explains the wait, and a timeout would not.
+                    throw;
+                }
+            }
+        }
+    }
+
+    private async Task<TransactionAnswer?> TryCommitOnceAsync(
         TransactionCall call, string? path, CancellationToken cancellationToken)
     {
         try

@@ -168,8 +168,8 @@ internal sealed class CommandJob(
         else if ((status == 0 || !wasInterrupted) && !await claim.TryCompleteAsync(attempt, Retries))
         {
             // Without a recorded completion, another machine repeats the run, as it does after an interrupt.
-            context.Console.WriteError("doozer: the run was lost before its completion was recorded, so another machine may "
-                + "run it again");
+            context.Console.WriteError($"doozer: the run's completion was not recorded: {claim.CompletionFailure}; "
+                + "another machine may run it again");
         }
 
         return wasInterrupted ? status : null;

@@ -16,6 +16,10 @@ internal sealed record RetrySchedule(TimeSpan First, TimeSpan Longest)
     /// <summary>Gets the function that waits, or null to use the caller's clock.</summary>
     public Func<TimeSpan, CancellationToken, Task>? DelayAsync { get; init; }
 
+    /// <summary>Returns the pause that a node asked for, with jitter so that rejected writers do not return together.</summary>
+    public TimeSpan Spread(int retryAfterMs) =>
+        TimeSpan.FromMilliseconds(retryAfterMs + (Math.Min(retryAfterMs, Longest.TotalMilliseconds) * Random.NextDouble()));
+
     /// <summary>Pauses after an attempt, counted from 0, but no longer than <paramref name="most"/>.</summary>
     public Task PauseAsync(int attempt, TimeSpan? most, TimeProvider time, CancellationToken cancellationToken)
     {

@@ -137,16 +137,8 @@ internal sealed partial class StoreCaller
     /// <returns>The result that the store's log determined.</returns>
     /// <exception cref="DoozerUnavailableException">Nothing was changed.</exception>
     /// <exception cref="DoozerOutcomeUnknownException">The write may have been applied.</exception>
-    public Task<WriteReply> WriteAsync(WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken)
-    {
-        var call = new Call<WriteReply>(
-            this, isWrite: true, () => _writes.Send(request), static reply => new(reply.Error, reply.Detail, default, 0),
-            _starts.Latest, deadline, cancellationToken)
-        {
-            Replied = static (caller, reply, channel) => caller.RecordWrite(reply, channel),
-        };
-        return MeasureAsync("CommitAsync", call.RunAsync);
-    }
+    public Task<WriteReply> WriteAsync(WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken) =>
+        MeasureAsync("CommitAsync", () => WritePacedAsync(request, deadline, cancellationToken));
 
     /// <summary>Waits for a task until the call's deadline, which may be extended during the wait.</summary>
     public async Task WaitAsync(Task first, CallDeadline deadline, CancellationToken cancellationToken)
@@ -181,6 +173,37 @@ internal sealed partial class StoreCaller
 
         _storeState.Update(status);
         return reply;
+    }
+
+    /// <summary>Writes again after a rate or an overload has rejected the write, so that it was not applied.</summary>
+    private async Task<WriteReply> WritePacedAsync(
+        WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var call = new Call<WriteReply>(
+                this, isWrite: true, () => _writes.Send(request), static reply => new(reply.Error, reply.Detail, default, 0),
+                _starts.Latest, deadline, cancellationToken)
+            {
+                Replied = static (caller, reply, channel) => caller.RecordWrite(reply, channel),
+            };
+            var result = await call.RunAsync().ConfigureAwait(false);
+            if (result.RetryAfterMs <= 0)
+            {
+                return result;
+            }
+
+            // An attempt that the deadline interrupts would turn a definite rejection into an unknown outcome.
+            var pause = _connection.Retry.Spread(result.RetryAfterMs);
+            if (pause + _options.AttemptTimeout > deadline.Remaining)
+            {
+                return result;
+            }
+
+            await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
+            var since = await GetPositionAsync(deadline, cancellationToken).ConfigureAwait(false);
+            request = request with { Id = request.Id with { Since = since } };
+        }
     }
 
     private void RecordWrite(WriteReply reply, int channel)

@@ -6,6 +6,8 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class JobClaim : IAsyncDisposable
 {
+    // The lease could live forever, and the process must be able to stop.
+    private const int MaxRejections = 20;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     // Most runs are short, and need no watch.
@@ -48,6 +50,9 @@ internal sealed class JobClaim : IAsyncDisposable
 
     /// <summary>Gets the request behind <see cref="Canceled"/>, or null.</summary>
     public JobCancellation? Cancellation { get; private set; }
+
+    /// <summary>Gets why <see cref="TryCompleteAsync"/> returned false.</summary>
+    public string CompletionFailure { get; private set; } = "its claim was lost";
 
     /// <summary>
     /// Claims a run. Returns null if the job's files changed after the step was decided, or if the response took so long that
@@ -97,13 +102,13 @@ internal sealed class JobClaim : IAsyncDisposable
         // This uses the lease's token, because Lost is canceled as soon as the claim is deleted, even by this method.
         var (revision, lost) = (Revision, _lease.Lost);
         var running = State;
-        var keepsHistory = true;
+        var rejections = 0;
         while (!lost.IsCancellationRequested)
         {
             try
             {
                 State = JobRules.Complete(running, end, retries);
-                if (!keepsHistory)
+                if (rejections > 0)
                 {
                     State = State with { History = null };
                 }
@@ -128,18 +133,26 @@ internal sealed class JobClaim : IAsyncDisposable
 
                 running = now;
             }
-            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && keepsHistory)
+            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && rejections < MaxRejections)
             {
                 // The history must not use up a quota that the completion needs, or the run would be repeated.
-                keepsHistory = false;
+                // Nodes of earlier releases also apply the rate to a completion, and ask for no retry.
+                var pause = rejections == 0 ? TimeSpan.Zero : RetryDelay;
+                rejections++;
+                await Task.Delay(pause, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
                 await Task.Delay(RetryDelay, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
+            catch (DoozerException exception)
             {
-                // The lease was lost in the meantime, or this process may no longer write the job's files.
+                CompletionFailure = exception.Message;
+                return false;
+            }
+            catch (OperationCanceledException)
+            {
+                // The lease was lost in the meantime.
                 return false;
             }
         }

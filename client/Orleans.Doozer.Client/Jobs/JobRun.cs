@@ -51,7 +51,7 @@ internal sealed partial class JobRun(
         meter.RecordRun(job.Name, time.GetElapsedTime(started), errorType);
         if (!await claim.TryCompleteAsync(attempt, job.Retries).ConfigureAwait(false))
         {
-            LogLate(job.Name, _turn.Due);
+            LogLate(job.Name, _turn.Due, claim.CompletionFailure);
         }
         else if (JobRules.FindRetry(claim.State) is { } retry)
         {
@@ -125,8 +125,8 @@ internal sealed partial class JobRun(
     private partial void LogFailed(Exception? exception, string job, DateTimeOffset due, string reason);
 
     [LoggerMessage(14, LogLevel.Warning,
-        "The job '{Job}' due at {Due} finished, but its completion was not recorded in time. Another process may run it again.")]
-    private partial void LogLate(string job, DateTimeOffset due);
+        "The job '{Job}' due at {Due} finished, but its completion was not recorded: {Reason}. Another process may repeat it.")]
+    private partial void LogLate(string job, DateTimeOffset due, string reason);
 
     [LoggerMessage(15, LogLevel.Error,
         "The job '{Job}' due at {Due} has exceeded its time limit of {Limit}, and its token is canceled. No other run starts "

@@ -74,6 +74,10 @@ public sealed record WriteReply(
 
     [Id(6)]
     internal long TimeMs { get; init; }
+
+    /// <summary>Gets after how many milliseconds a write that a rate or an overload rejected may succeed; otherwise 0.</summary>
+    [Id(7)]
+    internal int RetryAfterMs { get; init; }
 }
 
 /// <summary>A request to renew or query leases.</summary>

@@ -1,6 +1,9 @@
 using System.Text;
+using Google.Protobuf;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -27,6 +30,24 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Gets the author of a change: the access token's name if there is one, otherwise the client's claim.</summary>
     public string? Author => Session.Principal.Token is { } token ? AuthorName.OfToken(token)
         : Message.HasAuthor ? AuthorName.SanitizeClaimed(Encoding.UTF8.GetString(Message.Author.Span)) : null;
+
+    /// <summary>Gets or sets the large message that becomes the response's value once there is memory to encode it.</summary>
+    public IMessage? Body { get; set; }
+
+    /// <summary>Gets or sets the action that reverts a read's effect if its response is discarded for lack of memory.</summary>
+    public Action? Undo { get; set; }
+
+    /// <summary>Creates a response whose value is a message that may contain files.</summary>
+    public Response Answer(long revision, IMessage body)
+    {
+        if (body.CalculateSize() <= TransferBudget.SmallBytes)
+        {
+            return new() { Rev = revision, Value = body.ToByteString() };
+        }
+
+        Body = body;
+        return new() { Rev = revision };
+    }
 
     /// <summary>
     /// Returns the state to read. Without a revision, the read is linearizable. With one, it returns the store as of exactly that

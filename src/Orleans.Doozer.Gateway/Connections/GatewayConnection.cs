@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Transfers;
 using Orleans.Doozer.Security;
 using DoozerVerb = Orleans.Doozer.Protocol.Wire.DoozerVerb;
 
@@ -26,6 +27,11 @@ internal sealed class GatewayConnection
     private readonly Session _session;
     private readonly ResponseSender _sender;
     private readonly RequestRunner _runner;
+    private readonly TransferClient _requests;
+    private readonly TransferClient _responses;
+
+    // The memory of the large frame that is being received.
+    private IDisposable? _frameMemory;
     private bool _isClosing;
 
     public GatewayConnection(
@@ -50,8 +56,10 @@ internal sealed class GatewayConnection
             Stores = stores,
             Startup = startup,
         };
-        _sender = new(context.Transport.Output, options, FreeSlots, FailSending, clock);
-        _runner = new(_session, _sender.Send, metrics, logger, context.ConnectionId);
+        _requests = new(guards.Transfers.Requests, DisconnectSlowClient);
+        _responses = new(guards.Transfers.Responses, DisconnectSlowClient);
+        _sender = new(context.Transport.Output, options, guards.Transfers, _responses, OnSent, FailSending, clock);
+        _runner = new(_session, _sender.Send, _responses, metrics, logger, context.ConnectionId);
     }
 
     /// <summary>Serves the client until either side closes the connection. Only in-flight writes outlive this call.</summary>
@@ -74,11 +82,13 @@ internal sealed class GatewayConnection
         }
         finally
         {
+            _frameMemory?.Dispose();
             _session.CancelWaits();
             _session.Watches.Close();
             await _runner.DrainAsync(_options.DrainTimeout, _clock);
             _sender.Complete();
             await sending;
+            _runner.Close();
             _session.Abort();
         }
 
@@ -100,6 +110,8 @@ internal sealed class GatewayConnection
         // The quota key must be set before the first request, so that each wait is released from the quota it was charged to.
         var name = AccessToken.NameOf(certificate);
         _session.Watches.QuotaKey = name;
+        _requests.Token = name;
+        _responses.Token = name;
         var identity = _context.Features.Get<ConnectionIdentity>();
         if (name is null)
         {
@@ -163,6 +175,13 @@ internal sealed class GatewayConnection
             {
                 var limit = _session.FrameBytesMax;
                 var status = FrameReader.TryRead(ref buffer, limit, out var frame, out var length);
+                if (status != FrameStatus.BadLength && length > TransferBudget.SmallBytes)
+                {
+                    // The transport reads only a little ahead, so the rest of the frame waits in the client.
+                    _requests.ReportProgress();
+                    _frameMemory ??= await _requests.ReserveAsync(length, _session.Aborted);
+                }
+
                 if (status == FrameStatus.Incomplete)
                 {
                     break;
@@ -205,10 +224,13 @@ internal sealed class GatewayConnection
 
         if (request.Verb != DoozerVerb.Access)
         {
-            await _runner.StartAsync(request);
+            await _runner.StartAsync(request, _frameMemory);
+            _frameMemory = null;
             return true;
         }
 
+        _frameMemory?.Dispose();
+        _frameMemory = null;
         if (!await _session.Guards.Throttle.TryAsync(_session.Client, () => TryAccessAsync(request), _session.InputClosed))
         {
             _session.Guards.Audit.Refused(_session.AuditIdentity, "a wrong secret");
@@ -232,7 +254,7 @@ internal sealed class GatewayConnection
     private bool Reject(string reason)
     {
         _session.Guards.Audit.Refused(_session.AuditIdentity, reason);
-        _sender.Send(ErrorResponses.Other(reason), holdsSlot: false);
+        _sender.Send(new(ErrorResponses.Other(reason), HoldsSlot: false));
         return false;
     }
 
@@ -244,7 +266,17 @@ internal sealed class GatewayConnection
         _context.Transport.Input.CancelPendingRead();
     }
 
-    private void FreeSlots(int count) => _runner.FreeSlots(count);
+    private void OnSent(int count, int slots) => _runner.OnSent(count, slots);
+
+    private void DisconnectSlowClient(string reason)
+    {
+        if (!_session.Aborted.IsCancellationRequested)
+        {
+            _logger.TooSlow(_context.ConnectionId, _context.RemoteEndPoint, reason);
+        }
+
+        Disconnect(reason);
+    }
 
     private void FailSending(string? reason)
     {

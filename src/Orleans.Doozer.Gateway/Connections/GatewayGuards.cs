@@ -1,4 +1,5 @@
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -14,4 +15,7 @@ internal sealed record GatewayGuards(
         : this(new(clock), new(options.MaxWaitingOfAddress), new(options.MaxWaitingOfToken), audit)
     {
     }
+
+    /// <summary>Gets the memory for requests and responses.</summary>
+    public TransferBudget Transfers { get; init; } = TransferBudget.Process;
 }

@@ -15,7 +15,7 @@ internal static partial class GatewayLog
     public static partial void Protested(this ILogger logger, string connection, object? remote, string reason);
 
     [LoggerMessage(
-        4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it does not read its responses: {Reason}.")]
+        4, LogLevel.Warning, "Disconnecting client {Connection} at {Remote}, because it is too slow: {Reason}.")]
     public static partial void TooSlow(this ILogger logger, string connection, object? remote, string reason);
 
     [LoggerMessage(6, LogLevel.Error, "Unexpected error in a request of client {Connection} with verb {Verb}; please report it.")]

@@ -4,16 +4,18 @@ using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
 /// <summary>Runs a connection's requests concurrently, within its limits, and answers each exactly once.</summary>
-/// <remarks>The second argument of <paramref name="send"/> is whether the response holds a slot until it is sent.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; the semaphore holds only memory.")]
 internal sealed class RequestRunner(
-    Session session, Action<Response, bool> send, GatewayMetrics metrics, ILogger logger, string connectionId)
+    Session session, Action<OutgoingResponse> send, TransferClient responses, GatewayMetrics metrics, ILogger logger,
+    string connectionId)
 {
     private readonly SemaphoreSlim _slots = new(session.Options.MaxOutstanding);
+    private readonly RequestWindow _window = new(session.Guards.Transfers.Pipelining);
     private readonly TagSet _tags = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _running = 1;   // The reading loop counts as one, so the count reaches 0 only once.
@@ -23,26 +25,44 @@ internal sealed class RequestRunner(
     /// Starts a request once a slot is free. Until then nothing more is read, so TCP applies backpressure. The verb's own checks
     /// run before this method returns, so they happen in arrival order.
     /// </summary>
-    public async ValueTask StartAsync(IncomingRequest request)
+    /// <param name="request">The request.</param>
+    /// <param name="memory">The reservation of a large request, which is released when the request is answered.</param>
+    public async ValueTask StartAsync(IncomingRequest request, IDisposable? memory = null)
     {
         if (!_slots.Wait(0, CancellationToken.None))
         {
             await _slots.WaitAsync(session.Aborted);
         }
 
+        while (_window.TryEnter() is { } full)
+        {
+            await full.WaitAsync(session.Aborted);
+        }
+
         metrics.Requests.Add(1);
         if (request.HasTag && !_tags.TryTake(request.Tag))
         {
-            Send(request, ErrorResponses.Of(DoozerErrorCode.TagInUse), holdsSlot: true);
+            memory?.Dispose();
+            send(new(Address(request, ErrorResponses.Of(DoozerErrorCode.TagInUse)), HoldsSlot: true));
             return;
         }
 
         Interlocked.Increment(ref _running);
-        _ = RunAsync(new ClientRequest(session, request, TryPark));
+        _ = RunAsync(new ClientRequest(session, request, TryPark), memory);
     }
 
-    /// <summary>Releases the slots of responses that have been sent.</summary>
-    public void FreeSlots(int count) => _slots.Release(count);
+    /// <summary>Admits further requests in place of those whose responses have been sent.</summary>
+    public void OnSent(int count, int slots)
+    {
+        _window.Leave(count);
+        if (slots > 0)
+        {
+            _slots.Release(slots);
+        }
+    }
+
+    /// <summary>Returns the connection's memory after its last response.</summary>
+    public void Close() => _window.Close();
 
     /// <summary>Waits, after the last request, until all are answered or canceled, or until the timeout expires.</summary>
     public async Task DrainAsync(TimeSpan timeout, TimeProvider clock)
@@ -58,9 +78,27 @@ internal sealed class RequestRunner(
         }
     }
 
-    private async Task RunAsync(ClientRequest request)
+    private async Task RunAsync(ClientRequest request, IDisposable? memory)
     {
         var response = await AnswerAsync(request);
+        if (request.WaitCost > 0)
+        {
+            _window.Reenter();
+        }
+
+        OutgoingResponse? outgoing = null;
+        if (response is not null)
+        {
+            AuditDeniedWrite(request, response);
+            outgoing = new(Address(request.Message, response), HoldsSlot: request.WaitCost == 0);
+        }
+
+        if (outgoing is { } large && (request.Body is not null || large.Size > TransferBudget.SmallBytes))
+        {
+            outgoing = await ReserveAsync(request, large.Response);
+        }
+
+        memory?.Dispose();
         if (request.Message.HasTag)
         {
             _tags.Release(request.Message.Tag);
@@ -72,13 +110,66 @@ internal sealed class RequestRunner(
             session.Watches.ReleaseWait(request.WaitCost);
         }
 
-        if (response is not null)
+        if (outgoing is { } ready)
         {
-            AuditDeniedWrite(request, response);
-            Send(request.Message, response, holdsSlot: request.WaitCost == 0);
+            send(ready);
         }
 
         DecrementRunning();
+    }
+
+    /// <summary>Encodes a large response once there is memory for it. Returns null if the connection closes first.</summary>
+    private async ValueTask<OutgoingResponse?> ReserveAsync(ClientRequest request, Response response)
+    {
+        var isRepeatable = VerbTable.IsRepeatable(request.Message.Verb);
+        var outgoing = TryEncode(request, response, grantedBytes: 0);
+        while (outgoing is null)
+        {
+            var bytes = SplicedMessage.Measure(response, request.Body).TotalBytes;
+            if (isRepeatable)
+            {
+                // A waiting response would hold memory too, so it is discarded, and the read runs again.
+                request.Undo?.Invoke();
+                request.Undo = null;
+                request.Body = null;
+                response.ClearValue();
+            }
+
+            var turn = responses.ReserveAsync(bytes, session.Aborted);
+            await ((Task)turn).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (turn.IsCanceled)
+            {
+                return null;
+            }
+
+            using var granted = await turn;
+            if (isRepeatable)
+            {
+                if (await AnswerAsync(request) is not { } repeated)
+                {
+                    return null;
+                }
+
+                response = Address(request.Message, repeated);
+            }
+
+            outgoing = TryEncode(request, response, bytes);
+        }
+
+        return outgoing;
+    }
+
+    private OutgoingResponse? TryEncode(ClientRequest request, Response response, long grantedBytes)
+    {
+        // A token can be rejected after its verb has produced a body.
+        var body = response.HasErrCode ? null : request.Body;
+        var size = SplicedMessage.Measure(response, body);
+
+        // A repeated read may return more, and must not lose its turn again and again.
+        var reservation = size.TotalBytes <= 2 * grantedBytes ? responses.Add(size) : responses.TryReserve(size);
+        return reservation is null
+            ? null
+            : new(response, request.WaitCost == 0, SplicedMessage.Encode(response, body), reservation);
     }
 
     /// <summary>Runs a request and returns its response, or null if the connection is closing and gets no response.</summary>
@@ -125,7 +216,7 @@ internal sealed class RequestRunner(
         }
     }
 
-    private void Send(IncomingRequest request, Response response, bool holdsSlot)
+    private static Response Address(IncomingRequest request, Response response)
     {
         if (request.HasTag)
         {
@@ -137,7 +228,7 @@ internal sealed class RequestRunner(
             response.ClearReason();
         }
 
-        send(response, holdsSlot);
+        return response;
     }
 
     private void AuditDeniedWrite(ClientRequest request, Response response)
@@ -157,6 +248,7 @@ internal sealed class RequestRunner(
             return false;
         }
 
+        _window.Leave(1);
         _slots.Release();
         return true;
     }

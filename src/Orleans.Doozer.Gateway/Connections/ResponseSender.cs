@@ -1,9 +1,10 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Orleans.Doozer.Gateway.Protocol;
-using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -12,27 +13,33 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// </summary>
 /// <param name="output">The connection's output.</param>
 /// <param name="options">The limits for clients that do not read.</param>
-/// <param name="onSent">Receives the number of freed <see cref="DoozerGatewayOptions.MaxOutstanding"/> slots. A slot is held
-/// until its response is sent, so the gateway soon stops reading from a client that does not read.</param>
+/// <param name="budget">Sizes the slices of large responses.</param>
+/// <param name="transfers">Is notified of progress.</param>
+/// <param name="onSent">Receives the number of sent responses, and how many of them held a slot. A slot is held until its
+/// response is sent, so the gateway soon stops reading from a client that does not read.</param>
 /// <param name="onFailed">Called once when sending fails, with a reason if the client is at fault.</param>
 /// <param name="clock">Times out a flush.</param>
 internal sealed class ResponseSender(
-    PipeWriter output, DoozerGatewayOptions options, Action<int> onSent, Action<string?> onFailed, TimeProvider clock)
+    PipeWriter output, DoozerGatewayOptions options, TransferBudget budget, TransferClient transfers, Action<int, int> onSent,
+    Action<string?> onFailed, TimeProvider clock)
 {
     private const int FlushBytes = 64 * 1024;
 
-    private readonly Channel<Outgoing> _queue = Channel.CreateUnbounded<Outgoing>(new() { SingleReader = true });
+    private readonly Channel<OutgoingResponse> _queue = Channel.CreateUnbounded<OutgoingResponse>(new() { SingleReader = true });
     private long _unsent;
     private int _failed;
+    private int _unflushedBytes;
+    private int _unflushedResponses;
     private int _slotsToFree;
 
     /// <summary>Queues a response, or drops it if the connection has closed.</summary>
-    public void Send(Response response, bool holdsSlot)
+    public void Send(OutgoingResponse response)
     {
-        var size = response.CalculateSize();
+        var size = response.Size;
         var unsent = Interlocked.Add(ref _unsent, size + FrameReader.HeaderBytes);
-        if (!_queue.Writer.TryWrite(new(response, size, holdsSlot)))
+        if (!_queue.Writer.TryWrite(response))
         {
+            response.Reservation?.Dispose();
             return;
         }
 
@@ -51,13 +58,9 @@ internal sealed class ResponseSender(
     {
         try
         {
-            while (await _queue.Reader.WaitToReadAsync())
+            while (Volatile.Read(ref _failed) == 0 && await _queue.Reader.WaitToReadAsync())
             {
-                if (!await SendQueuedAsync())
-                {
-                    Fail(null);
-                    return;
-                }
+                await SendQueuedAsync();
             }
         }
         catch (TimeoutException)
@@ -72,50 +75,67 @@ internal sealed class ResponseSender(
         finally
         {
             Complete();
+            while (_queue.Reader.TryRead(out var unsent))
+            {
+                unsent.Reservation?.Dispose();
+            }
         }
     }
 
-    private async ValueTask<bool> SendQueuedAsync()
+    private async ValueTask SendQueuedAsync()
     {
-        var unflushed = 0L;
         while (Volatile.Read(ref _failed) == 0 && _queue.Reader.TryRead(out var next))
         {
-            Write(next);
-            _slotsToFree += next.HoldsSlot ? 1 : 0;
-            unflushed += next.Size + FrameReader.HeaderBytes;
-            if (unflushed >= FlushBytes)
+            using var reservation = next.Reservation;
+            BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameReader.HeaderBytes), next.Size);
+            output.Advance(FrameReader.HeaderBytes);
+            _unflushedBytes += FrameReader.HeaderBytes;
+            if (next.Encoded is { } encoded)
             {
-                if (!await FlushAsync(unflushed))
+                foreach (var part in encoded.Parts)
                 {
-                    return false;
+                    await budget.SendSlicedAsync(part, WriteSliceAsync);
                 }
+            }
+            else
+            {
+                next.Response.WriteTo(output);
+                _unflushedBytes += next.Size;
+            }
 
-                unflushed = 0;
+            _unflushedResponses++;
+            _slotsToFree += next.HoldsSlot ? 1 : 0;
+            if (_unflushedBytes >= FlushBytes)
+            {
+                await FlushAsync();
             }
         }
 
-        return Volatile.Read(ref _failed) == 0 && (unflushed == 0 || await FlushAsync(unflushed));
+        if (Volatile.Read(ref _failed) == 0 && _unflushedResponses > 0)
+        {
+            await FlushAsync();
+        }
     }
 
-    private void Write(in Outgoing next)
+    private ValueTask WriteSliceAsync(ReadOnlyMemory<byte> slice)
     {
-        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(FrameReader.HeaderBytes), next.Size);
-        output.Advance(FrameReader.HeaderBytes);
-        next.Response.WriteTo(output);
+        output.Write(slice.Span);
+        _unflushedBytes += slice.Length;
+        return _unflushedBytes >= budget.WriteBufferBytes ? FlushAsync() : default;
     }
 
-    private async ValueTask<bool> FlushAsync(long bytes)
+    private async ValueTask FlushAsync()
     {
         var flush = output.FlushAsync();
         var result = flush.IsCompleted ? await flush : await flush.AsTask().WaitAsync(options.SendTimeout, clock);
-        Interlocked.Add(ref _unsent, -bytes);
-        if (_slotsToFree > 0)
+        transfers.ReportProgress();
+        Interlocked.Add(ref _unsent, -_unflushedBytes);
+        onSent(_unflushedResponses, _slotsToFree);
+        _unflushedBytes = _unflushedResponses = _slotsToFree = 0;
+        if (result.IsCompleted || result.IsCanceled)
         {
-            onSent(_slotsToFree);
-            _slotsToFree = 0;
+            throw new IOException("the connection has closed");
         }
-
-        return !result.IsCompleted && !result.IsCanceled;
     }
 
     private void Fail(string? reason)
@@ -126,6 +146,4 @@ internal sealed class ResponseSender(
             onFailed(reason);
         }
     }
-
-    private readonly record struct Outgoing(Response Response, int Size, bool HoldsSlot);
 }

@@ -6,6 +6,7 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -149,7 +150,7 @@ internal sealed class Session(
             InputClosed.ThrowIfCancellationRequested();
             var reply = Node.Current.Revision.Value - from.Value > LongScanRevisions
                 ? await ScanHistoryAsync(glob, from)
-                : await Node.WatchAsync(new WatchRequest(glob, from, Options.MaxWait, 1), InputClosed);
+                : await Node.WatchForAsync(new(Principal.Token), new WatchRequest(glob, from, Options.MaxWait, 1), InputClosed);
             if (reply.Status.Error != DoozerErrorCode.None)
             {
                 throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
@@ -168,7 +169,22 @@ internal sealed class Session(
     /// have requested thousands.</summary>
     private async Task<WatchReply> ScanHistoryAsync(string glob, Revision from)
     {
-        await _scanLock.WaitAsync(InputClosed);
+        var memory = InternalNode?.WatchMemory.For(new(Principal.Token, IsCoordination: false));
+        if (memory?.TryReserve(DirectoryTree.MemoryOf(glob)) == false)
+        {
+            throw new DoozerException(
+                DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(Self, memory, Principal.Token));
+        }
+
+        try
+        {
+            await _scanLock.WaitAsync(InputClosed);
+        }
+        finally
+        {
+            memory?.Release(DirectoryTree.MemoryOf(glob));
+        }
+
         try
         {
             return await Node.WatchAsync(new WatchRequest(glob, from, TimeSpan.Zero, 1), InputClosed);

@@ -32,7 +32,7 @@ internal sealed class SnapshotCursor
         {
             var message = request.Message;
             if (_chunks is null || !message.HasRev || message.Rev != _revision.Value
-                || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next)
+                || _pattern != glob.Pattern || _withVersions != message.Versions || message.Offset < _next - 1)
             {
                 var view = await request.ReadAsync(glob.Scope);
                 _chunks?.Dispose();

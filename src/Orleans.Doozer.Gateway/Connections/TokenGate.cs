@@ -3,6 +3,8 @@ using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Connections;
@@ -53,7 +55,17 @@ internal sealed class TokenGate(Session session, X509Certificate2 certificate, s
     {
         try
         {
-            await session.WaitAsync(_path, _checkedRevision.Next);
+            // Each poll starts from the current state, so that a flood which compacts the history closes no connection.
+            while (FindUnchangedRevision() is { } revision)
+            {
+                session.InputClosed.ThrowIfCancellationRequested();
+                var reply = await session.Node.WatchForAsync(
+                    WatchOwner.Node, new(_path, revision.Next, session.Options.MaxWait, 1), session.InputClosed);
+                if (reply.Events.Length > 0 || reply.Status.Error is not (DoozerErrorCode.None or DoozerErrorCode.TooLate))
+                {
+                    return;
+                }
+            }
         }
         catch (DoozerException)
         {
@@ -108,6 +120,13 @@ internal sealed class TokenGate(Session session, X509Certificate2 certificate, s
     private async Task<bool> IsUnchangedAsync() =>
         Find(await session.Node.ReadAsync(DoozerRead.Linearizable, session.Aborted)) is { } found
         && found.Revision == _tokenRevision;
+
+    /// <summary>Returns the node's current revision, or null if the token has changed.</summary>
+    private Revision? FindUnchangedRevision()
+    {
+        var view = session.Node.Current;
+        return view.Stat(_path).Revision == _tokenRevision ? view.Revision : null;
+    }
 
     private StoredToken? Find(StoreView view) => Principal.FindToken(view, name, _key);
 }

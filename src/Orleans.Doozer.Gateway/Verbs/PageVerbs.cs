@@ -54,32 +54,33 @@ internal static class PageVerbs
         if (problem is not null)
         {
             var (status, permitted) = await ParentVerbs.ReadAsync(session, path, isStat: call.Kind == ReadKind.Stat);
-            return Answer(status, permitted);
+            return Answer(request, status, permitted);
         }
 
         switch (call.Kind)
         {
             case ReadKind.File:
                 var file = await session.Reads.GetAsync(path, session.Aborted);
-                return Answer(file.Status, ToAnswer(file.Entry is null ? [] : [file.Entry], more: false));
+                return Answer(request, file.Status, ToAnswer(file.Entry is null ? [] : [file.Entry], more: false));
             case ReadKind.Stat:
                 var stat = await session.Reads.StatAsync(path, session.Aborted);
                 var metadata = new ReadAnswer { Rev = stat.Stat.Revision.Value, Len = stat.Stat.Length };
-                return Answer(stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
+                return Answer(request, stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
             case ReadKind.Names:
                 var waitMs = call.WaitMs > 0 && request.TryMarkWaiting(1) ? call.WaitMs : 0;
                 var names = await session.Reads.ListAsync(path with { WaitMs = waitMs }, session.Aborted);
-                return Answer(names.Status, new() { Names = { names.Names }, More = names.More });
+                return Answer(request, names.Status, new() { Names = { names.Names }, More = names.More });
             case ReadKind.Files:
                 var walk = new WalkRequest(call.Path, read, path.After, call.Limit);
                 var files = owner is null
                     ? await session.Reads.WalkAsync(walk, session.Aborted)
                     : await LeaseOwners.ListAsync(session.Reads, walk, owner, session.Aborted);
-                return Answer(files.Status, ToAnswer(files.Entries, files.More));
+                return Answer(request, files.Status, ToAnswer(files.Entries, files.More));
             case ReadKind.RevisionAtTime:
-                return Answer(await session.Reads.FindRevisionAsync(Glob.Parse(call.Path), call.TimeMs, session.Aborted), new());
+                var found = await session.Reads.FindRevisionAsync(Glob.Parse(call.Path), call.TimeMs, session.Aborted);
+                return Answer(request, found, new());
             default:
-                return Answer(await session.Reads.PositionAsync(read, session.Aborted), new());
+                return Answer(request, await session.Reads.PositionAsync(read, session.Aborted), new());
         }
     }
 
@@ -118,7 +119,7 @@ internal static class PageVerbs
         return answer;
     }
 
-    private static Response Answer(ReadStatus status, ReadAnswer answer)
+    private static Response Answer(ClientRequest request, ReadStatus status, ReadAnswer answer)
     {
         if (status.Error != DoozerErrorCode.None)
         {
@@ -126,7 +127,7 @@ internal static class PageVerbs
         }
 
         (answer.Revision, answer.Position) = (status.Revision.Value, status.Position);
-        return new() { Rev = status.Revision.Value, Value = answer.ToByteString() };
+        return request.Answer(status.Revision.Value, answer);
     }
 
     /// <summary>Converts a failed read's status to an error response that includes the store's detail text.</summary>

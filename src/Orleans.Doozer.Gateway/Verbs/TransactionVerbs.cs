@@ -49,8 +49,8 @@ internal static class TransactionVerbs
         var write = new WriteRequest(id, ToTransaction(call), [.. call.Reads], session.AuditIdentity) { Author = request.Author };
         return await WriteVerbs.SubmitAsync(request, write, reply =>
             reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
-                ? ToResponse(reply, call.Reads.Count, session.Options.MaxValueBytes)
-                : DetailedError(reply.Error, reply.Detail));
+                ? ToResponse(request, reply, call.Reads.Count, session.Options.MaxValueBytes)
+                : ToError(reply));
     }
 
     /// <summary>Renews leases, which requires write permission, or only queries their remaining time.</summary>
@@ -71,8 +71,8 @@ internal static class TransactionVerbs
             return ErrorResponses.Of(DoozerErrorCode.ReadOnly);
         }
 
-        var reply = await request.Session.Node.RequestLeasesAsync(
-            new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
+        var reply = await request.Session.Node.RequestLeasesForAsync(
+            request.Session.Principal.Token, new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
         return reply.Status.Error == DoozerErrorCode.None
             ? new() { Value = new LeaseAnswer { RemainingMs = { reply.RemainingMs } }.ToByteString() }
             : DetailedError(reply.Status.Error, reply.Status.Detail);
@@ -118,7 +118,7 @@ internal static class TransactionVerbs
 
     /// <summary>Builds the response. The values that were read are included up to a total of one maximum-size value, because 128
     /// large values would exceed what a client accepts.</summary>
-    private static Response ToResponse(WriteReply reply, int reads, long valueBytes)
+    private static Response ToResponse(ClientRequest request, WriteReply reply, int reads, long valueBytes)
     {
         var answer = new TransactionAnswer
         {
@@ -153,7 +153,18 @@ internal static class TransactionVerbs
             answer.Found.Add(read);
         }
 
-        return new() { Rev = reply.Revision.Value, Value = answer.ToByteString() };
+        return request.Answer(reply.Revision.Value, answer);
+    }
+
+    private static Response ToError(WriteReply reply)
+    {
+        var error = DetailedError(reply.Error, reply.Detail);
+        if (reply.RetryAfterMs > 0)
+        {
+            error.RetryAfterMs = reply.RetryAfterMs;
+        }
+
+        return error;
     }
 
     /// <summary>Creates an error that always has detail text. The original Doozer clients never send these verbs.</summary>

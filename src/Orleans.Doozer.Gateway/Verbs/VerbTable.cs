@@ -60,6 +60,9 @@ internal static class VerbTable
     /// <summary>Returns whether a verb changes the store.</summary>
     public static bool IsWrite(int verb) => Verbs.GetValueOrDefault(verb)?.Access == VerbAccess.Write;
 
+    /// <summary>Returns whether a request may run again, after its <see cref="ClientRequest.Undo"/>.</summary>
+    public static bool IsRepeatable(int verb) => !IsWrite(verb) && verb != DoozerVerb.Watch;
+
     /// <summary>Returns whether the node answers a request from its own copy of the store, without a quorum.</summary>
     public static bool IsLocal(ClientRequest request) =>
         Verbs.GetValueOrDefault(request.Message.Verb)?.IsLocal?.Invoke(request) == true;

@@ -64,7 +64,7 @@ internal static class WatchStreamVerbs
             }
         }
 
-        var changed = streams.Change(new(stream, call.Number, [.. added], [.. call.Removed]));
+        var changed = streams.Change(new(stream, call.Number, [.. added], [.. call.Removed]), session.Principal.Token);
         foreach (var pattern in changed.Refused)
         {
             session.Watches.Remove(pattern.Glob);
@@ -95,10 +95,15 @@ internal static class WatchStreamVerbs
                 return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
 
-            request.MarkWaiting(1);
+            // The request keeps its slot, because no watch accounts for it. A client needs only one at a time.
             await Task.Yield();
             var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
-            return Answer(next.Status, next.Events, next.Next, next.CompleteThrough, next.Changes);
+            if (next.Events is [{ Revision: var first }, ..])
+            {
+                request.Undo = () => streams.Rewind(stream, first);
+            }
+
+            return Answer(request, next.Status, next.Events, next.Next, next.CompleteThrough, next.Changes);
         }
 
         if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal))
@@ -113,9 +118,9 @@ internal static class WatchStreamVerbs
 
         request.MarkWaiting(alone.Glob);
         await Task.Yield();
-        var reply = await session.Node.WatchAsync(
-            new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
-        return Answer(reply.Status, reply.Events, reply.Next, reply.CompleteThrough, number: 0);
+        var reply = await session.Node.WatchForAsync(
+            new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
+        return Answer(request, reply.Status, reply.Events, reply.Next, reply.CompleteThrough, number: 0);
     }
 
     private static Response? AdmitPattern(string pattern, Session session)
@@ -137,7 +142,8 @@ internal static class WatchStreamVerbs
                 + $"each pattern counts as one, plus one per {ClientRequest.PatternCharsPerCost} characters");
     }
 
-    private static Response Answer(ReadStatus status, DoozerEvent[] changes, Revision next, Revision complete, long number)
+    private static Response Answer(
+        ClientRequest request, ReadStatus status, DoozerEvent[] changes, Revision next, Revision complete, long number)
     {
         if (status.Error != DoozerErrorCode.None)
         {
@@ -167,6 +173,6 @@ internal static class WatchStreamVerbs
             answer.Changes.Add(message);
         }
 
-        return new() { Rev = next.Value - 1, Value = answer.ToByteString() };
+        return request.Answer(next.Value - 1, answer);
     }
 }

@@ -7,6 +7,9 @@ internal sealed class ServerErrorException(int code, string message) : CommandEx
 
     /// <summary>Gets the precise error code, which may be one that the original protocol lacks.</summary>
     internal int Reason { get; init; } = code;
+
+    /// <summary>Gets after how many milliseconds a rejected transaction may succeed, or 0 if waiting does not help.</summary>
+    internal int RetryAfterMs { get; init; }
 }
 
 /// <summary>The error codes of the protocol and their messages.</summary>
@@ -47,6 +50,7 @@ internal static class ServerError
         return new ServerErrorException(response.ErrCode, isRepeated ? text : $"{text} ({detail})")
         {
             IsFinal = isDenied,
+            RetryAfterMs = response.RetryAfterMs,
             Reason = response.HasReason ? response.Reason : response.ErrCode,
         };
     }

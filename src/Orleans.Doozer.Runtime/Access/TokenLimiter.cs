@@ -1,6 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Threading.RateLimiting;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Requests;
 
@@ -11,9 +11,8 @@ namespace Orleans.Doozer.Runtime.Access;
 /// The quota is checked against the node's own replica, which lacks the writes in flight. A window bounds those until this node
 /// has applied them, so the usage exceeds the quota by at most one window for each node.
 /// </remarks>
-[SuppressMessage("Design", "CA1001", Justification = "A write may outlive the limiter; the window holds only memory.")]
 internal sealed class TokenLimiter(
-    string token, StoreNode node, MemoryAccount waiting, DoozerMetrics metrics, TimeProvider time, TimeSpan timeout)
+    string token, StoreNode node, MemoryBudget memory, DoozerMetrics metrics, TimeProvider time, TimeSpan timeout)
 {
     private const long MaxWindowBytes = 2 << 20;
     private const int WindowsPerQuota = 10;
@@ -21,22 +20,27 @@ internal sealed class TokenLimiter(
     // The window is divided into a fixed number of permits, so that a change of the quota needs no new one.
     private const int WindowPermits = 1 << 20;
 
+    // A leader deletes its published file, and marks and deletes its lock.
+    private const int MaxReleaseChanges = 3;
+
     // The objects of a waiting write and of its caller.
     private const int WriteOverheadBytes = 1024;
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
     private readonly string _author = AuthorName.OfToken(token);
     private readonly long _started = time.GetTimestamp();
     private readonly Lock _lock = new();
-    private readonly RateSchedule _schedule = new();
-
-    // The memory account bounds the queue.
-    private readonly ConcurrencyLimiter _window = new(new() { PermitLimit = WindowPermits, QueueLimit = int.MaxValue });
+    private readonly TokenRate _rate = new();
+    private readonly Lane _data = new(memory.CreateTokenAccount(new(token, IsCoordination: false)));
+    private readonly Lane _coordination = new(memory.CreateTokenAccount(new(token, IsCoordination: true)));
+    private (long At, long Used, long DataBytes)? _measured;
 
     /// <summary>Submits a write once the limits allow it, or rejects it.</summary>
     public async Task<WriteReply> WriteAsync(WriteRequest request, TokenLimits limits)
     {
         var transaction = request.Transaction;
-        var (slot, rejection) = await AdmitAsync(transaction, limits);
+        var priority = RatePriorityOf(transaction);
+        var (slot, rejection) = await AdmitAsync(transaction, priority, limits);
         if (rejection is not null)
         {
             return rejection;
@@ -45,11 +49,11 @@ internal sealed class TokenLimiter(
         Revision written = default;
         try
         {
-            var reply = await node.WriteAsync(request, CancellationToken.None);
+            var reply = await node.WriteAsync(token, request, CancellationToken.None);
             written = reply.Revision;
             if (limits.Rate is { } rate && reply.Error == DoozerErrorCode.RevisionMismatch)
             {
-                Refund(ChangesOf(transaction) - Math.Max(1, transaction.Else.Length), rate);
+                Refund(priority, ChangesOf(transaction) - Math.Max(1, transaction.Else.Length), rate);
             }
 
             return reply;
@@ -70,62 +74,85 @@ internal sealed class TokenLimiter(
         return (int)Math.Min(WindowPermits, ((bytes * WindowPermits) + window - 1) / window);
     }
 
-    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> AdmitAsync(DoozerTransaction transaction,
-        TokenLimits limits)
+    /// <summary>A write bypasses the rate only if it deletes an existing file, which it cannot do repeatedly.</summary>
+    private WritePriority RatePriorityOf(DoozerTransaction transaction)
     {
-        var memory = WriteOverheadBytes + transaction.SizeBytes;
-        if (!waiting.TryReserve(memory))
+        if (!MemoryOwner.Of(token, transaction).IsCoordination)
+        {
+            return WritePriority.Data;
+        }
+
+        var view = node.Current;
+        var deletesFile = transaction is { Then.Length: <= MaxReleaseChanges, Else: [] }
+            && transaction.Then.Any(write => write.Kind == WriteKind.Delete && view.Stat(write.Path).IsFile);
+        return deletesFile ? Coordination.PriorityOf(transaction) : WritePriority.Acquisition;
+    }
+
+    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> AdmitAsync(
+        DoozerTransaction transaction, WritePriority priority, TokenLimits limits)
+    {
+        var lane = priority == WritePriority.Data ? _data : _coordination;
+        var bytes = WriteOverheadBytes + transaction.SizeBytes;
+        if (!lane.Waiting.TryReserve(bytes))
         {
             return (null, RejectConcurrency());
         }
 
         try
         {
-            if (limits.Rate is { } rate && !await TryPaceAsync(ChangesOf(transaction), rate))
+            if (limits.Rate is { } rate && await PaceAsync(priority, ChangesOf(transaction), rate) is { } rejection)
             {
-                return (null, Reject(
-                    "rate",
-                    $"exceeds its rate of {rate} changes per second",
-                    $"write less often, or ask an operator to run 'doozer access limit {token} --rate N'"));
+                return (null, rejection);
             }
 
-            return limits.Quota is { } quota ? await EnterWindowAsync(transaction, quota) : default;
+            return limits.Quota is { } quota ? await EnterWindowAsync(transaction, lane, quota) : default;
         }
         finally
         {
-            waiting.Release(memory);
+            lane.Waiting.Release(bytes);
         }
     }
 
-    private async Task<bool> TryPaceAsync(int changes, long rate)
+    private async Task<WriteReply?> PaceAsync(WritePriority priority, int changes, long rate)
     {
-        TimeSpan? delay;
+        (bool IsAdmitted, TimeSpan Delay) turn;
         lock (_lock)
         {
-            delay = _schedule.TryReserve(time.GetElapsedTime(_started), changes, rate);
+            turn = _rate.Reserve(time.GetElapsedTime(_started), priority, changes, rate);
         }
 
-        if (delay > TimeSpan.Zero)
+        if (!turn.IsAdmitted)
+        {
+            return Reject(
+                "rate",
+                $"exceeds its rate of {rate} changes per second",
+                $"write less often, or ask an operator to run 'doozer access limit {token} --rate N'",
+                turn.Delay);
+        }
+
+        if (turn.Delay > TimeSpan.Zero)
         {
             metrics.RecordTokenLimit(token, "delayed");
-            await Task.Delay(delay.Value, time);
+            await Task.Delay(turn.Delay, time);
         }
 
-        return delay is not null;
+        return null;
     }
 
-    private void Refund(int changes, long rate)
+    private void Refund(WritePriority priority, int changes, long rate)
     {
         lock (_lock)
         {
-            _schedule.Refund(changes, rate);
+            _rate.Refund(priority, changes, rate);
         }
     }
 
-    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> EnterWindowAsync(DoozerTransaction transaction, long quota)
+    private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> EnterWindowAsync(
+        DoozerTransaction transaction, Lane lane, long quota)
     {
+        var priority = Coordination.PriorityOf(transaction);
         var bytes = QuotaGrowth.Max(transaction);
-        if (bytes == 0)
+        if (bytes == 0 || priority == WritePriority.Release)
         {
             return default;
         }
@@ -134,7 +161,7 @@ internal sealed class TokenLimiter(
         try
         {
             using var deadline = new CancellationTokenSource(timeout, time);
-            slot = await _window.AcquireAsync(PermitsOf(bytes, quota), deadline.Token);
+            slot = await lane.Window.AcquireAsync(PermitsOf(bytes, quota), deadline.Token);
         }
         catch (OperationCanceledException)
         {
@@ -142,7 +169,9 @@ internal sealed class TokenLimiter(
             return (null, new(DoozerErrorCode.Unavailable, detail, default, 0));
         }
 
-        var rejection = slot.IsAcquired ? CheckQuota(transaction, quota) : RejectConcurrency();
+        var rejection = slot.IsAcquired
+            ? CheckQuota(transaction, quota, QuotaReserve.SizeOf(priority, quota))
+            : RejectConcurrency();
         if (rejection is null)
         {
             return (slot, null);
@@ -152,15 +181,42 @@ internal sealed class TokenLimiter(
         return (null, rejection);
     }
 
-    private WriteReply? CheckQuota(DoozerTransaction transaction, long quota)
+    private WriteReply? CheckQuota(DoozerTransaction transaction, long quota, long reserve)
     {
         var view = node.Current;
         var growth = QuotaGrowth.In(view, transaction, _author);
         var used = view.BytesOf(_author);
-        return growth == 0 || used + growth <= quota ? null : Reject(
+        if (growth == 0 || used + growth - reserve <= quota)
+        {
+            return null;
+        }
+
+        var (dataBytes, isCurrent) = reserve > 0 ? MeasureData(view, used) : (0, true);
+        if (used + growth - reserve <= dataBytes)
+        {
+            return null;
+        }
+
+        return Reject(
             "quota",
             $"uses {used} bytes, and {growth} more would exceed its quota of {quota} bytes",
-            $"delete some of its files, or ask an operator to run 'doozer access limit {token} --quota SIZE'");
+            $"delete some of its files, or ask an operator to run 'doozer access limit {token} --quota SIZE'",
+            isCurrent ? TimeSpan.Zero : RetryDelay);
+    }
+
+    /// <summary>Returns the token's usage without coordination. That takes a scan, so a recent result is reused.</summary>
+    private (long Bytes, bool IsCurrent) MeasureData(StoreView view, long used)
+    {
+        lock (_lock)
+        {
+            if (_measured is not { } recent || time.GetElapsedTime(recent.At) >= RetryDelay)
+            {
+                recent = (time.GetTimestamp(), used, QuotaReserve.DataBytesOf(view, _author));
+                _measured = recent;
+            }
+
+            return (recent.DataBytes, recent.Used == used);
+        }
     }
 
     private async Task ReleaseAsync(RateLimitLease? slot, Revision written)
@@ -177,13 +233,22 @@ internal sealed class TokenLimiter(
     }
 
     private WriteReply RejectConcurrency() =>
-        Reject("waiting", "has too many writes that wait for its rate or quota", "send fewer writes at a time");
+        Reject("waiting", "has too many writes that wait for its rate or quota", "send fewer writes at a time", RetryDelay);
 
-    private WriteReply Reject(string reason, string problem, string remedy)
+    private WriteReply Reject(string reason, string problem, string remedy, TimeSpan retryAfter)
     {
         metrics.RecordTokenLimit(token, reason);
         var view = node.Current;
         var detail = $"the access token '{token}' {problem}; nothing was changed; {remedy}";
-        return new(DoozerErrorCode.LimitExceeded, detail, view.Revision, view.Position.Value);
+        return new(DoozerErrorCode.LimitExceeded, detail, view.Revision, view.Position.Value)
+        {
+            RetryAfterMs = (int)retryAfter.TotalMilliseconds,
+        };
+    }
+
+    /// <summary>The queues of either data or coordination. The memory account bounds the window's queue.</summary>
+    private sealed record Lane(MemoryAccount Waiting)
+    {
+        public ConcurrencyLimiter Window { get; } = new(new() { PermitLimit = WindowPermits, QueueLimit = int.MaxValue });
     }
 }

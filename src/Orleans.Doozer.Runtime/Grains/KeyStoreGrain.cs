@@ -40,7 +40,7 @@ internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown) :
     {
         var from = RequireMember(envelope);
         return request is { Leases.Length: <= StoreBatches.MaxLeases and var count }
-            ? Host.PeerBacklog.RunAsync(from, count * sizeof(long), () => Host.RequestLeasesAsync(request))
+            ? Host.LeaseBacklog.RunAsync(from, count * sizeof(long), () => Host.RequestLeasesAsync(request))
             : throw Incomplete();
     }
 

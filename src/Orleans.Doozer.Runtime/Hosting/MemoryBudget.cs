@@ -58,6 +58,8 @@ internal sealed class MemoryBudget
         Directories = new(WatchBytes / 2, Watches);
         WatchBuffers = new(WatchBytes / 4, Watches);
         Votes = new(BacklogBytes);
+        FutureReads = new(heap / 128);
+        Leases = new(heap / 64);
     }
 
     /// <summary>Gets the default of <see cref="DoozerOptions.HistoryBytes"/>.</summary>
@@ -116,6 +118,12 @@ internal sealed class MemoryBudget
     /// <summary>Gets the account of the batches whose votes wait for the disk. The backlog holds the same arrays.</summary>
     public MemoryAccount Votes { get; }
 
+    /// <summary>Gets the account of the reads that wait for a revision. It is a part of the runtime's share.</summary>
+    public MemoryAccount FutureReads { get; }
+
+    /// <summary>Gets the account of the lease requests that wait for the leader. It is a part of the runtime's share.</summary>
+    public MemoryAccount Leases { get; }
+
     /// <summary>Gets the right to hold a copied snapshot in memory, which one store has at a time.</summary>
     public SemaphoreSlim SnapshotCopy { get; } = new(1);
 
@@ -123,7 +131,7 @@ internal sealed class MemoryBudget
     public long PeerQueueBytes => ForwardedBytes / 2 / _stores;
 
     // With values of 1 MB, Orleans' connection buffers take 16 MiB, and the garbage collector cannot use another 16 MiB. The rest
-    // is for the runtime's own objects, requests that are being parsed, and the state of a snapshot that is being saved.
+    // is for the runtime's own objects, the TransferBudget, and the state of a snapshot that is being saved.
     private long RuntimeBytes { get; }
 
     private long HistoryBytes { get; }
@@ -148,7 +156,7 @@ internal sealed class MemoryBudget
     public static long BacklogOf(long heap) => Math.Clamp(heap / 32, 4 * MiB, 64 * MiB);
 
     /// <summary>Creates the part of <see cref="PendingWrites"/> for the writes that wait for one access token's limits.</summary>
-    public MemoryAccount CreateTokenAccount() => new(PendingBytes / 4, PendingWrites);
+    public MemoryAccount CreateTokenAccount(MemoryOwner owner) => new(PendingBytes / 4, PendingWrites.For(owner));
 
     /// <summary>Counts a store's state, while it has one, toward <see cref="FileBytes"/>.</summary>
     public void Track(Func<StateMachine?> machine) =>

@@ -33,6 +33,7 @@ internal sealed class StoreHost : IAsyncDisposable
         _publisher = new ReplicaPublisher(this, services, _replica);
         _runner = new ReplicaRunner(this, services, _replica, _publisher);
         PeerBacklog = new PeerQueue(services.Memory.PeerQueueBytes);
+        LeaseBacklog = new PeerQueue(services.Memory.Leases.Limit);
         services.Memory.Track(() => _replica.Machine);
         ProtocolTap = new ProtocolTap(services.Time);
         Snapshots = new SnapshotTransfer(this, services);
@@ -52,6 +53,9 @@ internal sealed class StoreHost : IAsyncDisposable
 
     /// <summary>Gets the limit on each peer's queued requests.</summary>
     public PeerQueue PeerBacklog { get; }
+
+    /// <summary>Gets the limit on each peer's lease requests, which its forwarded writes must not displace.</summary>
+    public PeerQueue LeaseBacklog { get; }
 
     public SnapshotTransfer Snapshots { get; }
 

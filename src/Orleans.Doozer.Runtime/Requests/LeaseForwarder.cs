@@ -8,10 +8,13 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// </summary>
 internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
 {
+    private const int RequestBytes = 1024;
+    private const int LeaseBytes = 16;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+    private readonly SilentLeaders _silent = new(host.Store, services, CallTimeout);
 
-    public async Task<LeaseReply> SendAsync(LeaseRequest request)
+    public async Task<LeaseReply> SendAsync(string? token, LeaseRequest request)
     {
         if (request.Leases.Length > StoreBatches.MaxLeases)
         {
@@ -21,6 +24,26 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
                     + $"at most {StoreBatches.MaxLeases} are allowed (StoreBatches.MaxLeases)");
         }
 
+        var memory = services.Memory.Leases.For(new(token, IsCoordination: true));
+        var bytes = RequestBytes + (request.Leases.Length * LeaseBytes);
+        if (!memory.TryReserve(bytes))
+        {
+            return Reject(
+                DoozerErrorCode.Unavailable, $"no lease was renewed: too many requests wait on node {host.Self}; retry later");
+        }
+
+        try
+        {
+            return await ForwardAsync(request).ConfigureAwait(false);
+        }
+        finally
+        {
+            memory.Release(bytes);
+        }
+    }
+
+    private async Task<LeaseReply> ForwardAsync(LeaseRequest request)
+    {
         var started = services.Time.GetTimestamp();
         while (host.Failure is null && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
         {
@@ -45,15 +68,28 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
     private async Task<int[]?> TrySendAsync(LeaseRequest request)
     {
         var leader = host.Leader;
+        var peer = leader.Node == host.Self ? null : services.Peers.Find(host.Store, leader.Node);
+        if (peer is not null && _silent.Contains(leader.Node))
+        {
+            await _silent.ProbeAsync(leader.Node, peer).WaitAsync(leader.Changed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return null;
+        }
+
         try
         {
             var call = leader.Node == host.Self
                 ? host.RequestLeasesAsync(request)
-                : services.Peers.Find(host.Store, leader.Node)?.RequestLeasesAsync(services.Envelope, request);
+                : peer?.RequestLeasesAsync(services.Envelope, request);
             return call is null ? null : await call.WaitAsync(CallTimeout, services.Time, leader.Changed).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
+            if (peer is not null && exception is TimeoutException)
+            {
+                _silent.Add(leader.Node);
+            }
+
             StoreLogMessages.MessageLost(services.Logger, host.Store, leader.Node, exception.Message);
             return null;
         }

@@ -12,6 +12,8 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
 internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IInternalStoreNode
 {
+    // A waiting read with its timer and its caller's request.
+    private const int FutureReadBytes = 2048;
     private readonly WriteForwarder _forwarder = new(host, services);
     private readonly LeaseForwarder _leases = new(host, services);
     private readonly WatchReader _watches = new(host, services.Time);
@@ -35,6 +37,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     public NodeStatus Status => _status.Read();
 
     public WatchStreams Streams => host.WatchStreams;
+
+    public MemoryAccount WatchMemory => services.Memory.Watches;
 
     private StateMachine Machine => host.RequiredMachine;
 
@@ -63,7 +67,11 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         }
     }
 
-    public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken)
+    public Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken) =>
+        WriteAsync(token: null, request, cancellationToken);
+
+    /// <summary>Submits a write within an access token's part of the pending writes' share.</summary>
+    public async Task<WriteReply> WriteAsync(string? token, WriteRequest request, CancellationToken cancellationToken)
     {
         if (host.Failure is not null)
         {
@@ -99,7 +107,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         var started = services.Time.GetTimestamp();
         var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
         var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
-        var reply = await _forwarder.WriteAsync(command, request.Id, cancellationToken).ConfigureAwait(false);
+        var owner = MemoryOwner.Of(token, request.Transaction);
+        var reply = await _forwarder.WriteAsync(command, request.Id, cancellationToken, owner).ConfigureAwait(false);
         services.Metrics.RecordWrite(services.Time.GetElapsedTime(started), reply.Error);
         audit.RecordWrite(request, reply);
         return request.Read is { Length: > 0 } && reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
@@ -111,7 +120,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     {
         var limits = HasJoined ? TokenUsage.LimitsOf(Current, token) : TokenLimits.None;
         return limits == TokenLimits.None
-            ? WriteAsync(request, CancellationToken.None)
+            ? WriteAsync(token, request, CancellationToken.None)
             : _limiters.GetOrAdd(token, CreateLimiter).WriteAsync(request, limits);
     }
 
@@ -122,9 +131,12 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     internal Task<WriteReply> WriteAsNodeAsync(
         string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken) =>
         _forwarder.WriteAsync(
-            CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), id: null, cancellationToken);
+            CommandCodec.Encode(new Command(null, WriteKind.Set, path, value, expected)), id: null, cancellationToken,
+            new(Token: null, IsCoordination: true));
 
-    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _leases.SendAsync(request);
+    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => RequestLeasesAsync(token: null, request);
+
+    public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) => _leases.SendAsync(token, request);
 
     public async ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes)
     {
@@ -135,15 +147,18 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
                 && bytes <= await _leaderLimit.GetAsync(leader, () => QueryLimitAsync(leader)).ConfigureAwait(false));
     }
 
-    public async Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken)
+    public Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        WatchAsync(default, request, cancellationToken);
+
+    public async Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var reply = await _watches.ReadAsync(request, cancellationToken);
+        var reply = await _watches.ReadAsync(owner, request, cancellationToken);
         services.Metrics.RecordWatchEvents(reply.Events.Length);
         return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
     private TokenLimiter CreateLimiter(string token) =>
-        new(token, this, services.Memory.CreateTokenAccount(), services.Metrics, services.Time, services.Options.RequestTimeout);
+        new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 
     private async Task<long> QueryLimitAsync(LeaderView leader)
     {
@@ -172,7 +187,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             case ReadConsistency.Local:
                 return Current;
             case ReadConsistency.AtLeast:
-                await WaitForAsync(read.Revision, cancellationToken);
+                await WaitToReadAsync(read.Revision, cancellationToken);
                 return Current;
             case ReadConsistency.At:
                 return await ReadAtAsync(scope, read.Revision, cancellationToken);
@@ -187,7 +202,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     {
         // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
-        await WaitForAsync(at, cancellationToken);
+        await WaitToReadAsync(at, cancellationToken);
         if (Machine.History.TryGetView(at, out var view))
         {
             return view;
@@ -198,6 +213,29 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             ? await _versions.ReadAsync(versions, scope, at, cancellationToken)
             : throw new DoozerTooLateException(
                 $"revision {at} is no longer in the history, which starts at revision {Machine.History.Oldest}");
+    }
+
+    private async Task WaitToReadAsync(Revision revision, CancellationToken cancellationToken)
+    {
+        if (Current.Revision >= revision)
+        {
+            return;
+        }
+
+        if (!services.Memory.FutureReads.TryReserve(FutureReadBytes))
+        {
+            throw new DoozerUnavailableException(
+                $"cannot read revision {revision}: node {Self} has not reached it, and too many reads are waiting; retry later");
+        }
+
+        try
+        {
+            await WaitForAsync(revision, cancellationToken);
+        }
+        finally
+        {
+            services.Memory.FutureReads.Release(FutureReadBytes);
+        }
     }
 
     /// <summary>Waits until this node has applied a revision.</summary>

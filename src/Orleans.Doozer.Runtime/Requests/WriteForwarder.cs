@@ -17,6 +17,9 @@ internal sealed class WriteForwarder
 
     // The objects of a pending write and of its caller, apart from the value, which both the request and the command hold.
     private const int WriteOverheadBytes = 1024;
+
+    // Coordination may exceed the limits that data has reached by this factor.
+    private const double CoordinationAllowance = 1.25;
     private const long JoinGraceMs = 2_000;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
@@ -25,14 +28,13 @@ internal sealed class WriteForwarder
     private readonly StoreHostServices _services;
     private readonly RequestBatcher<PendingWrite> _batcher;
     private readonly SilentLeaders _silent;
-    private readonly Action<int> _release;
     private readonly long _started;
     private long _pendingBytes;
     private int _pending;
 
     public WriteForwarder(StoreHost host, StoreHostServices services)
     {
-        (_host, _services, _release) = (host, services, Release);
+        (_host, _services) = (host, services);
         _batcher = new(
             CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
             isLocal: () => host.Leader.Node == host.Self);
@@ -45,45 +47,46 @@ internal sealed class WriteForwarder
     /// <summary>
     /// Submits an encoded write, or rejects it if too many are pending. <paramref name="id"/> is its request ID.
     /// </summary>
-    public Task<WriteReply> WriteAsync(byte[] command, RequestId? id, CancellationToken cancellationToken)
+    public Task<WriteReply> WriteAsync(
+        byte[] command, RequestId? id, CancellationToken cancellationToken, MemoryOwner owner = default)
     {
         var options = _services.Options;
-        var memory = _services.Memory.PendingWrites;
+        var memory = _services.Memory.PendingWrites.For(owner);
         if (!memory.TryReserve(MemoryOf(command.Length)))
         {
-            return Task.FromResult(new WriteReply(
-                DoozerErrorCode.LimitExceeded,
-                $"node {_host.Self} is overloaded: the waiting writes fill their {memory.Limit} bytes of its memory; "
-                + "retry later, or give the node more memory",
-                default,
-                0));
+            return RejectAsync(
+                $"the waiting writes fill their {memory.Limit} bytes of its memory; retry later, or give the node more memory");
         }
 
         var pending = Interlocked.Increment(ref _pending);
         var bytes = Interlocked.Add(ref _pendingBytes, command.Length);
-        if (pending > options.MaxPendingRequests || bytes > options.MaxPendingBytes)
+        var allowance = owner.IsCoordination ? CoordinationAllowance : 1;
+        if (pending > options.MaxPendingRequests * allowance || bytes > options.MaxPendingBytes * allowance)
         {
-            Release(command.Length);
-            return Task.FromResult(new WriteReply(
-                DoozerErrorCode.LimitExceeded,
-                $"node {_host.Self} is overloaded: {pending} writes with {bytes} bytes are waiting; it allows "
-                + $"{options.MaxPendingRequests} (MaxPendingRequests) "
-                + $"with {options.MaxPendingBytes} bytes (MaxPendingBytes); retry later",
-                default,
-                0));
+            Release(memory, command.Length);
+            return RejectAsync(
+                $"{pending} writes with {bytes} bytes are waiting; it allows {options.MaxPendingRequests} (MaxPendingRequests) "
+                + $"with {options.MaxPendingBytes} bytes (MaxPendingBytes); retry later");
         }
 
         // A write counts as pending until it completes, even if its caller cancels, so that abandoned writes are bounded too.
-        var write = new PendingWrite(command, NowMs + (long)options.RequestTimeout.TotalMilliseconds, _release) { Id = id };
+        var deadlineMs = NowMs + (long)options.RequestTimeout.TotalMilliseconds;
+        var write = new PendingWrite(command, deadlineMs, length => Release(memory, length)) { Id = id };
         _batcher.Add(write);
         return write.Task.WaitAsync(cancellationToken);
     }
 
     private static long MemoryOf(int commandBytes) => WriteOverheadBytes + (2L * commandBytes);
 
-    private void Release(int bytes)
+    private Task<WriteReply> RejectAsync(string cause) => Task.FromResult(
+        new WriteReply(DoozerErrorCode.LimitExceeded, $"node {_host.Self} is overloaded: {cause}", default, 0)
+        {
+            RetryAfterMs = (int)OverloadDelay.TotalMilliseconds,
+        });
+
+    private void Release(MemoryAccount memory, int bytes)
     {
-        _services.Memory.PendingWrites.Release(MemoryOf(bytes));
+        memory.Release(MemoryOf(bytes));
         Interlocked.Decrement(ref _pending);
         Interlocked.Add(ref _pendingBytes, -bytes);
     }

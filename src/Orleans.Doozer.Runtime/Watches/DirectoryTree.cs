@@ -1,3 +1,4 @@
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Replication;
 
@@ -47,13 +48,17 @@ internal sealed partial class DirectoryTree : IDisposable
 
     public StoreHostServices Services { get; }
 
-    /// <summary>Gets the number of subscriptions.</summary>
+    /// <summary>Gets the number of the clients' subscriptions.</summary>
     public int Count { get; private set; }
 
     /// <summary>Returns the error message for a watch that exceeds the watches' share of memory.</summary>
-    public static string DescribeFullMemory(StoreHostServices services) =>
-        $"the watches of node {services.Self} fill their limit of {services.Memory.Watches.Limit} bytes of its memory; "
-        + "use another node or fewer watches, or give the node more memory";
+    public static string DescribeFullMemory(NodeId node, MemoryAccount watches, string? token)
+    {
+        var problem = token is null
+            ? $"the watches of node {node} fill their limit of {watches.Limit} bytes of its memory"
+            : $"the access token '{token}' has used its part of the {watches.Limit} bytes for watches on node {node}";
+        return $"{problem}; use another node or fewer watches, or give the node more memory";
+    }
 
     /// <summary>Queues newly applied changes for the topmost directories. It runs in the step and waits for no grain.</summary>
     public void RouteAppliedChanges()
@@ -86,7 +91,7 @@ internal sealed partial class DirectoryTree : IDisposable
         var path = observer?.Directory ?? glob.LiteralDirectory;
         lock (_lock)
         {
-            Admit(glob);
+            Admit(subscriber.Owner, glob);
             Resume(subscriber, from);
             var directory = _directories.OpenNearest(path);
             var subscription = new Subscription(subscriber, glob, directory) { Observer = observer };
@@ -113,8 +118,7 @@ internal sealed partial class DirectoryTree : IDisposable
                 return;
             }
 
-            Count--;
-            Services.Memory.Watches.Release(MemoryOf(subscription.Glob));
+            Release(subscriber.Owner, subscription.Glob);
             directory.Toggle(subscription);
             _directories.Touch(directory);
             if (directory.HasStaleIndex)
@@ -205,10 +209,28 @@ internal sealed partial class DirectoryTree : IDisposable
         }
     }
 
-    private static long MemoryOf(Glob glob) => WatchBytes + ((long)glob.Pattern.Length * GlobCharacterBytes);
+    /// <summary>Returns the memory of a watch.</summary>
+    public static long MemoryOf(string glob) => WatchBytes + ((long)glob.Length * GlobCharacterBytes);
 
-    private void Admit(Glob glob)
+    private MemoryAccount AccountOf(WatchOwner owner, Glob glob) =>
+        Services.Memory.Watches.For(MemoryOwner.Of(owner.Token, glob));
+
+    private void Release(WatchOwner owner, Glob glob)
     {
+        if (!owner.IsNode)
+        {
+            Count--;
+            AccountOf(owner, glob).Release(MemoryOf(glob.Pattern));
+        }
+    }
+
+    private void Admit(WatchOwner owner, Glob glob)
+    {
+        if (owner.IsNode)
+        {
+            return;
+        }
+
         if (Count >= Services.Options.MaxWatchers)
         {
             throw new DoozerException(
@@ -217,9 +239,10 @@ internal sealed partial class DirectoryTree : IDisposable
                     + "use another node or fewer watches");
         }
 
-        if (!Services.Memory.Watches.TryReserve(MemoryOf(glob)))
+        if (!AccountOf(owner, glob).TryReserve(MemoryOf(glob.Pattern)))
         {
-            throw new DoozerException(DoozerErrorCode.LimitExceeded, DescribeFullMemory(Services));
+            throw new DoozerException(
+                DoozerErrorCode.LimitExceeded, DescribeFullMemory(Services.Self, Services.Memory.Watches, owner.Token));
         }
 
         Count++;

@@ -31,6 +31,9 @@ internal sealed class Subscriber(Revision next, MemoryAccount memory)
     private WatchedDirectory? _awaited;
     private bool _isClosed;
 
+    /// <summary>Gets or sets whose limits apply. It must not change after the first subscription.</summary>
+    public WatchOwner Owner { get; set; }
+
     /// <summary>Gets the patterns of the subscriptions. The tree's lock guards them.</summary>
     public SortedSet<string> Patterns { get; } = new(StringComparer.Ordinal);
 

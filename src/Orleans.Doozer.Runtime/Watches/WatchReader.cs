@@ -11,7 +11,10 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
 {
     private const int MaxEvents = 1000;
 
-    public async Task<WatchReply> ReadAsync(WatchRequest request, CancellationToken cancellationToken)
+    public Task<WatchReply> ReadAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        ReadAsync(default, request, cancellationToken);
+
+    public async Task<WatchReply> ReadAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
         if (!Glob.TryParse(request.Glob, out var glob))
         {
@@ -28,7 +31,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         try
         {
             return request.MaxWait > TimeSpan.Zero
-                ? await WaitAsync(glob, from, limit, request.MaxWait, cancellationToken)
+                ? await WaitAsync(owner, glob, from, limit, request.MaxWait, cancellationToken)
                 : await ScanAsync(glob, from, host.RequiredMachine.History.Head, limit, null, cancellationToken);
         }
         catch (DoozerException exception)
@@ -38,10 +41,11 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
     }
 
     private async Task<WatchReply> WaitAsync(
-        Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
+        WatchOwner owner, Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         var subscriber = host.Directories.CreateSubscriber(from);
+        subscriber.Owner = owner;
         var subscription = host.Directories.Subscribe(subscriber, glob, from);
         try
         {

@@ -25,7 +25,7 @@ internal sealed class WatchStreams : IDisposable
     }
 
     /// <summary>Applies a change to a stream. The first change opens the stream.</summary>
-    public WatchStreamChanged Change(WatchStreamChange change)
+    public WatchStreamChanged Change(WatchStreamChange change, string? token = null)
     {
         if (_host.Machine is null)
         {
@@ -54,16 +54,18 @@ internal sealed class WatchStreams : IDisposable
                     $"node {_host.Self} has {_streams.Count} watch streams, its limit (MaxWatchers)");
             }
 
-            if (!_services.Memory.Watches.TryReserve(StreamBytes))
+            if (!AccountOf(token).TryReserve(StreamBytes))
             {
-                return Reject(DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(_services));
+                return Reject(
+                    DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(_host.Self, _services.Memory.Watches, token));
             }
 
             var created = new WatchStream(_host, _services.Time);
+            created.Subscriber.Owner = new(token);
             stream = _streams.GetOrAdd(change.Stream, created);
             if (stream != created)
             {
-                _services.Memory.Watches.Release(StreamBytes);
+                AccountOf(token).Release(StreamBytes);
             }
         }
 
@@ -108,6 +110,9 @@ internal sealed class WatchStreams : IDisposable
         }
     }
 
+    /// <summary>Takes back changes that were read but not sent. The stream reads them again from the history.</summary>
+    public void Rewind(Guid id, Revision from) => _streams.GetValueOrDefault(id)?.Subscriber.Rewind(from);
+
     /// <summary>Closes the streams that have had no request for longer than <paramref name="idleTimeout"/>.</summary>
     public void Remove(TimeSpan idleTimeout)
     {
@@ -128,9 +133,12 @@ internal sealed class WatchStreams : IDisposable
         if (_streams.TryRemove(id, out var stream))
         {
             stream.Close();
-            _services.Memory.Watches.Release(StreamBytes);
+            AccountOf(stream.Subscriber.Owner.Token).Release(StreamBytes);
         }
     }
+
+    // A client needs its stream to wait for a lock.
+    private MemoryAccount AccountOf(string? token) => _services.Memory.Watches.For(new(token, IsCoordination: true));
 
     private WatchStreamChanged Reject(DoozerErrorCode error, string detail) =>
         new(HistoryRange.StatusOf(_host.Machine, error, detail), []);

@@ -83,7 +83,7 @@ internal sealed class ClientListener(NodeSettings settings, Action<ILoggingBuild
 
         // The gateway never blocks, and waking another thread would cost more than handling the request.
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true)
-            .UseFileDescriptorLimit(MaxConnections);
+            .UseBoundedBuffers().UseFileDescriptorLimit(MaxConnections);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(address, listen =>
         {
             ConnectionLimit.Use(listen, MaxConnections);

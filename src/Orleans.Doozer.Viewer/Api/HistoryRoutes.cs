@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
 
@@ -22,8 +23,10 @@ internal sealed class HistoryRoutes(
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync).WithMetadata(AccessRequirement.ReadFiles);
-        routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/history", ApiRouting.ReadMethods, HistoryAsync)
+            .WithMetadata(AccessRequirement.ReadFiles, new ResponseMemory(BytesMax));
+        routes.MapMethods("/api/events", ApiRouting.ReadMethods, EventsAsync)
+            .WithMetadata(AccessRequirement.ReadFiles, ResponseMemory.ReservedByRoute);
         routes.MapMethods("/api/changes", ApiRouting.ReadMethods, ChangesAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/log", ApiRouting.ReadMethods, LogAsync).WithMetadata(AccessRequirement.ReadFiles);
     }
@@ -128,7 +131,8 @@ internal sealed class HistoryRoutes(
         var oldest = serving.Store.Status.OldestRevision;
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
-        var reply = await WaitAsync(serving, pattern.Pattern, first, timeout, count, context.RequestAborted);
+        var owner = new WatchOwner(TokenAuthorization.CallerOf(context).Token?.Token);
+        var reply = await WaitAsync(serving, owner, pattern.Pattern, first, timeout, count, context.RequestAborted);
         if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token } caller)
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
@@ -138,6 +142,8 @@ internal sealed class HistoryRoutes(
             limitedTo = context.RequireSearch(pattern);
         }
 
+        var memory = reply.Events.Sum(static change => ValuePreview.MemoryOf(change.Value.Length, ValuePreview.EventBytes));
+        await TransferLimiter.ReserveAsync(context, new(memory));
         var budget = BytesMax;
         var events = reply.Events
             .Where(change => limitedTo.Shows(change.Path))
@@ -150,14 +156,16 @@ internal sealed class HistoryRoutes(
 
     /// <summary>Long-polls for the next changes. It returns as soon as there is one, or when the timeout expires.</summary>
     private async Task<WatchReply> WaitAsync(
-        ServingNode serving, string glob, Revision from, TimeSpan timeout, int limit, CancellationToken cancellationToken)
+        ServingNode serving, WatchOwner owner, string glob, Revision from, TimeSpan timeout, int limit,
+        CancellationToken cancellationToken)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, serving.Stopped);
         var started = time.GetTimestamp();
         while (true)
         {
             var left = timeout - time.GetElapsedTime(started);
-            var reply = await ReadAsync(serving, glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit, linked.Token);
+            var request = new WatchRequest(glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit);
+            var reply = await ReadAsync(serving, owner, request, linked.Token);
             if (reply.Events.Length > 0 || left <= TimeSpan.Zero)
             {
                 return reply;
@@ -168,9 +176,9 @@ internal sealed class HistoryRoutes(
     }
 
     private static async Task<WatchReply> ReadAsync(
-        ServingNode serving, string glob, Revision from, TimeSpan wait, int limit, CancellationToken cancellationToken)
+        ServingNode serving, WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var reply = await serving.Store.WatchAsync(new WatchRequest(glob, from, wait, limit), cancellationToken);
+        var reply = await serving.Store.WatchForAsync(owner, request, cancellationToken);
         return reply.Status.Error switch
         {
             DoozerErrorCode.None => reply,

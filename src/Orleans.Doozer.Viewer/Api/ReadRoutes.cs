@@ -19,8 +19,10 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     {
         routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(AccessRequirement.ReadFiles);
-        routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync).WithMetadata(AccessRequirement.ReadFiles);
-        routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync)
+            .WithMetadata(AccessRequirement.ReadFiles, ResponseMemory.ReservedByRoute);
+        routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync)
+            .WithMetadata(AccessRequirement.ReadFiles, ResponseMemory.ReservedByRoute);
     }
 
     private async Task<IResult> ListAsync(
@@ -89,12 +91,14 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private async Task<IResult> GetAsync(HttpContext context, string? path, long? revision)
     {
         var (file, at) = await ReadFileAsync(context, path, revision);
+        await TransferLimiter.ReserveAsync(context, new(ValuePreview.MemoryOf(file.Value.Length, ValuePreview.FileBytes)));
         return TypedResults.Json(StoreReader.Describe(file, at), ViewerJson.Shapes.FileInfoReply);
     }
 
     private async Task<IResult> GetRawAsync(HttpContext context, string? path, long? revision)
     {
         var (file, _) = await ReadFileAsync(context, path, revision);
+        await TransferLimiter.ReserveAsync(context, new(0, file.Value));
         context.Response.Headers.ContentSecurityPolicy = "sandbox; default-src 'none'";
         context.Response.Headers["Doozer-Revision"] = $"{file.Revision}";
         return Results.Bytes(

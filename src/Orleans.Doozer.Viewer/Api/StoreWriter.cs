@@ -35,6 +35,11 @@ internal static class StoreWriter
         }
 
         var reply = await token.SubmitAsync(request, serving.Store);
+        if (reply.RetryAfterMs > 0)
+        {
+            context.Response.Headers.RetryAfter = $"{(reply.RetryAfterMs + 999L) / 1000}";
+        }
+
         return reply.Error switch
         {
             DoozerErrorCode.None => reply.Revision.Value,

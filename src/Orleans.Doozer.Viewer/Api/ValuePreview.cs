@@ -30,6 +30,9 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
             : new(value.Length, Base64, Convert.ToBase64String(shown), truncated);
     }
 
+    /// <summary>Estimates the memory of a preview: its objects, its string, and the buffer in which JSON escapes it.</summary>
+    public static long MemoryOf(int length, int bytes) => 256 + (6L * Math.Min(length, bytes));
+
     /// <summary>Decodes a value that a client sent.</summary>
     /// <exception cref="ViewerException">The encoding is unknown, or the value is not valid in it.</exception>
     public static byte[] Parse(string encoding, string value)

@@ -57,15 +57,16 @@ public sealed class RequestRunnerTests
         RequestRunner runner = null!;
         runner = new(
             new(new SingleNodeStore(), new(), metrics, Guards(), null),
-            (answer, _) =>
+            answer =>
             {
-                answers.Add(answer);
+                answers.Add(answer.Response);
                 if (answers.Count == 1)
                 {
                     // This simulates the fastest possible client. SELF is answered before the call returns.
                     Assert.True(runner.StartAsync(request).AsTask().IsCompletedSuccessfully);
                 }
             },
+            new(Guards().Transfers.Responses, Assert.Fail),
             metrics,
             NullLogger.Instance,
             "test");

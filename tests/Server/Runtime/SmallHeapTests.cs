@@ -93,6 +93,70 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         Subscription Subscribe() => host.Directories.Subscribe(host.Directories.CreateSubscriber(new(1)), Glob.Parse("/a/*"), new(1));
     }
 
+    [Fact]
+    public async Task Subscribe_OthersFillTheShare_AdmitsAnotherTokenLocksAndRevocation()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = Start(journal);
+
+        Assert.InRange(Fill(new("batch"), "/a/*"), 2_300, 2_500);
+        Assert.InRange(Fill(default, "/a/*"), 500, 700);
+
+        Assert.InRange(Fill(new("shop"), "/a/*"), 80, 100);
+        Assert.InRange(Fill(new("batch"), "/lock/a/*"), 80, 100);
+        Assert.Equal(4_000, Fill(WatchOwner.Node, "/ctl/access/shop"));
+
+        int Fill(WatchOwner owner, string glob) => Enumerable.Range(0, 4_000).TakeWhile(_ =>
+        {
+            var subscriber = host.Directories.CreateSubscriber(new(1));
+            subscriber.Owner = owner;
+            return Record.Exception(() => host.Directories.Subscribe(subscriber, Glob.Parse(glob), new(1))) is null;
+        }).Count();
+    }
+
+    [Fact]
+    public async Task Write_DataFillsThePendingWrites_CoordinationIsAdmittedAndDataIsToldToWait()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = Start(journal);
+        var forwarder = new WriteForwarder(host, Services(journal));
+        _memory.PendingWrites.For(new("shop", IsCoordination: false)).Add(_memory.PendingWrites.Limit);
+
+        Assert.False(forwarder.WriteAsync(new byte[100], null, default, new("shop", IsCoordination: true)).IsCompleted);
+        Assert.True(
+            (await forwarder.WriteAsync(new byte[100], null, default, new("shop", IsCoordination: false))).RetryAfterMs > 0);
+    }
+
+    [Fact]
+    public async Task Read_FutureReadsFillTheirShare_IsRejectedUntilTheyEnd()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = Start(journal);
+        var node = new StoreNode(host, Services(journal), new(NullLoggerFactory.Instance));
+        using var stop = new CancellationTokenSource();
+        var reads = Enumerable.Range(0, 384).Select(_ => node.ReadAsync(DoozerRead.At(new(9)), stop.Token)).ToList();
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => node.ReadAsync(DoozerRead.At(new(9)), stop.Token));
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(reads));
+        Assert.Equal(0, _memory.FutureReads.Used);
+    }
+
+    [Fact]
+    public async Task Leases_LeaderIsSilent_AreBoundedForEachTokenAndReplacedByAProbe()
+    {
+        await using var journal = new MemoryJournal();
+        await using var host = await FollowAsync(journal);
+        var forwarder = new LeaseForwarder(host, Services(journal));
+        var request = new LeaseRequest(new LeaseId[StoreBatches.MaxLeases], Prolong: true);
+
+        Assert.Equal(7, Enumerable.Range(0, 20).Count(_ => !forwarder.SendAsync("batch", request).IsCompleted));
+        Assert.False(forwarder.SendAsync("shop", new([LeaseId.Create()], Prolong: true)).IsCompleted);
+
+        Assert.Equal(0, NextProposal().Commands);
+    }
+
 #if !DEBUG // A debug build keeps every local variable alive.
     [Fact]
     public async Task Unload_WhileWatchesWait_FreesTheState()
@@ -150,7 +214,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
 
     Task<Message> IPeer.SendAsync(Envelope envelope, Message request) => throw new NotSupportedException();
 
-    Task<int[]?> IPeer.RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+    Task<int[]?> IPeer.RequestLeasesAsync(Envelope envelope, LeaseRequest request) => new TaskCompletionSource<int[]?>().Task;
 
     Task<ProposeReply> IPeer.ProposeAsync(Envelope envelope, ProposeRequest request)
     {

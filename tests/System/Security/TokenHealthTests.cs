@@ -86,6 +86,45 @@ public sealed class TokenHealthTests(PrivateNode shared)
         Assert.Matches($"\n{_name} +0B +none +none\n", await AsOperatorAsync("access", "usage"));
     }
 
+    [Fact]
+    public async Task Coordination_DataHasUsedUpTheRateAndTheQuota_LocksAndJobsWork()
+    {
+        var token = await AddTokenAsync("--rate", "1");
+        await using var client = DoozerClient.Connect(shared.Node.Uri, new() { Identity = new() { Token = token } });
+        await FullTransaction(client, valueBytes: 4000).CommitAsync();
+        await AsOperatorAsync("access", "limit", _name, "--quota", "10KiB");
+
+        await (await client.AcquireLockAsync(_name)).DisposeAsync();
+
+        Assert.Empty(await client.WalkAsync($"/lock/{_name}/**").ToListAsync());
+        await AsOperatorAsync("access", "limit", _name, "--rate", "none");
+        var lease = await client.TakeLeaseAsync(TestTimes.Hang);
+        await client.Transaction().Set(JobFiles.ClaimOf(_name), "", lease.Id).CommitAsync();
+        await Assert.ThrowsAsync<DoozerException>(() => client.CreateAsync(JobFiles.StateOf(_name), new byte[20_000]));
+        await client.Transaction().Set(JobFiles.StateOf(_name), new byte[20_000]).Delete(JobFiles.ClaimOf(_name)).CommitAsync();
+        await client.DeleteAsync(JobFiles.StateOf(_name), Revision.Clobber);
+        await Assert.ThrowsAsync<DoozerException>(() => client.CreateAsync($"/keys/{_name}/more", ""));
+    }
+
+    [Fact]
+    public async Task Rate_DelayIsTooLongForTheNode_TheClientAndTheCliWait()
+    {
+        var token = await AddTokenAsync("--rate", "30");
+        await using var client = DoozerClient.Connect(
+            shared.Node.Uri, new() { Identity = new() { Token = token }, RequestTimeout = TestTimes.Hang });
+        await FullTransaction(client, valueBytes: 1).CommitAsync();
+
+        var put = Programs.RunAsync(
+            Programs.Doozer, ["put", $"/keys/{_name}/cli", "1"], uri: shared.Node.Uri,
+            environment: new Dictionary<string, string> { ["DOOZER_TOKEN"] = token });
+        await client.CreateAsync($"/keys/{_name}/client", "1");
+
+        Assert.Equal(0, (await put).ExitCode);
+    }
+
+    private TransactionBuilder FullTransaction(IDoozer client, int valueBytes) => Enumerable.Range(0, DoozerTransaction.MaxParts)
+        .Aggregate(client.Transaction(), (transaction, i) => transaction.Set($"/keys/{_name}/{i}", new byte[valueBytes]));
+
     private static async Task<HealthReportEntry> CheckAsync(IHost host, string name) =>
         (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(each => each.Name == name)).Entries[name];
 

@@ -75,7 +75,7 @@ internal sealed class TcpChannel(
             .ConfigureAwait(false);
         if (status.Error != DoozerErrorCode.None)
         {
-            return new(status.Error, status.Detail, default, 0);
+            return new(status.Error, status.Detail, default, 0) { RetryAfterMs = response.RetryAfterMs };
         }
 
         var answer = TransactionAnswer.Parser.ParseFrom(response.Value);

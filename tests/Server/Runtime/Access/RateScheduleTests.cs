@@ -30,8 +30,32 @@ public sealed class RateScheduleTests
     {
         Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.Zero, 128, rate: 1));
 
-        Assert.Null(_schedule.TryReserve(TimeSpan.FromSeconds(126), 1, rate: 1));
+        Assert.Null(_schedule.TryReserve(TimeSpan.FromSeconds(124), 1, rate: 1));
         Assert.Equal(TimeSpan.Zero, _schedule.TryReserve(TimeSpan.FromSeconds(127), 1, rate: 1));
+    }
+
+    [Fact]
+    public void TryReserve_LoneWriterOfFullTransactions_IsDelayedToTheRate()
+    {
+        var now = TimeSpan.Zero;
+        for (var i = 0; i < 11; i++)
+        {
+            now += Assert.NotNull(_schedule.TryReserve(now, 128, Rate));
+        }
+
+        Assert.Equal(TimeSpan.FromMilliseconds(11_800), now);
+    }
+
+    [Fact]
+    public void Reserve_DataHasUsedUpTheRate_CoordinationPassesAndDataPaysForIt()
+    {
+        var rate = new TokenRate();
+        rate.Reserve(TimeSpan.Zero, WritePriority.Data, 128, rate: 1);
+
+        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WritePriority.Acquisition, 10, rate: 1));
+        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WritePriority.Completion, 2, rate: 1));
+        Assert.Equal((false, TimeSpan.FromSeconds(11)), rate.Reserve(TimeSpan.Zero, WritePriority.Acquisition, 1, rate: 1));
+        Assert.Equal((false, TimeSpan.FromSeconds(139)), rate.Reserve(TimeSpan.Zero, WritePriority.Data, 1, rate: 1));
     }
 
     [Fact]

@@ -1,0 +1,65 @@
+using System.Text;
+using Orleans.Doozer;
+
+namespace Doozer.Silo;
+
+/// <summary>
+/// Exits the process when the heap is exhausted. Kestrel, Orleans and async methods catch the exception like any other, so it can
+/// silently end an accept loop or a timer. Logging and an orderly shutdown need memory themselves.
+/// </summary>
+internal static class OutOfMemoryExit
+{
+    private const int ProbeBytes = 16 << 10;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    // The code that failed may know more, such as how much memory the store needs.
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(2);
+
+    /// <summary>Starts a thread that watches the heap until the process exits.</summary>
+    public static void Start(int exitCode)
+    {
+        var message = Encoding.UTF8.GetBytes($"doozerd: {ProcessLimits.OutOfMemoryMessage}{Environment.NewLine}");
+        var error = Console.OpenStandardError();
+
+        // The first write initializes the console, which needs memory.
+        error.Write([]);
+        var limit = ProcessLimits.Memory;
+        var isExhausted = false;
+        AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
+        {
+            // In a mostly empty heap, the cause is one absurd length, which fails only its own request.
+            if (thrown.Exception is OutOfMemoryException && GC.GetTotalMemory(forceFullCollection: false) > limit / 4)
+            {
+                Volatile.Write(ref isExhausted, true);
+            }
+        };
+        new Thread(Watch) { IsBackground = true, Name = "doozer-memory" }.UnsafeStart();
+
+        void Watch()
+        {
+            // The runtime needs memory to raise the event, so the thread also tests the heap itself.
+            while (!Volatile.Read(ref isExhausted) && CanAllocate())
+            {
+                Thread.Sleep(CheckInterval);
+            }
+
+            // An exception here aborts the process, which is an exit too.
+            Thread.Sleep(GracePeriod);
+            error.Write(message);
+            Environment.Exit(exitCode);
+        }
+    }
+
+    private static bool CanAllocate()
+    {
+        try
+        {
+            GC.KeepAlive(new byte[ProbeBytes]);
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
+    }
+}

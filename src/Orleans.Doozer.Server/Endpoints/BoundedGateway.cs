@@ -1,0 +1,93 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Doozer.Runtime.Transfers;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>
+/// Puts a silo's Orleans gateway under the <see cref="TransferBudget"/>. Orleans' sockets buffer without a limit in both
+/// directions, and never return that memory, so the gateway listens with Kestrel's sockets instead.
+/// </summary>
+internal static class BoundedGateway
+{
+    /// <summary>Bounds the gateway of a silo that hosts only the store. It must follow <c>AddDoozer</c>.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        var budget = TransferBudget.Process;
+        var pacer = new ReplyPacer(budget.Responses);
+        services.AddSingleton<IIncomingGrainCallFilter>(pacer);
+        services.PostConfigure<SiloConnectionOptions>(options => options.ConfigureGatewayInboundConnection(
+            connections => connections.Use(next => connection => ServeAsync(connection, next, budget, pacer))));
+
+        // The keys of Orleans' two listeners are internal, so the address tells them apart.
+        var listeners = services.Where(
+            service => service.IsKeyedService && service.ServiceType == typeof(IConnectionListenerFactory));
+        foreach (var listener in listeners.ToList())
+        {
+            services.AddKeyedSingleton<IConnectionListenerFactory>(listener.ServiceKey, (provider, key) =>
+                new ListenerFactory((IConnectionListenerFactory)listener.KeyedImplementationFactory!(provider, key), provider));
+        }
+    }
+
+    private static async Task ServeAsync(
+        ConnectionContext connection, ConnectionDelegate next, TransferBudget budget, ReplyPacer pacer)
+    {
+        var input = new FramedInput(connection.Transport.Input, new(budget.Requests, Disconnect), connection.ConnectionClosed);
+        var output = new SlicedOutput(connection.Transport.Output, new(budget.Responses, Disconnect), budget, pacer);
+        connection.Transport = new DuplexPipe(input, output);
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            input.Release();
+        }
+
+        void Disconnect(string reason) => connection.Abort(new(reason));
+    }
+
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class ListenerFactory(IConnectionListenerFactory orleans, IServiceProvider services)
+        : IConnectionListenerFactory
+    {
+        private const int KeepAliveSeconds = 90;
+        private const int KeepAliveIntervalSeconds = 30;
+
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+        {
+            var endpoints = services.GetRequiredService<IOptions<EndpointOptions>>().Value;
+            if ((endpoint as IPEndPoint)?.Port != (endpoints.GatewayListeningEndpoint?.Port ?? endpoints.GatewayPort))
+            {
+                return orleans.BindAsync(endpoint, cancellationToken);
+            }
+
+            var options = new SocketTransportOptions
+            {
+                MaxReadBufferSize = TransferBudget.Process.ReadBufferBytes,
+                MaxWriteBufferSize = TransferBudget.Process.WriteBufferBytes,
+                CreateBoundListenSocket = CreateSocket,
+            };
+            return new SocketTransportFactory(Options.Create(options), services.GetRequiredService<ILoggerFactory>())
+                .BindAsync(endpoint, cancellationToken);
+        }
+
+        // Accepted sockets inherit the keepalive, which Orleans' listener enables too.
+        private static Socket CreateSocket(EndPoint endpoint)
+        {
+            var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+            return socket;
+        }
+    }
+}
