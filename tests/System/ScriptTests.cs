@@ -33,6 +33,10 @@ public sealed class ScriptTests
             Programs.Doozerd, TimeSpan.FromSeconds(8), Pressure.RecommendedHeapMiB, seed: 1, CancellationToken.None));
     }
 
+    [Fact]
+    public Task Crowd_ReadsMoreThanTheHeapAtOnce_AllAreServed() =>
+        RequireSuccessAsync(() => Crowd.RunAsync(doozerd: null, clients: 150, ["tcp", "http"], CancellationToken.None));
+
     [SkippableFact]
     public async Task Features_NativeNodesAreKilledWipedAndStopped_KeepWorking()
     {

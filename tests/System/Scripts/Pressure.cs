@@ -189,7 +189,10 @@ internal sealed class Pressure(ScriptRun run, DoozerdCluster cluster, NetworkLab
         }
     }
 
-    private void RequireRunning(int node)
+    private void RequireRunning(int node) => RequireRunning(cluster, node);
+
+    /// <summary>Fails if a node has exited or has run out of memory.</summary>
+    public static void RequireRunning(DoozerdCluster cluster, int node)
     {
         var log = cluster.Nodes[node].Log.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         if (!cluster.Nodes[node].IsRunning)
