@@ -73,6 +73,9 @@ internal sealed class WireConnection : IDisposable
     /// </summary>
     internal bool WasUnresponsive { get; private set; }
 
+    /// <summary>Gets or sets whether the keepalive tolerates silence, because the caller has a timeout of its own.</summary>
+    internal bool IsPatient { get; set; }
+
     internal bool IsOpen
     {
         get
@@ -89,16 +92,19 @@ internal sealed class WireConnection : IDisposable
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <param name="identity">The credentials, or null if the cluster needs none.</param>
     /// <param name="time">The clock for <see cref="KeepAlive"/>, or null to disable it if each request has a deadline.</param>
+    /// <param name="onAccepted">Called when the host has accepted the connection, before the TLS handshake.</param>
     /// <exception cref="SocketException">The node is unreachable.</exception>
     /// <exception cref="NotAdmittedException">The secrets differ, or only one side has a secret.</exception>
     internal static async Task<WireConnection> OpenAsync(
-        ServerAddress address, CancellationToken cancellationToken, ClusterIdentity? identity = null, TimeProvider? time = null)
+        ServerAddress address, CancellationToken cancellationToken, ClusterIdentity? identity = null, TimeProvider? time = null,
+        Action? onAccepted = null)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             await socket.ConnectToNodeAsync(address.Host, address.Port, cancellationToken).ConfigureAwait(false);
             socket.TryEnableKeepAlive();
+            onAccepted?.Invoke();
             var stream = new NetworkStream(socket, ownsSocket: true);
             var transport = identity is null
                 ? stream
@@ -127,9 +133,11 @@ internal sealed class WireConnection : IDisposable
     /// the keepalive.
     /// </summary>
     internal static async Task<WireConnection> OpenAsync(
-        DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time = null)
+        DoozerUri uri, ServerAddress address, CancellationToken cancellationToken, TimeProvider? time = null,
+        Action? onAccepted = null)
     {
-        WireConnection connection = await OpenAsync(address, cancellationToken, uri.Identity, time).ConfigureAwait(false);
+        WireConnection connection = await OpenAsync(address, cancellationToken, uri.Identity, time, onAccepted)
+            .ConfigureAwait(false);
         try
         {
             await SessionSetup.RunAsync(connection, uri, cancellationToken).ConfigureAwait(false);
@@ -236,7 +244,7 @@ internal sealed class WireConnection : IDisposable
         lock (gate)
         {
             // A node with too many pending requests stops reading, so it cannot answer a ping. That counts as activity.
-            extraActivity += pending.Count < RequestsMax ? 0 : 1;
+            extraActivity += pending.Count < RequestsMax && !IsPatient ? 0 : 1;
             isMonitoring = pending.Count > 0;
             return (isMonitoring, pendingBytes > LargeBytes, reader.BytesReceived + extraActivity);
         }

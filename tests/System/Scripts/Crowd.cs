@@ -65,6 +65,7 @@ internal sealed class Crowd(ScriptRun run, SmallCluster cluster, int webPort, in
                 await all[^1].RevisionAsync(cancellationToken: run.Stop);
             }
 
+            run.Print($"{clients} {transport} clients are connected");
             await MeasureAsync(
                 $"{transport} reads", clients, async i => Verify((await all[i].GetAsync(Path, default, run.Stop))!.Value));
             await MeasureAsync(

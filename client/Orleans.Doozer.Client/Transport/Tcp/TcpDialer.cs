@@ -7,7 +7,15 @@ namespace Orleans.Doozer;
 internal sealed class TcpDialer(
     DoozerUri uri, Func<WireConnection, CancellationToken, Task<TcpChannel>> handshake, TimeProvider time)
 {
+    private const int MaxDoublings = 4;
     private readonly ConcurrentDictionary<string, int> _disconnects = [];
+    private readonly ConcurrentDictionary<string, int> _slowHandshakes = [];
+
+    /// <summary>
+    /// Gets whether a handshake that times out doubles the next one's timeout. Otherwise, many clients that reconnect together
+    /// can keep a node so busy with handshakes that none completes in time.
+    /// </summary>
+    public bool AdaptsTimeout { get; init; }
 
     public async Task<(INodeChannel? Link, DialFailure? Failure)> DialAsync(ConnectionAction.Dial dial, CancellationToken stop)
     {
@@ -19,18 +27,28 @@ internal sealed class TcpDialer(
 
         using var timer = new CancellationTokenSource(ConnectFailure.ConnectTimeout, time);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop, timer.Token);
+        var doublings = _slowHandshakes.GetValueOrDefault(name);
+        var isAccepted = false;
         WireConnection? wire = null;
         try
         {
-            wire = await WireConnection.OpenAsync(uri, address, timeout.Token, time).ConfigureAwait(false);
+            wire = await WireConnection.OpenAsync(uri, address, timeout.Token, time, OnAccepted).ConfigureAwait(false);
             using var closing = stop.Register(wire.Dispose);
+            wire.IsPatient = doublings > 0;
             var channel = await handshake(wire, timeout.Token).ConfigureAwait(false);
+            wire.IsPatient = false;
+            _slowHandshakes[name] = 0;
             _disconnects[name] = 0;
             return (channel, null);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             wire?.Dispose();
+            if (AdaptsTimeout && isAccepted && (timer.IsCancellationRequested || wire is { WasUnresponsive: true }))
+            {
+                _slowHandshakes[name] = Math.Min(doublings + 1, MaxDoublings);
+            }
+
             if (wire is { WasUnresponsive: true } || stop.IsCancellationRequested)
             {
                 return (null, new(FailureKind.Unreachable, "unresponsive", exception));
@@ -41,6 +59,16 @@ internal sealed class TcpDialer(
             _disconnects[name] = isDisconnect ? _disconnects.GetValueOrDefault(name) + 1 : 0;
             var (kind, reason) = Classify(exception, _disconnects[name]);
             return (null, new(kind, reason, exception));
+        }
+
+        // An unreachable host keeps the short timeout, so that the client notices its return quickly.
+        void OnAccepted()
+        {
+            isAccepted = true;
+            if (doublings > 0)
+            {
+                timer.CancelAfter(ConnectFailure.ConnectTimeout * (1 << doublings));
+            }
         }
     }
 

@@ -106,7 +106,10 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
     }
 
     private static Dialer<INodeChannel> CreateDialer(DoozerUri uri, string store, TimeProvider time) =>
-        new TcpDialer(uri, (wire, token) => TcpChannel.OpenAsync(wire, uri with { Store = store }, time, token), time).DialAsync;
+        new TcpDialer(uri, (wire, token) => TcpChannel.OpenAsync(wire, uri with { Store = store }, time, token), time)
+        {
+            AdaptsTimeout = true,
+        }.DialAsync;
 
     /// <summary>Spreads the channel indexes over the connections, and skips a suspected node if another is open.</summary>
     private INodeChannel? Pick(int index)
