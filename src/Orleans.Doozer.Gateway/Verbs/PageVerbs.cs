@@ -43,7 +43,7 @@ internal static class PageVerbs
             request.MarkWaiting(1);
         }
 
-        if (call.Kind is ReadKind.Names or ReadKind.Files or ReadKind.RevisionAtTime)
+        if (call is { Kind: ReadKind.Names, Limit: not 1 } or { Kind: ReadKind.Files or ReadKind.RevisionAtTime })
         {
             // A page may be slow, and the caller is the reading loop, which must continue with other requests.
             await Task.Yield();
@@ -68,7 +68,8 @@ internal static class PageVerbs
                 return Answer(request, stat.Status, metadata.With(stat.Stat.Time, stat.Stat.Author));
             case ReadKind.Names:
                 var waitMs = call.WaitMs > 0 && request.TryMarkWaiting(1) ? call.WaitMs : 0;
-                var names = await session.Reads.ListAsync(path with { WaitMs = waitMs }, session.Aborted);
+                var names = await session.Reads.ListAsync(
+                    new(session.Principal.Token), path with { WaitMs = waitMs }, session.Aborted);
                 return Answer(request, names.Status, new() { Names = { names.Names }, More = names.More });
             case ReadKind.Files:
                 var walk = new WalkRequest(call.Path, read, path.After, call.Limit);

@@ -95,8 +95,8 @@ internal static class WatchStreamVerbs
                 return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
 
-            // The request keeps its slot, because no watch accounts for it. A client needs only one at a time.
-            await Task.Yield();
+            // The request keeps its slot, because no watch accounts for it. A client needs only one at a time. It starts
+            // on the reading loop, which a scan of the history leaves after one time slice.
             var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
             if (next.Events is [{ Revision: var first }, ..])
             {

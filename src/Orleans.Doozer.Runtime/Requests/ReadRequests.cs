@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -34,7 +35,11 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         return new StatReply(status, view?.Stat(request.Path) ?? default);
     }
 
-    public async Task<ListReply> ListAsync(PathRequest request, CancellationToken cancellationToken)
+    public Task<ListReply> ListAsync(PathRequest request, CancellationToken cancellationToken) =>
+        ListAsync(owner: default, request, cancellationToken);
+
+    /// <summary>Lists a directory. If the request waits, its watch is charged to the owner.</summary>
+    public async Task<ListReply> ListAsync(WatchOwner owner, PathRequest request, CancellationToken cancellationToken)
     {
         var (status, view) = await ReadAsync(request.Read, request.Path, cancellationToken).ConfigureAwait(false);
         if (view is null)
@@ -47,7 +52,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         {
             var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
             return request.WaitMs > 0 && request.Read.Consistency == ReadConsistency.AtLeast
-                ? await WaitForFewerAsync(request with { Limit = limit }, before, cancellationToken).ConfigureAwait(false)
+                ? await WaitForFewerAsync(owner, request with { Limit = limit }, before, cancellationToken).ConfigureAwait(false)
                 : before;
         }
 
@@ -121,7 +126,8 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
     }
 
     /// <summary>Repeats a full list of preceding names after each change to them, until it is shorter or the wait ends.</summary>
-    private async Task<ListReply> WaitForFewerAsync(PathRequest request, ListReply list, CancellationToken cancellationToken)
+    private async Task<ListReply> WaitForFewerAsync(
+        WatchOwner owner, PathRequest request, ListReply list, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         var wait = TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, MaxListWaitMs));
@@ -129,7 +135,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         {
             var glob = DoozerPath.Combine(request.Path, request.Limit == 1 ? list.Names[0] : "*");
             var watch = new WatchRequest(glob, list.Status.Revision.Next, remaining, 1);
-            var changed = await node.WatchAsync(watch, cancellationToken).ConfigureAwait(false);
+            var changed = await node.WatchForAsync(owner, watch, cancellationToken).ConfigureAwait(false);
             list = await ListAsync(request with { Read = DoozerRead.Local }, cancellationToken).ConfigureAwait(false);
             if (changed.Events.Length == 0)
             {
