@@ -71,6 +71,7 @@ internal sealed class StoreBootstrap(
         var silentSince = time.GetTimestamp();
         var lastHeartbeat = DateTime.MinValue;
         var isNewcomer = false;
+        StoreRow? surveyed = null;
         for (; ; await Task.Delay(RetryDelay, time, cancellationToken))
         {
             var rows = await ReadAsync(store, cancellationToken);
@@ -137,6 +138,18 @@ internal sealed class StoreBootstrap(
 
         async Task<StoreSurvey> SurveyAsync(MembershipTableData rows, StoreRow? found)
         {
+            if (found != surveyed)
+            {
+                // Another silo has just created the store, and gets the whole timeout to become active.
+                surveyed = found;
+                silentSince = time.GetTimestamp();
+            }
+
+            if (found is { IsInMemory: true })
+            {
+                await RefreshPeersAsync(store, rows, cancellationToken);
+            }
+
             var answers = await QueryPeersAsync(store);
             var silent = answers.Keys.Where(node => answers[node] == Answer.Silent).ToList();
             var heartbeat = LastHeartbeat(rows, silent);
@@ -248,6 +261,20 @@ internal sealed class StoreBootstrap(
             // The insert may have succeeded anyway, which the next read shows.
             StoreLogMessages.NotEntered(logger, store, exception.Message);
             return false;
+        }
+    }
+
+    // This silo is not in the table yet, so it gets no gossip. It would miss a silo that became active after its own start, and
+    // replace that silo's store.
+    private async Task RefreshPeersAsync(string store, MembershipTableData rows, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await locator.RefreshAsync(rows.Version, cancellationToken);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            StoreLogMessages.TableSilent(logger, store, exception.Message);
         }
     }
 

@@ -54,6 +54,10 @@ public sealed class NodeLocator(
         return [.. nodes];
     }
 
+    /// <summary>Updates this silo's view of the membership to at least a version of the table.</summary>
+    internal ValueTask RefreshAsync(TableVersion version, CancellationToken cancellationToken) =>
+        membership.Refresh(new(version.Version), cancellationToken);
+
     /// <summary>Returns this silo, or another active one while this one is starting or stopping.</summary>
     private SiloAddress? FindNearest()
     {
