@@ -20,6 +20,7 @@ root.Subcommands.Add(GrowthCommand.Create());
 root.Subcommands.Add(QuotaCommand.Create());
 root.Subcommands.Add(ProvidersCommand.Create());
 root.Subcommands.Add(MicroCommand.Create());
+root.Subcommands.Add(TestClusterCommand.Create());
 var parsed = root.Parse(args);
 if (parsed.Errors.Count > 0 && args.Length > 0)
 {
