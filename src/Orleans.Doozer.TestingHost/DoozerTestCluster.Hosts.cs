@@ -99,6 +99,8 @@ public sealed partial class DoozerTestCluster
         if (Options.Log is not null)
         {
             services.AddLogging(logging => logging.AddProvider(DefaultStore.LoggerProvider)
+                .AddFilter<TestLog>("Polly", LogLevel.Warning)
+                .AddFilter<TestLog>("Microsoft", LogLevel.Warning)
                 .AddFilter<TestLog>("Orleans", LogLevel.Warning)
                 .AddFilter<TestLog>("Orleans.Doozer", LogLevel.Information));
         }

@@ -30,6 +30,7 @@ internal sealed partial class StoreHosts
         var node = new StoreNode(host, services, _audit);
         _hosts[store] = host;
         _nodes[store] = node;
+        _inspectors[store] = new(host, node, services, _hooks);
         host.Start();
         var agent = new NodeAgent(host, node, services);
         if (snapshot is null)
@@ -42,6 +43,7 @@ internal sealed partial class StoreHosts
         async Task DetachAsync()
         {
             _nodes.TryRemove(store, out _);
+            _inspectors.TryRemove(store, out _);
             _hosts.TryRemove(store, out _);
             await agent.DisposeAsync();
             await host.DisposeAsync();
