@@ -34,7 +34,7 @@ public sealed class EqualityTests
 
     [Fact]
     public void LockTarget_FromAString_IsTheExclusiveLock() =>
-        AssertKeys(LockTarget.FromString("a"), LockTarget.Exclusive("a"), LockTarget.Shared("a"));
+        Assert.True(LockTarget.FromString("a") is { Name: "a", IsShared: false, Places: null });
 
     private static void AssertKeys(object value, object equal, object different)
     {
