@@ -97,7 +97,7 @@ public sealed class TransactionVerbTests
                 call.Otherwise.Add(new TransactionWrite { Path = "/g" });
                 break;
             case "a write of the future":
-                call.Then.Add(Write(5, "/g", ""));
+                call.Then.Add(Write(6, "/g", ""));
                 break;
             case "a short client id":
                 call.Id = new TransactionId { Client = ByteString.CopyFromUtf8("abc") };
