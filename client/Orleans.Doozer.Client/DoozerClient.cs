@@ -78,7 +78,8 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         var retryPolicy = new RetryPolicy(_options, connection, _time);
         _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
         _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy));
-        _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout = new(_time));
+        _releaseTimeout = new(_time) { Limit = _options.LockReleaseTimeout };
+        _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout);
         if (connection.ClientPorts is { } ports)
         {
             _keeper = new(new(ports, _options.Store), () => connection.GetShutdownReason() is not null);

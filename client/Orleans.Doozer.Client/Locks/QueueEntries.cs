@@ -55,7 +55,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         var isGone = appended == Revision.Missing;
         if (appended is { IsFile: true } revision && !lease.Lost.IsCancellationRequested)
         {
-            using var timeout = new CancellationTokenSource(ReleaseTimeout.Duration, time);
+            using var timeout = new CancellationTokenSource(doozer.ReleaseTimeout.Limit, time);
             isGone = await DeleteAsync(entry, revision, timeout.Token).ConfigureAwait(false);
             if (!isGone && timeout.IsCancellationRequested)
             {

@@ -14,7 +14,9 @@ public sealed class MigrationTests
         const int Count = 1000;
         var holders = new ConcurrentDictionary<long, HolderGrain>();
         await using var cluster = await TestCluster.StartAsync(3, options => options.ConfigureSilo = silo =>
-            silo.Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts).Services.AddSingleton(holders));
+            silo.Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts)
+                .Configure<DoozerClientOptions>(client => client.LockReleaseTimeout = TestTimes.Hang)
+                .Services.AddSingleton(holders));
         var limit = new ParallelOptions { MaxDegreeOfParallelism = 50 };
 
         await Parallel.ForAsync(0, Count, limit, async (key, _) => await ActivateAsync(key));
