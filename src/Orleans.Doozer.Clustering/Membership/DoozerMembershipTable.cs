@@ -107,17 +107,18 @@ public sealed class DoozerMembershipTable(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
     {
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var shutdownRegistration = CancelOnShutdown(call);
         var isShutdown = IsOwnShutdown(entry);
         try
         {
             // Silos that stop together change the table concurrently. After a conflict Orleans waits for seconds, and by then the
             // majority is gone, so a silo's own shutdown status skips the version check.
-            var (_, updated) = await register.UpdateAsync(
+            var updating = register.UpdateAsync(
                 state => isShutdown
                     ? MembershipRows.Leave(state, entry)
                     : MembershipRows.Update(state, entry, etag, tableVersion),
                 call.Token);
+            await CancelOnShutdownAsync(updating, call);
+            var (_, updated) = await updating;
             return updated || isShutdown;
         }
         catch (Exception exception) when (isShutdown && IsUnavailable(exception, cancellationToken))
@@ -157,11 +158,12 @@ public sealed class DoozerMembershipTable(
     private async Task<MembershipTableData> ReadAsync(SiloAddress? only, CancellationToken cancellationToken)
     {
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        using var shutdownRegistration = CancelOnShutdown(call);
         try
         {
             var alive = register.ReadAliveAsync(call.Token);
-            var state = await ReadInTurnAsync(call.Token);
+            var reading = ReadInTurnAsync(call.Token);
+            await CancelOnShutdownAsync(Task.WhenAll(reading, alive), call);
+            var state = await reading;
             _lastRead = state;
             return MembershipRows.ToTable(state, await alive, only);
         }
@@ -192,9 +194,18 @@ public sealed class DoozerMembershipTable(
     }
 
     // This also shortens a call that is in flight when the silo begins to stop. Without a majority it would otherwise delay the
-    // shutdown for its whole timeout.
-    private CancellationTokenRegistration CancelOnShutdown(CancellationTokenSource call) =>
-        leaving.Register(() => call.CancelAfter(_hasLostQuorum ? TimeSpan.Zero : ShutdownTimeout));
+    // shutdown for its whole timeout. A call that is only slow continues, because an unrecorded shutdown looks like a crash.
+    private async Task CancelOnShutdownAsync(Task pending, CancellationTokenSource call)
+    {
+        await pending.WaitAsync(leaving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        for (var mayWait = !_hasLostQuorum; mayWait && !pending.IsCompleted; mayWait = register.ReachesMajority)
+        {
+            await pending.WaitAsync(ShutdownTimeout, _time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await call.CancelAsync();
+    }
 
     private bool IsOwnShutdown(MembershipEntry entry) => self is not null && leaving.IsCancellationRequested
         && entry.SiloAddress.Equals(self.Address)

@@ -252,6 +252,33 @@ public sealed class MembershipTableContractTests
     }
 
     [Fact]
+    public async Task UpdateRow_OwnShutdownIsSlowWithAMajority_IsRecorded()
+    {
+        await using var cluster = await RegisterCluster.StartAsync(1);
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        using var leaving = new CancellationTokenSource();
+        var own = Entry();
+        using var table = new DoozerMembershipTable(
+            cluster.Nodes[0], new SiloIdentity("NODE0", own.SiloAddress), time: time, leaving: leaving.Token);
+        var version = (await table.ReadAllAsync(default)).Version.Next();
+        Assert.True(await table.InsertRowAsync(own, version, default));
+        await leaving.CancelAsync();
+        own.Status = SiloStatus.Dead;
+
+        Task<bool>? updating = null;
+        await cluster.Nodes[0].UpdateAsync(_ =>
+        {
+            // The update queues behind this proposal.
+            updating ??= table.UpdateRowAsync(own, "1", version.Next(), default);
+            time.Advance(TimeSpan.FromSeconds(2));
+            return null;
+        });
+
+        Assert.True(await updating!);
+        Assert.Equal(SiloStatus.Dead, (await table.ReadRowAsync(own.SiloAddress, default)).Members[0].Item1.Status);
+    }
+
+    [Fact]
     public async Task UpdateRow_OwnShutdownWhileOthersChangeTheTable_IsRecordedImmediately()
     {
         await using var cluster = await RegisterCluster.StartAsync(1);

@@ -11,6 +11,11 @@ internal sealed class AcceptorCalls(
     KnownPeers peers, DurableAcceptor acceptor, RegisterClient client, TimeSpan timeout, TimeProvider time,
     CancellationToken stopping)
 {
+    private readonly ConcurrentDictionary<NodeId, bool> _failed = [];
+
+    /// <summary>Gets whether the latest call has failed for fewer than half of the acceptors.</summary>
+    public bool ReachesMajority => peers.Acceptors.Count(peer => _failed.ContainsKey(peer.Node)) * 2 < peers.Acceptors.Length;
+
     /// <summary>Executes the steps of a proposer or a reader until its attempt completes.</summary>
     public async Task<RegisterStep> RunAsync(
         RegisterStep step, Func<NodeId, RegisterReply, RegisterStep> receive, PeerErrors problems,
@@ -48,6 +53,21 @@ internal sealed class AcceptorCalls(
     /// </summary>
     public async Task<(NodeId From, RegisterReply? Reply)> CallAsync(RegisterPeer peer, RegisterRequest request, PeerErrors problems)
     {
+        var reply = await SendAsync(peer, request, problems);
+        if (reply is null or RejectedReply)
+        {
+            _failed[peer.Node] = true;
+        }
+        else
+        {
+            _failed.TryRemove(peer.Node, out _);
+        }
+
+        return (peer.Node, reply);
+    }
+
+    private async Task<RegisterReply?> SendAsync(RegisterPeer peer, RegisterRequest request, PeerErrors problems)
+    {
         var address = peers.AddressOf(peer);
         var clusterId = acceptor.Votes.ClusterId;
         try
@@ -58,7 +78,7 @@ internal sealed class AcceptorCalls(
             if (PeerRules.Validate(reply) is { } violation)
             {
                 problems[address] = $"{address}: invalid reply from node {peer.Node}: {violation}";
-                return (peer.Node, null);
+                return null;
             }
 
             if (reply is WelcomeReply successor)
@@ -72,7 +92,7 @@ internal sealed class AcceptorCalls(
                 peers.MarkUnreachable(peer, address);
             }
 
-            return (peer.Node, reply);
+            return reply;
         }
         catch (OperationCanceledException)
         {
@@ -85,7 +105,7 @@ internal sealed class AcceptorCalls(
             peers.MarkUnreachable(peer, address);
         }
 
-        return (peer.Node, null);
+        return null;
     }
 }
 

@@ -21,6 +21,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     private readonly DurableAcceptor _acceptor;
     private readonly Heartbeats _heartbeats;
     private readonly ClusterFinder _finder;
+    private readonly AcceptorCalls _calls;
     private readonly ReplicatedValue _value;
     private readonly IdentityMonitor _monitor;
     private readonly RequestValidator _validator;
@@ -37,11 +38,11 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _client = new RegisterClient(options.ConnectTimeout, options.CallTimeout, time, options.Identity);
         _peers = new KnownPeers(options.Self, time);
         _acceptor = new DurableAcceptor(options.Self, options.Storage, _logger);
-        var calls = new AcceptorCalls(_peers, _acceptor, _client, options.CallTimeout, time, _stopping.Token);
-        _heartbeats = new Heartbeats(_peers, _acceptor, calls, time);
+        _calls = new AcceptorCalls(_peers, _acceptor, _client, options.CallTimeout, time, _stopping.Token);
+        _heartbeats = new Heartbeats(_peers, _acceptor, _calls, time);
         _finder = new ClusterFinder(options, _peers, _acceptor, _client, time, _logger);
         _validator = new RequestValidator(_peers, _acceptor, _client, _logger, time, _stopping.Token);
-        _value = new ReplicatedValue(_peers, _acceptor, calls, _finder, options.OperationTimeout, time, _stopping.Token);
+        _value = new ReplicatedValue(_peers, _acceptor, _calls, _finder, options.OperationTimeout, time, _stopping.Token);
         _monitor = new IdentityMonitor(options, _peers, _acceptor, _client, _finder, _value, time, _logger);
         _client.ForeignAnswer += _monitor.OnForeignAnswer;
     }
@@ -54,6 +55,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     /// <summary>Gets the address at which peers reach this node. It is empty before the start.</summary>
     public string Address => _peers.Self.Address;
+
+    /// <inheritdoc cref="AcceptorCalls.ReachesMajority"/>
+    internal bool ReachesMajority => _calls.ReachesMajority;
 
     /// <summary>Gets the cluster id. It is empty until the node has joined a cluster.</summary>
     public string ClusterId => _acceptor.Votes.ClusterId;
