@@ -70,7 +70,9 @@ internal sealed record MemberChange(
         }
 
         RequireQuorum(state, voters, "without", shortId, force);
-        return new MemberChange(node, state.Slots, held, voters, WarnIfEven(voters.Count));
+        bool hasSuccessor = voters.Count < state.VotersWanted
+            && state.Nodes.Any(other => other is { Votes: false, Problem: null, Entry.IsStandby: false });
+        return new MemberChange(node, state.Slots, held, voters, hasSuccessor ? null : WarnIfEven(voters.Count));
     }
 
     private static List<string> HoldersOf(IReadOnlyList<VoteSlot> slots) =>

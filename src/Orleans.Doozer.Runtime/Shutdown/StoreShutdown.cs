@@ -84,7 +84,7 @@ internal sealed partial class StoreShutdown(
         if (_peers is not null && CreateRules(_peers).AreAllStoresLost)
         {
             _reason = "this silo is stopping, and too few voters remain to serve its embedded store; "
-                + "stop all silos at the same time, or keep a majority of the voters running";
+                + "this is expected when all silos stop together; otherwise, keep a majority of the voters running";
         }
 
         return Task.CompletedTask;

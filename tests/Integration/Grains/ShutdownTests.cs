@@ -59,7 +59,7 @@ public sealed class ShutdownTests
         }
 
         Assert.Equal([null, null], _outcomes.Take(2));
-        Assert.Contains("stop all silos at the same time", _outcomes.Last()!.Message, StringComparison.Ordinal);
+        Assert.Contains("keep a majority of the voters", _outcomes.Last()!.Message, StringComparison.Ordinal);
     }
 
     [Fact]

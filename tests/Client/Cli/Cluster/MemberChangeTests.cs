@@ -21,6 +21,14 @@ public sealed class MemberChangeTests
         Assert.Equal("4 voters tolerate no more failures than 3; use an odd number", change.Warning);
     }
 
+    [Fact]
+    public void Remove_FollowerWillSucceedIt_DoesNotWarn()
+    {
+        ClusterState state = States.Of(four: true, change: report => report.VotersWanted = 3);
+
+        Assert.Null(MemberChange.Remove(state, States.Id(2), force: false).Warning);
+    }
+
     /// <summary>A voter was removed for a repair, and another node has since replaced it.</summary>
     [Theory]
     [InlineData("a b c c", "", "NODE3")]      // the voter in the same zone
