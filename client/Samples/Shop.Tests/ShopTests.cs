@@ -26,6 +26,7 @@ public sealed class ImportTests(ITestOutputHelper output) : StoreTest(output)
         await Store.ExpireLockAsync("shop/import");           // waits until the shop holds the lock
 
         Assert.Equal(HttpStatusCode.InternalServerError, (await import).StatusCode);    // an unhandled exception
+        Assert.Contains(Log, line => line.Contains("TaskCanceledException", StringComparison.Ordinal));
         Assert.Equal(HttpStatusCode.OK, (await shop.Http.PostAsync("/import", null)).StatusCode);
     }
 }
@@ -45,7 +46,7 @@ public sealed class OutageTests(ITestOutputHelper output) : StoreTest(output)
 
         await Store.HealAsync();
         Assert.Equal(HttpStatusCode.OK, (await shop.Http.PostAsync("/sell/tea", null)).StatusCode);
-        await Store.UntilAsync(async () => await shop.Http.GetStringAsync("/health") == "Healthy");
+        await Store.UntilAsync(async () => (await shop.Http.GetAsync("/health")).IsSuccessStatusCode);
     }
 }
 

@@ -8,7 +8,15 @@ public abstract class StoreTest(ITestOutputHelper output) : IAsyncLifetime
 
     protected DoozerTestStore Store { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Store = await (await Cluster).CreateStoreAsync(output.WriteLine, startTime: Noon);
+    protected System.Collections.Concurrent.ConcurrentQueue<string> Log { get; } = [];
+
+    public async Task InitializeAsync() => Store = await (await Cluster).CreateStoreAsync(Write, startTime: Noon);
 
     public async Task DisposeAsync() => await Store.DisposeAsync();
+
+    private void Write(string line)
+    {
+        Log.Enqueue(line);
+        output.WriteLine(line);
+    }
 }
