@@ -14,8 +14,11 @@ internal sealed class KeepAlive : IDisposable
     /// <summary>The number of consecutive silent checks (one second) after which the node is considered unresponsive.</summary>
     internal const int MaxSilentChecks = 4;
 
-    /// <summary>Multiplies the limits while a large request is in flight, because the link may be slow.</summary>
+    /// <summary>Multiplies the limits during a large transfer, because the link may be slow.</summary>
     private const int SlowFactor = 3;
+
+    /// <summary>The number of silent checks (eight seconds) that replaces the other limits for <see cref="IsLastResort"/>.</summary>
+    private const int LastResortChecks = 32;
 
     private readonly Func<(bool IsWaiting, bool IsSlow, long Signs)> getState;
     private readonly Action ping;
@@ -26,6 +29,12 @@ internal sealed class KeepAlive : IDisposable
 
     /// <summary>Gets whether the node has been silent for more than one check and is suspected to have failed.</summary>
     internal bool IsSuspected => silentChecks > 1;
+
+    /// <summary>
+    /// Gets the function that tells whether no other node answers either. The cluster may then be overloaded, and a new
+    /// connection would only add its handshake to the load.
+    /// </summary>
+    internal Func<bool> IsLastResort { get; init; } = static () => false;
 
     /// <summary>Creates a keepalive that is idle until <see cref="Start"/> is called.</summary>
     /// <param name="time">Creates the timer.</param>
@@ -54,7 +63,8 @@ internal sealed class KeepAlive : IDisposable
         silentChecks = isWaiting && activity == lastActivity ? silentChecks + 1 : 0;
         lastActivity = activity;
         int factor = isSlow ? SlowFactor : 1;
-        if (silentChecks >= MaxSilentChecks * factor)
+        int limit = IsSuspected && IsLastResort() ? LastResortChecks : MaxSilentChecks * factor;
+        if (silentChecks >= limit)
         {
             onUnresponsive();
             return;

@@ -13,6 +13,7 @@ internal sealed class WireConnection : IDisposable
     private const int BulkTimeoutFactor = 8;
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
+    private readonly Func<bool> hasUnreadBytes;
     private readonly Stream stream;
     private readonly FrameReader reader;
     private readonly RequestWriter writer;
@@ -26,14 +27,18 @@ internal sealed class WireConnection : IDisposable
     private long extraActivity;
     private Exception? failure;
 
-    private WireConnection(Stream stream, ServerAddress address, ClusterIdentity? identity, TimeProvider? time)
+    private WireConnection(Socket socket, Stream stream, ServerAddress address, ClusterIdentity? identity, TimeProvider? time)
     {
+        hasUnreadBytes = () => socket.Available > 0;
         this.stream = stream;
         Address = address;
         reader = new FrameReader(stream, address);
         keepAlive = time is null
             ? null
-            : new KeepAlive(time, GetKeepAliveState, () => _ = PingAsync(identity), CloseUnresponsive);
+            : new KeepAlive(time, GetKeepAliveState, () => _ = PingAsync(identity), CloseUnresponsive)
+            {
+                IsLastResort = () => IsLastResort?.Invoke() == true,
+            };
 
         // Part of a frame may have been written, so every pending request counts as sent.
         writer = new RequestWriter(
@@ -76,6 +81,9 @@ internal sealed class WireConnection : IDisposable
     /// <summary>Gets or sets whether the keepalive tolerates silence, because the caller has a timeout of its own.</summary>
     internal bool IsPatient { get; set; }
 
+    /// <summary>Gets or sets the source of <see cref="KeepAlive.IsLastResort"/>, or null if the owner cannot tell.</summary>
+    internal Func<bool>? IsLastResort { get; set; }
+
     internal bool IsOpen
     {
         get
@@ -109,7 +117,7 @@ internal sealed class WireConnection : IDisposable
             var transport = identity is null
                 ? stream
                 : await Handshake.AsClientAsync(stream, identity, address.Host, cancellationToken).ConfigureAwait(false);
-            return new WireConnection(transport, address, identity, time);
+            return new WireConnection(socket, transport, address, identity, time);
         }
         catch (StrangerException exception)
         {
@@ -246,7 +254,10 @@ internal sealed class WireConnection : IDisposable
             // A node with too many pending requests stops reading, so it cannot answer a ping. That counts as activity.
             extraActivity += pending.Count < RequestsMax && !IsPatient ? 0 : 1;
             isMonitoring = pending.Count > 0;
-            return (isMonitoring, pendingBytes > LargeBytes, reader.BytesReceived + extraActivity);
+
+            // If this process is too busy to read a response, the silence is not the node's.
+            extraActivity += failure is null && hasUnreadBytes() ? 1 : 0;
+            return (isMonitoring, HasLargeTransfer, reader.BytesReceived + extraActivity);
         }
     }
 
@@ -259,7 +270,7 @@ internal sealed class WireConnection : IDisposable
         var ping = new Request { Verb = DoozerVerb.Self };
         try
         {
-            if (GetKeepAliveState().IsSlow)
+            if (Volatile.Read(ref pendingBytes) > LargeBytes)
             {
                 using var limit = new CancellationTokenSource(PingTimeout);
                 using WireConnection other = await OpenAsync(Address, limit.Token, identity).ConfigureAwait(false);

@@ -12,6 +12,28 @@ namespace Doozer.Cli.Tests;
 public sealed class KeepAliveTests
 {
     [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 8)]
+    public void SilentNode_WithOrWithoutAnAlternative_IsAbandonedAfterItsLimit(bool isLastResort, int seconds)
+    {
+        var time = new FakeTimeProvider();
+        var isClosed = false;
+        using var keepAlive = new KeepAlive(time, () => (true, false, 0), () => { }, () => isClosed = true)
+        {
+            IsLastResort = () => isLastResort,
+        };
+        keepAlive.Start();
+
+        for (var waited = TimeSpan.Zero; waited.TotalSeconds < seconds; waited += KeepAlive.Interval)
+        {
+            Assert.False(isClosed);
+            time.Advance(KeepAlive.Interval);
+        }
+
+        Assert.True(isClosed);
+    }
+
+    [Theory]
     [InlineData(false, 1, true)]
     [InlineData(true, 4, false)]
     public void Node_LeavesARequestUnanswered_IsAbandonedIfTheKeepAliveAlsoFails(bool isAlive, int asked, bool isGivenUp)

@@ -28,7 +28,7 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
         _isOnDemand = settings.IsOnDemand;
         Connection = connection ?? new(_opened.Task) { Problem = $"no node has answered yet at {names}", Retry = retry };
         var seeds = uri.Addresses.Select(address => new NodeEndpoint($"{address}", $"{address}"));
-        Connector = new(new(seeds, settings, retry.Random), dialer, logger, time)
+        Connector = new(new(seeds, settings, retry.Random), DialAsync, logger, time)
         {
             GetSeenRevision = () => Connection.GetLatestRevision(),
             Reported = new ConnectionReporter(Connection, names, logger, time).Report,
@@ -44,6 +44,17 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
         if (!_isOnDemand)
         {
             _ = Connector.ConnectAsync([], asksAll: true);
+        }
+
+        async Task<(INodeChannel?, DialFailure?)> DialAsync(ConnectionAction.Dial dial, CancellationToken stop)
+        {
+            var result = await dialer(dial, stop).ConfigureAwait(false);
+            if (result.Link is TcpChannel channel && !_isOnDemand)
+            {
+                channel.Wire.IsLastResort = AreAllNodesSilent;
+            }
+
+            return result;
         }
     }
 
@@ -110,6 +121,14 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
         {
             AdaptsTimeout = true,
         }.DialAsync;
+
+    /// <summary>Returns false while a node has no connection, because a load balancer could lead a new one there.</summary>
+    private bool AreAllNodesSilent()
+    {
+        var open = Connector.Links;
+        return open.DistinctBy(channel => channel.Node.Node).Count() >= _cluster?.Members.Count
+            && Array.TrueForAll(open, channel => channel.Liveness.IsSuspected);
+    }
 
     /// <summary>Spreads the channel indexes over the connections, and skips a suspected node if another is open.</summary>
     private INodeChannel? Pick(int index)
