@@ -107,7 +107,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         builder.Configuration.AddDoozer(client, "/config/shop", source => source.Report = run.Print);
         builder.Services.AddSingleton<IDoozer>(_ => client)
             .AddScheduledJob("shop/tick", "* * * * * *", (job, _) =>
-                Task.FromResult(_jobRuns.AddOrUpdate(job.Due, job.Attempt, (_, runs) => runs + 1)))
+                Task.FromResult(_jobRuns.AddOrUpdate(job.Due, 1, (_, runs) => runs + 1)))
             .AnnounceDoozerEndpoint("shop", new Uri($"http://127.0.0.1:{number}"))
             .AddServiceDiscoveryCore()
             .AddDoozerEndpoints();
