@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Grains;

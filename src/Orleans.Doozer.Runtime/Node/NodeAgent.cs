@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Replication;
