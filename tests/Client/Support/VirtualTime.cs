@@ -4,8 +4,9 @@ namespace Orleans.Doozer.Testing;
 /// A manual clock that knows its timers, so that a test advances it only once the code under test waits for a timer.
 /// </summary>
 /// <remarks>
-/// A pause is a <c>Task.Delay</c> of at most a second, such as a backoff. It is always safe to let a pause elapse. Every other
-/// timer may be a timeout that races with work on another thread, so it expires only when the test asks for that.
+/// A pause is a <c>Task.Delay</c> of at most a second, such as a backoff, or the delay before a lock is monitored. It is always
+/// safe to let a pause elapse. Every other timer may be a timeout that races with work on another thread, so it expires only when
+/// the test asks for that.
 /// </remarks>
 internal sealed class VirtualTime : TimeProvider
 {
@@ -35,7 +36,7 @@ internal sealed class VirtualTime : TimeProvider
     {
         // Task.Delay passes its task as the state, and only the type of that task distinguishes it from Task.WaitAsync.
         var isDelay = state is Task && state.GetType().Name.StartsWith("DelayPromise", StringComparison.Ordinal);
-        var isPause = isDelay && dueTime <= LongestPause;
+        var isPause = (isDelay || callback.Target is LockOwnership) && dueTime <= LongestPause;
         if (isPause)
         {
             _hasPaused = true;
