@@ -1,5 +1,9 @@
 using System.CommandLine;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Configuration;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
@@ -14,6 +18,8 @@ internal sealed class Crowd(ScriptRun run, SmallCluster cluster, int webPort, in
 
     // The clients share this process and the node's processors.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+    private readonly ClusterIdentity _identity = ClusterIdentity.FromSecret(cluster.Secret);
+    private readonly List<IHost> _orleansHosts = [];
     private readonly byte[] _value = [.. Enumerable.Range(0, 1 << 20).Select(static i => (byte)(i % 251))];
 
     public static Command CreateCommand(Option<int> clients, Option<string?> doozerd)
@@ -55,13 +61,7 @@ internal sealed class Crowd(ScriptRun run, SmallCluster cluster, int webPort, in
         {
             while (all.Count < clients)
             {
-                var options = new DoozerClientOptions
-                {
-                    SinglePort = transport == "tcp",
-                    RequestTimeout = Timeout,
-                    Identity = new() { Secret = cluster.Secret },
-                };
-                all.Add(DoozerClient.Connect(cluster.Uri, options, NullLoggerFactory.Instance));
+                all.Add(transport == "tcp" ? ConnectTcp() : await ConnectOrleansAsync());
                 await all[^1].RevisionAsync(cancellationToken: run.Stop);
             }
 
@@ -74,7 +74,27 @@ internal sealed class Crowd(ScriptRun run, SmallCluster cluster, int webPort, in
         finally
         {
             await Task.WhenAll(all.Select(client => client.DisposeAsync().AsTask()));
+            await Task.WhenAll(_orleansHosts.Select(host => host.StopAsync()));
+            _orleansHosts.ForEach(host => host.Dispose());
+            _orleansHosts.Clear();
         }
+    }
+
+    private DoozerClient ConnectTcp() => DoozerClient.Connect(
+        cluster.Uri,
+        new() { SinglePort = true, RequestTimeout = Timeout, Identity = new() { Secret = cluster.Secret } },
+        NullLoggerFactory.Instance);
+
+    private async Task<DoozerClient> ConnectOrleansAsync()
+    {
+        // Each refresh is a TLS handshake. With the default period, those of 1,000 clients would saturate two processors.
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleansClient(client => client.UseDoozerClustering(cluster.Uri, identity: _identity)
+            .Configure<GatewayOptions>(gateways => gateways.GatewayListRefreshPeriod = TimeSpan.FromHours(1)));
+        var host = builder.Build();
+        _orleansHosts.Add(host);
+        await host.StartAsync(run.Stop);
+        return new(host.Services.GetRequiredService<IGrainFactory>(), new() { RequestTimeout = Timeout });
     }
 
     private async Task UseHttpAsync()
