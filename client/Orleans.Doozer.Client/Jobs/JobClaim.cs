@@ -69,11 +69,23 @@ internal sealed class JobClaim : IAsyncDisposable
         step = step with { State = JobRules.RecordStart(step.State, now, owner, step.TimeLimit) };
 
         // The claim is written before the state, so that a watcher that has seen only one write does not consider the job free.
-        var taken = await doozer.If(state).IsAt(new(step.Revision)).If(claim).IsMissing()
+        var transaction = doozer.If(state).IsAt(new(step.Revision)).If(claim).IsMissing()
             .Set(lease.Path, LeaseFile.Format(leaseTime, owner))
             .Set(claim, LockFile.Format(now, owner), lease)
             .Set(state, step.State.Format())
-            .Read(lease.Path).Read(claim).CommitAsync(cancellationToken).ConfigureAwait(false);
+            .Read(lease.Path).Read(claim);
+        TransactionResult taken;
+        try
+        {
+            taken = await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (exception is DoozerOutcomeUnknownException or DoozerTooLateException)
+        {
+            // The claim may exist. Each election restarts its TTL, so it could block the job for as long as the cluster is unstable.
+            _ = Lease.DeleteAsync(doozer, lease, Revision.Clobber, time);
+            throw;
+        }
+
         if (!taken.Succeeded)
         {
             return null;
@@ -141,7 +153,8 @@ internal sealed class JobClaim : IAsyncDisposable
                 rejections++;
                 await Task.Delay(pause, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
+            catch (Exception exception)
+                when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException or DoozerTooLateException)
             {
                 await Task.Delay(RetryDelay, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -90,7 +90,8 @@ internal sealed class Lease : IDoozerLease
         {
             // Lost is canceled first, because other clients can acquire the lease's locks as soon as the store revokes it.
             var canceling = Validity.LoseAsync();
-            await ILockStore.ReleaseTimeoutOf(_doozer, _time).WaitAsync(DeleteAsync()).ConfigureAwait(false);
+            var deleting = DeleteAsync(_doozer, Id, _granted, _time);
+            await ILockStore.ReleaseTimeoutOf(_doozer, _time).WaitAsync(deleting).ConfigureAwait(false);
             await canceling.ConfigureAwait(false);
         }
     }
@@ -114,22 +115,22 @@ internal sealed class Lease : IDoozerLease
     }
 
     /// <summary>
-    /// Deletes the lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and
+    /// Deletes a lease as soon as the store responds. After an outage, the new leader would otherwise restart the full TTL, and
     /// the lease's locks would stay unavailable for that long.
     /// </summary>
-    private async Task DeleteAsync()
+    public static async Task DeleteAsync(IDoozer doozer, LeaseId id, Revision granted, TimeProvider time)
     {
-        using var timeout = new CancellationTokenSource(RevokeTimeout, _time);
+        using var timeout = new CancellationTokenSource(RevokeTimeout, time);
         while (!timeout.IsCancellationRequested)
         {
             try
             {
-                await _doozer.DeleteAsync(Id.Path, _granted, timeout.Token).ConfigureAwait(false);
+                await doozer.DeleteAsync(id.Path, granted, timeout.Token).ConfigureAwait(false);
                 return;
             }
             catch (Exception exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
             {
-                await Task.Delay(RetryDelay, _time, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryDelay, time, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception)
                 when (exception is DoozerException or ObjectDisposedException or OperationCanceledException)
@@ -184,7 +185,7 @@ internal sealed class Lease : IDoozerLease
             }
         }
 
-        _ = DeleteAsync();
+        _ = DeleteAsync(_doozer, Id, _granted, _time);
         return true;
     }
 }
