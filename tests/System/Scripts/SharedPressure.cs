@@ -4,6 +4,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
@@ -104,6 +105,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var client = Connect();
+        builder.Logging.AddSimpleConsole(console => console.SingleLine = true).SetMinimumLevel(LogLevel.Warning);
         builder.Configuration.AddDoozer(client, "/config/shop", source => source.Report = run.Print);
         builder.Services.AddSingleton<IDoozer>(_ => client)
             .AddScheduledJob("shop/tick", "* * * * * *", (job, _) =>
@@ -122,8 +124,10 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         var token = await cluster.RunCliAsync(
             "access", "add", name, "--for", name, "--read", "/shared/**", "--read", "/load/**", "--write", $"/load/{name}/**",
             "--write", $"/config/{name}/**", "--quota", "3MiB", "--rate", "500");
+
+        // Real neighbors have their own machines, so these must load the nodes with requests instead of taking their processors.
         var neighbor = Programs.Start(
-            "dotnet", [typeof(Neighbor).Assembly.Location, "neighbor", cluster.Uri, name, $"{run.Random.Next()}"],
+            "nice", ["-n", "5", "dotnet", typeof(Neighbor).Assembly.Location, "neighbor", cluster.Uri, name, $"{run.Random.Next()}"],
             Path.GetTempPath(), environment: new Dictionary<string, string> { ["DOOZER_TOKEN"] = token });
         _neighbors.Add(neighbor);
         neighbor.OutputDataReceived += Print;
