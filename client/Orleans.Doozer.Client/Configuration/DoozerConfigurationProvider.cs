@@ -55,6 +55,15 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         return problem is null ? null : $"the settings below {source.Directory} may be stale: {problem}";
     }
 
+    /// <summary>Overrides a setting until the next change arrives. It writes to a copy, because that change builds on the original.</summary>
+    public override void Set(string key, string? value)
+    {
+        lock (_lock)
+        {
+            Data = new Dictionary<string, string?>(Data, StringComparer.OrdinalIgnoreCase) { [key] = value };
+        }
+    }
+
     /// <inheritdoc/>
     /// <exception cref="DoozerUnavailableException">The cluster did not answer, and there is no last copy.</exception>
     public override void Load()
@@ -259,6 +268,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 WarnOnce(notice);
             }
 
+            _isReloading = true;
             var settings = files.Apply(state);
             if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
             {
@@ -266,7 +276,6 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                     + "wrong directory, correct it; 'doozer find /' lists all files.");
             }
 
-            _isReloading = true;
             lock (_lock)
             {
                 (Data, _problem) = (settings, null);

@@ -7,13 +7,21 @@ namespace Orleans.Doozer;
 /// <param name="report">Receives a warning for each file that probably is not the setting that its author intended.</param>
 internal sealed class SettingFiles(string directory, Action<string> report)
 {
-    private readonly Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, string> _paths = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _ambiguous = new(StringComparer.OrdinalIgnoreCase);
+    private Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Converts the changed files of the next state, and returns a copy of all settings.</summary>
+    /// <summary>Converts the changed files of the next state, and returns all settings. The caller must not modify them.</summary>
     public Dictionary<string, string?> Apply(DoozerState state)
     {
+        // Other threads read the previous result. Only the replacement of one value is atomic, and leaves their enumerators valid.
+        var replacesOneValue = state.Changes is [{ Kind: DoozerEventKind.Set } only]
+            && _settings.ContainsKey(SettingFormat.KeyOf(directory, only.Path));
+        if (!replacesOneValue)
+        {
+            _settings = new(_settings, _settings.Comparer);
+        }
+
         foreach (var change in state.Changes)
         {
             var key = SettingFormat.KeyOf(directory, change.Path);
@@ -33,13 +41,13 @@ internal sealed class SettingFiles(string directory, Action<string> report)
             }
         }
 
-        return new(_settings, _settings.Comparer);
+        return _settings;
     }
 
-    /// <summary>Converts all files in order, and returns a copy of the settings.</summary>
+    /// <summary>Converts all files in order, and returns the settings.</summary>
     public Dictionary<string, string?> Read(IEnumerable<DoozerEntry> files)
     {
-        _settings.Clear();
+        _settings = new(_settings.Comparer);
         _paths.Clear();
         _ambiguous.Clear();
         foreach (var file in files)
@@ -47,7 +55,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
             Add(file);
         }
 
-        return new(_settings, _settings.Comparer);
+        return _settings;
     }
 
     private void Add(DoozerEntry file)

@@ -40,6 +40,27 @@ public sealed class SettingFilesTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(false, "/c/a")]
+    [InlineData(true, "/c/new")]
+    [InlineData(true, "/c/a", "/c/b")]
+    public void Apply_WhileTheSettingsAreEnumerated_CopiesThemUnlessOneValueIsReplaced(bool isCopied, params string[] paths)
+    {
+        var files = new SettingFiles("/c", _ => { });
+        var first = Set(DoozerState.Empty, "old", ["/c/a", "/c/b"]);
+        var before = files.Apply(first);
+        using var reader = before.GetEnumerator();
+
+        var after = files.Apply(Set(first, "new", paths));
+
+        Assert.True(reader.MoveNext());
+        Assert.Equal(isCopied ? "old" : "new", reader.Current.Value);
+        Assert.Equal(isCopied, !ReferenceEquals(before, after));
+
+        static DoozerState Set(DoozerState state, string value, string[] paths) => state.Apply([.. paths.Select(
+            path => new DoozerEvent(DoozerEventKind.Set, path, Encoding.UTF8.GetBytes(value), state.Revision.Next, null))]);
+    }
+
     [Fact]
     public void Names_WithEscapedCharacters_AreUnescaped()
     {
