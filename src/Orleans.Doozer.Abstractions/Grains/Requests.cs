@@ -168,6 +168,10 @@ public sealed record RouteReply(
     /// <summary>Gets whether all nodes support <see cref="WriteKind.Add"/>. Once true, it stays true for the cluster.</summary>
     [Id(3)]
     public bool SupportsAdd { get; init; }
+
+    /// <summary>Gets whether the grain that replied implements <see cref="IStoreWatchGrain"/>.</summary>
+    [Id(4)]
+    internal bool ServesWatches { get; init; }
 }
 
 /// <summary>

@@ -3,6 +3,7 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
@@ -12,7 +13,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// </summary>
 [StatelessWorker, Reentrant]
 internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locator = null, TimeProvider? time = null)
-    : Grain, IStoreGrain
+    : Grain, IStoreGrain, IStoreWatchGrain
 {
     private IStoreNode? _node;
     private ReadRequests? _reads;
@@ -59,6 +60,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
             {
                 Status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId),
                 SupportsAdd = StoreFormat.Of(now) >= StoreFormat.AtomicAdd,
+                ServesWatches = true,
             });
         }
         catch (DoozerUnavailableException exception)
@@ -66,6 +68,23 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
             return Task.FromResult(route with { Status = new(exception.Code, exception.Message, default, 0) });
         }
     }
+
+    public Task<WatchReply> Wait(string node, WatchRequest request, CancellationToken cancellationToken) =>
+        node == Node.Self.Value
+            ? Node.WatchAsync(request with { MaxWait = WatchGrain.Bounded(request.MaxWait) }, cancellationToken)
+            : WatchGrainOf(node).Wait(request, cancellationToken);
+
+    public Task<WatchStreamChanged> Change(string node, WatchStreamChange change) =>
+        FindLocalStreams(node) is { } streams ? Task.FromResult(streams.Change(change)) : WatchGrainOf(node).Change(change);
+
+    public Task<WatchStreamReply> Follow(string node, WatchStreamRequest request, CancellationToken cancellationToken) =>
+        FindLocalStreams(node)?.FollowAsync(request with { MaxWait = WatchGrain.Bounded(request.MaxWait) }, cancellationToken)
+            ?? WatchGrainOf(node).Follow(request, cancellationToken);
+
+    private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? (Node as IInternalStoreNode)?.Streams : null;
+
+    private IWatchGrain WatchGrainOf(string node) =>
+        GrainFactory.GetGrain<IWatchGrain>(NodeGrainKeys.Create(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()), node));
 
     /// <summary>Sanitizes the author, which the client declares and the node has not authenticated.</summary>
     private static WriteRequest SanitizeAuthor(WriteRequest request)

@@ -21,5 +21,5 @@ internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchG
     public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
         Host.WatchStreams.FollowAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
 
-    private static TimeSpan Bounded(TimeSpan wait) => TimeSpan.FromTicks(Math.Clamp(wait.Ticks, 0, MaxPollTime.Ticks));
+    internal static TimeSpan Bounded(TimeSpan wait) => TimeSpan.FromTicks(Math.Clamp(wait.Ticks, 0, MaxPollTime.Ticks));
 }

@@ -36,6 +36,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
     {
         var contract = context.InterfaceMethod.DeclaringType;
         return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain) || contract == typeof(IDirectoryGrain)
+            || contract == typeof(IStoreWatchGrain)
             || contract?.FullName == DoozerCallExtensions.CancellationContract
             || (!_storeOnly && context.TargetContext?.GrainInstance is not (NodeGrain or DirectoryGrain));
     }

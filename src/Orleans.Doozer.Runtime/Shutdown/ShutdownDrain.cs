@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Placement;
 
@@ -35,6 +36,8 @@ internal sealed class ShutdownDrain(ApplicationGrains application)
         {
             // A watch has nothing to finish, and resumes elsewhere.
             WatchGrain => DrainAsync(call, maySaveState: false, _leaving.Token),
+            StoreGrain when context.InterfaceMethod.DeclaringType == typeof(IStoreWatchGrain) =>
+                DrainAsync(call, maySaveState: false, _leaving.Token),
             NodeGrain => DrainAsync(call, maySaveState: false, _deadline.Token),
             StoreGrain or DirectoryGrain =>
                 DrainAsync(call, maySaveState: !PublicGrainsOnlyFilter.IsExternal(context.SourceId), _deadline.Token),

@@ -27,7 +27,7 @@ internal sealed class ReplyPacer(TransferShare share) : IIncomingGrainCallFilter
     {
         var contract = context.InterfaceMethod.DeclaringType;
         var servesClients = contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain)
-            || contract == typeof(IDirectoryGrain);
+            || contract == typeof(IStoreWatchGrain) || contract == typeof(IDirectoryGrain);
         return servesClients ? PaceAsync(context) : context.Invoke();
     }
 

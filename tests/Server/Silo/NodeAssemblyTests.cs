@@ -43,11 +43,14 @@ public sealed class NodeAssemblyTests : IAsyncLifetime
         var next = changes.MoveNextAsync().AsTask();
         var grain = Get<IGrainFactory>(silo).GetGrain<IWatchGrain>(NodeGrainKeys.Create("default", Store(silo).Self.Value));
         var poll = grain.Wait(new("/never", revision, TestTimes.Hang, 1), default);
+        var directPoll = Get<IGrainFactory>(silo).GetGrain<IStoreWatchGrain>("default")
+            .Wait(Store(silo).Self.Value, new("/never", revision, TestTimes.Hang, 1), default);
         await doozer.RevisionAsync();
 
         await silo.StopAsync();
 
         await Assert.ThrowsAsync<SiloUnavailableException>(() => poll);
+        await Assert.ThrowsAsync<SiloUnavailableException>(() => directPoll);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => next);
         Assert.Empty(log.Of("Orleans.Messaging"));
     }

@@ -23,8 +23,19 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 
     public CallContext? CaptureContext() => clearsContext ? null : CallContext.Capture();
 
-    public IWatchChannel GetWatchChannel(string node) =>
-        new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
+    public IWatchChannel GetWatchChannel(string node)
+    {
+        foreach (var channel in _channels)
+        {
+            // The call filters of an application's own cluster may admit only the public grain interfaces.
+            if (clearsContext && channel?.Watches is { } direct && direct.Node == node)
+            {
+                return direct;
+            }
+        }
+
+        return new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
+    }
 
     public bool HasReceivedSince(int index, long timestamp) => false;
 
@@ -94,6 +105,9 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 
     private sealed class StoreChannel(IStoreGrain grain, OrleansTransport transport) : IStoreChannel
     {
+        /// <summary>Gets the watches of the node that this channel last led to, or null.</summary>
+        public StoreWatchChannel? Watches { get; private set; }
+
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             TranslateDisposed(() => transport.Send(() => grain.Write(request, cancellationToken)));
 
@@ -119,7 +133,27 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
             transport.Send(() => grain.Position(read, cancellationToken));
 
-        public Task<RouteReply> Route() => transport.Send(() => grain.Route());
+        public async Task<RouteReply> Route()
+        {
+            var route = await transport.Send(() => grain.Route()).ConfigureAwait(false);
+            Watches = route.ServesWatches ? new(grain, route.Node, transport) : null;
+            return route;
+        }
+    }
+
+    private sealed class StoreWatchChannel(IStoreGrain grain, string node, OrleansTransport transport) : IWatchChannel
+    {
+        public string Node => node;
+
+        private IStoreWatchGrain Grain => field ??= grain.AsReference<IStoreWatchGrain>();
+
+        public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
+            transport.Send(() => Grain.Wait(node, request, cancellationToken));
+
+        public Task<WatchStreamChanged> Change(WatchStreamChange change) => transport.Send(() => Grain.Change(node, change));
+
+        public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
+            transport.Send(() => Grain.Follow(node, request, cancellationToken));
     }
 
     private sealed class WatchChannel(IWatchGrain grain, OrleansTransport transport) : IWatchChannel
