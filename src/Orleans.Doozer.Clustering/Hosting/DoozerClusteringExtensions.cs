@@ -22,7 +22,7 @@ public static class DoozerClusteringExtensions
     /// <summary>Adds clustering through the membership register. Use the same <paramref name="silos"/> on every silo.</summary>
     /// <param name="builder">The silo.</param>
     /// <param name="listen">The register's listen address, such as <c>10.0.0.2:23046</c>. It needs a port of its own.</param>
-    /// <param name="silos">The register addresses of all silos, optionally including this one.</param>
+    /// <param name="silos">The register addresses of all silos except routing silos, optionally including this one.</param>
     /// <param name="directory">The directory for the silo's identity and votes. Null uses the data of <c>AddDoozer()</c> or,
     /// without that, memory: the silo then restarts as a new member, and the table is lost when all silos stop.</param>
     /// <param name="secret">The shared secret that authenticates and encrypts all connections, or null for none.</param>
@@ -161,7 +161,7 @@ public static class DoozerClusteringExtensions
         membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(1);
         membership.NumMissedTableIAmAliveLimit = 5;
         membership.TableRefreshTimeout = TimeSpan.FromSeconds(5);
-        membership.MaxJoinAttemptTime = TimeSpan.FromMinutes(2);
+        membership.MaxJoinAttemptTime = DeadSiloDetector.MaxJoinTime;
 
         // Eviction uses the joining silo's clock, so a silo whose clock is minutes behind would be declared dead on arrival. The
         // row of a silo that died while joining is marked dead by the next silo that joins.

@@ -11,16 +11,29 @@ namespace Orleans.Doozer.Clustering;
 internal sealed class DeadSiloDetector(
     RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
 {
+    /// <summary>How long a silo tries to join before it gives up.</summary>
+    public static readonly TimeSpan MaxJoinTime = TimeSpan.FromMinutes(2);
+
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DuplicateCheckDuration = TimeSpan.FromSeconds(4);
     private readonly Dictionary<string, (long Heartbeat, long Since)> _heartbeats = new(StringComparer.Ordinal);
 
-    private enum ConnectResult
+    internal enum ConnectResult
     {
         Connected,
         Refused,
         None,
     }
+
+    /// <summary>Determines whether a silo that sends no heartbeats is dead, given the result of connecting to it.</summary>
+    public static bool IsDead(SiloStatus status, TimeSpan silence, ConnectResult connection) => connection switch
+    {
+        ConnectResult.Connected => false,
+        ConnectResult.Refused => true,
+
+        // A silo sends heartbeats only once it is Active, and a timeout alone may mean that this process is starved of CPU.
+        _ => status != SiloStatus.Joining || silence > MaxJoinTime,
+    };
 
     /// <summary>Marks stale rows as dead before Orleans reads the table for the first time.</summary>
     /// <exception cref="RegisterConfigurationException">The node is already running elsewhere.</exception>
@@ -117,7 +130,9 @@ internal sealed class DeadSiloDetector(
         var unreachable = new List<MembershipRow>();
         await Task.WhenAll(silent.Select(async row =>
         {
-            if (await ConnectAsync(SiloAddress.FromParsableString(row.Silo), cancellationToken) != ConnectResult.Connected)
+            var connection = await ConnectAsync(SiloAddress.FromParsableString(row.Silo), cancellationToken);
+            var silence = TimeSpan.FromTicks(time.GetUtcNow().UtcTicks - MembershipRows.LastHeartbeat(row, alive));
+            if (IsDead((SiloStatus)row.Status, silence, connection))
             {
                 lock (unreachable)
                 {

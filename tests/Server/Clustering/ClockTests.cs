@@ -46,6 +46,18 @@ public sealed class ClockTests
         Assert.Equal(SiloStatus.Active, await StatusAsync(table, alive));
     }
 
+    [Theory]
+    [InlineData(SiloStatus.Active, 10, true)]
+    [InlineData(SiloStatus.Joining, 10, false)]
+    [InlineData(SiloStatus.Joining, 121, true)]
+    public void SilentSilo_ConnectionTimesOut_IsDeadUnlessItMayStillBeJoining(SiloStatus status, int seconds, bool isDead)
+    {
+        var silence = TimeSpan.FromSeconds(seconds);
+
+        Assert.Equal(isDead, DeadSiloDetector.IsDead(status, silence, DeadSiloDetector.ConnectResult.None));
+        Assert.True(DeadSiloDetector.IsDead(status, silence, DeadSiloDetector.ConnectResult.Refused));
+    }
+
     private static async Task<SiloStatus> StatusAsync(DoozerMembershipTable table, MembershipEntry silo) =>
         (await table.ReadAllAsync(default)).TryGet(silo.SiloAddress)!.Item1.Status;
 
