@@ -11,7 +11,6 @@ internal sealed class WireConnection : IDisposable
 
     /// <summary>Multiplies a request's timeout during a large transfer, so that 15 s becomes two minutes.</summary>
     private const int BulkTimeoutFactor = 8;
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Func<bool> hasUnreadBytes;
     private readonly Stream stream;
@@ -33,9 +32,10 @@ internal sealed class WireConnection : IDisposable
         this.stream = stream;
         Address = address;
         reader = new FrameReader(stream, address);
+        var side = new SideConnection(token => OpenAsync(address, token, identity), closed.Task, TimeProvider.System);
         keepAlive = time is null
             ? null
-            : new KeepAlive(time, GetKeepAliveState, () => _ = PingAsync(identity), CloseUnresponsive)
+            : new KeepAlive(time, GetKeepAliveState, () => _ = PingAsync(side), CloseUnresponsive)
             {
                 IsLastResort = () => IsLastResort?.Invoke() == true,
             };
@@ -265,15 +265,15 @@ internal sealed class WireConnection : IDisposable
     /// Pings the node. While a large request is in flight, the ping uses a separate connection so that it is not queued
     /// behind it.
     /// </summary>
-    private async Task PingAsync(ClusterIdentity? identity)
+    private async Task PingAsync(SideConnection side)
     {
         var ping = new Request { Verb = DoozerVerb.Self };
         try
         {
             if (Volatile.Read(ref pendingBytes) > LargeBytes)
             {
-                using var limit = new CancellationTokenSource(PingTimeout);
-                using WireConnection other = await OpenAsync(Address, limit.Token, identity).ConfigureAwait(false);
+                using var limit = new CancellationTokenSource(SideConnection.Timeout);
+                WireConnection other = await side.GetAsync().ConfigureAwait(false);
                 await other.CallAsync(ping, limit.Token).ConfigureAwait(false);
                 lock (gate)
                 {

@@ -16,14 +16,15 @@ internal sealed class TcpChannel(
     WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>>? openConnection)
     : INodeChannel
 {
-    // The delay before a request that a lock depends on is hedged on a second connection, and the timeout of the hedged request.
+    // The delay before a request that a lock depends on is hedged on a second connection.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan HedgeTimeout = TimeSpan.FromSeconds(3);
     private static readonly string[] LockDirectories =
         [LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // The overhead of a frame: the verb, the tag, two lengths, and an author of 100 characters.
     private const int FrameOverheadBytes = 350;
+    private readonly SideConnection? _side =
+        openConnection is null ? null : new(openConnection, wire.Closed, TimeProvider.System);
 
     /// <summary>Gets the underlying connection.</summary>
     public WireConnection Wire => wire;
@@ -280,16 +281,16 @@ internal sealed class TcpChannel(
         var first = CallAsync(verb, call, cancellationToken);
         var isBehind = await Task.WhenAny(first, Task.Delay(HedgeDelay, cancellationToken)).ConfigureAwait(false) != first
             && (wire.HasLargeTransfer || wire.LastReceivedAt > sent);
-        if (!isBehind || openConnection is null)
+        if (!isBehind || _side is null)
         {
             return await first.ConfigureAwait(false);
         }
 
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(HedgeTimeout);
+        timeout.CancelAfter(SideConnection.Timeout);
         try
         {
-            using var extraConnection = await openConnection(timeout.Token).ConfigureAwait(false);
+            var extraConnection = await _side.GetAsync().ConfigureAwait(false);
             var second = CallAsync(verb, call, timeout.Token, connection: extraConnection);
             var answered = await Task.WhenAny(first, second).ConfigureAwait(false);
             RetryPolicy.Abandon(answered == first ? second : first);
