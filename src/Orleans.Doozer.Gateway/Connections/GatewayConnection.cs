@@ -59,7 +59,7 @@ internal sealed class GatewayConnection
         _requests = new(guards.Transfers.Requests, DisconnectSlowClient);
         _responses = new(guards.Transfers.Responses, DisconnectSlowClient);
         _sender = new(context.Transport.Output, options, guards.Transfers, _responses, OnSent, FailSending, clock);
-        _runner = new(_session, _sender.Send, _responses, metrics, logger, context.ConnectionId);
+        _runner = new(_session, _sender.Send, _requests, _responses, metrics, logger, context.ConnectionId);
     }
 
     /// <summary>Serves the client until either side closes the connection. Only in-flight writes outlive this call.</summary>

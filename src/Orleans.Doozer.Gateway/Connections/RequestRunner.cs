@@ -11,8 +11,8 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// <summary>Runs a connection's requests concurrently, within its limits, and answers each exactly once.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; the semaphore holds only memory.")]
 internal sealed class RequestRunner(
-    Session session, Action<OutgoingResponse> send, TransferClient responses, GatewayMetrics metrics, ILogger logger,
-    string connectionId)
+    Session session, Action<OutgoingResponse> send, TransferClient requests, TransferClient responses, GatewayMetrics metrics,
+    ILogger logger, string connectionId)
 {
     private readonly SemaphoreSlim _slots = new(session.Options.MaxOutstanding);
     private readonly RequestWindow _window = new(session.Guards.Transfers.Pipelining);
@@ -80,7 +80,8 @@ internal sealed class RequestRunner(
 
     private async Task RunAsync(ClientRequest request, IDisposable? memory)
     {
-        var response = await AnswerAsync(request);
+        var isLargeWrite = memory is not null && VerbTable.IsWrite(request.Message.Verb);
+        var response = await (isLargeWrite ? AnswerLargeWriteAsync(request) : AnswerAsync(request));
         if (request.WaitCost > 0)
         {
             _window.Reenter();
@@ -170,6 +171,14 @@ internal sealed class RequestRunner(
         return reservation is null
             ? null
             : new(response, request.WaitCost == 0, SplicedMessage.Encode(response, body), reservation);
+    }
+
+    private async Task<Response?> AnswerLargeWriteAsync(ClientRequest request)
+    {
+        requests.BeginWrite();
+        var response = await AnswerAsync(request);
+        requests.EndWrite();
+        return response;
     }
 
     /// <summary>Runs a request and returns its response, or null if the connection is closing and gets no response.</summary>

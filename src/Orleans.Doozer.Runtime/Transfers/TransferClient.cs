@@ -6,12 +6,25 @@ namespace Orleans.Doozer.Runtime.Transfers;
 internal sealed class TransferClient(TransferShare share, Action<string> disconnect)
 {
     private long _progressAt;
+    private int _pendingWrites;
 
     /// <summary>Gets or sets the name of the access token. All clients without one count as one owner.</summary>
     public string? Token { get; set; }
 
     /// <summary>Gets the timestamp at which bytes last moved.</summary>
     public long ProgressAt => Volatile.Read(ref _progressAt);
+
+    /// <summary>Gets whether the client waits for the node, for example for its rate or a slow disk. That is no stall.</summary>
+    public bool HasPendingWrites => Volatile.Read(ref _pendingWrites) > 0;
+
+    /// <summary>Records that a write has arrived completely. Its own deadline then limits how long it holds memory.</summary>
+    public void BeginWrite() => Interlocked.Increment(ref _pendingWrites);
+
+    public void EndWrite()
+    {
+        ReportProgress();
+        Interlocked.Decrement(ref _pendingWrites);
+    }
 
     public void ReportProgress() => Volatile.Write(ref _progressAt, share.Time.GetTimestamp());
 

@@ -212,7 +212,8 @@ internal sealed class TransferShare(long limit, TimeProvider time)
 
         public TransferClient Client => client;
 
-        public bool IsStalled => share.Time.GetElapsedTime(Math.Max(_grantedAt, client.ProgressAt)) >= StallTimeout;
+        public bool IsStalled =>
+            !client.HasPendingWrites && share.Time.GetElapsedTime(Math.Max(_grantedAt, client.ProgressAt)) >= StallTimeout;
 
         public void Dispose() => share.Release(this, owner, size);
     }

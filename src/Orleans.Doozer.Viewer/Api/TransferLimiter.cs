@@ -100,6 +100,12 @@ internal sealed class TransferLimiter(RequestDelegate next)
 
         body.Position = 0;
         context.Request.Body = body;
+        client.BeginWrite();
+        context.Response.OnStarting(() =>
+        {
+            client.EndWrite();
+            return Task.CompletedTask;
+        });
 
         // An idle connection keeps its last request's features.
         context.Response.OnCompleted(() =>

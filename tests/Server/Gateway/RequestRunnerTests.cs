@@ -66,6 +66,7 @@ public sealed class RequestRunnerTests
                     Assert.True(runner.StartAsync(request).AsTask().IsCompletedSuccessfully);
                 }
             },
+            new(Guards().Transfers.Requests, Assert.Fail),
             new(Guards().Transfers.Responses, Assert.Fail),
             metrics,
             NullLogger.Instance,

@@ -61,6 +61,10 @@ public sealed class TransferShareTests
     [Fact]
     public async Task Reserve_HolderStallsWhileAnotherWaits_DisconnectsOnlyThatHolder()
     {
+        var isWriterDisconnected = false;
+        var writer = new TransferClient(Share, _ => isWriterDisconnected = true);
+        using var received = writer.Add(new(MiB / 2));
+        writer.BeginWrite();
         IDisposable? stalled = null;
         stalled = new TransferClient(Share, _ => stalled!.Dispose()).Add(new(2 * MiB));
         var isSlowDisconnected = false;
@@ -74,6 +78,7 @@ public sealed class TransferShareTests
 
         await waiting.WaitAsync(TestTimes.Hang);
         Assert.False(isSlowDisconnected);
+        Assert.False(isWriterDisconnected);
     }
 
     [Fact]
