@@ -71,18 +71,33 @@ public sealed partial class DoozerTestStore
     }
 
     /// <summary>Waits until a lock has a holder. An election is the lock <c>leader/NAME</c>.</summary>
-    public Task WaitForLockAsync(LockTarget target, CancellationToken cancellationToken = default) =>
-        WaitForHoldersAsync(target, cancellationToken);
+    public Task WaitForLockAsync(LockTarget target, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        return WaitAsync(() => FindHolders(target).Any(), () => DescribeFreeLock(target), cancellationToken);
+    }
 
     /// <summary>
     /// Waits until a lock is held, and then expires its holders' leases. A client has one lease, so it loses all its locks. Its
-    /// <see cref="IDoozerLock.Lost"/> tokens are canceled shortly afterward, as for a process that was paused.
+    /// <see cref="IDoozerLock.Lost"/> tokens are canceled shortly afterward, as for a process that was paused. If the holder
+    /// releases the lock first, the method waits for the next one.
     /// </summary>
-    public async Task ExpireLockAsync(LockTarget target, CancellationToken cancellationToken = default)
+    public Task ExpireLockAsync(LockTarget target, CancellationToken cancellationToken = default)
     {
-        foreach (var lease in await WaitForHoldersAsync(target, cancellationToken))
+        ArgumentNullException.ThrowIfNull(target);
+        return _cluster.WaitAsync(TryExpireAsync, () => DescribeFreeLock(target), cancellationToken);
+
+        async Task<bool> TryExpireAsync()
         {
-            await Client.DeleteAsync(lease.Path, Revision.Clobber, cancellationToken);
+            ThrowIfDisposed();
+            var hasExpired = false;
+            foreach (var (path, lease) in FindHolders(target))
+            {
+                var result = await Client.If(path).IsBoundTo(lease).Delete(lease.Path).CommitAsync(cancellationToken);
+                hasExpired |= result.Succeeded;
+            }
+
+            return hasExpired;
         }
     }
 
@@ -108,29 +123,22 @@ public sealed partial class DoozerTestStore
         await AnnounceTimeAsync(cancellationToken);
     }
 
-    private static IEnumerable<LeaseId> FindHolders(StoreView view, LockTarget target)
+    private static string DescribeFreeLock(LockTarget target) =>
+        $"the lock '{target.Name}' has no holder; check its name, start the work that takes it without awaiting it, "
+        + "and keep that work running";
+
+    private IEnumerable<(string Path, LeaseId Lease)> FindHolders(LockTarget target)
     {
+        if (View is not { } view)
+        {
+            return [];
+        }
+
         var files = view.Walk(Glob.Parse($"{target.Path}/**"));
         return LockQueueFiles.Decode(files, file => file.Path)
             .Where((entry, position) => position < target.MaxHolders || entry.State == LockState.Shares)
-            .Select(entry => view.LeaseOf(entry.File.Path))
-            .Where(lease => !lease.IsNone)
-            .Distinct();
-    }
-
-    private async Task<LeaseId[]> WaitForHoldersAsync(LockTarget target, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(target);
-        LeaseId[] leases = [];
-        await WaitAsync(
-            () =>
-            {
-                leases = View is { } view ? [.. FindHolders(view, target)] : [];
-                return leases.Length > 0;
-            },
-            () => $"the lock '{target.Name}' has no holder; check its name, and start the work that takes it without awaiting it",
-            cancellationToken);
-        return leases;
+            .Select(entry => (entry.File.Path, Lease: view.LeaseOf(entry.File.Path)))
+            .Where(holder => !holder.Lease.IsNone);
     }
 
     private void RemovePartitions()

@@ -22,8 +22,8 @@ public sealed class ImportTests(ITestOutputHelper output) : StoreTest(output)
     {
         await using var shop = new TestShop(Store);
 
-        var import = shop.Http.PostAsync("/import", null);    // not awaited yet
-        await Store.ExpireLockAsync("shop/import");           // waits until the shop holds the lock
+        var import = shop.Http.PostAsync("/import?suppliers=60", null);    // takes a minute; not awaited yet
+        await Store.ExpireLockAsync("shop/import");                        // waits until the shop holds the lock
 
         Assert.Equal(HttpStatusCode.InternalServerError, (await import).StatusCode);    // an unhandled exception
         Assert.Contains(Log, line => line.Contains("TaskCanceledException", StringComparison.Ordinal));

@@ -5,7 +5,7 @@ namespace Shop;
 /// <summary>An import that only one process at a time may run.</summary>
 internal static class Import
 {
-    public static async Task<IResult> RunAsync(IDoozer doozer, CancellationToken stopping)
+    public static async Task<IResult> RunAsync(IDoozer doozer, ushort? suppliers, CancellationToken stopping)
     {
         await using var held = await doozer.TryAcquireLockAsync("shop/import", TimeSpan.Zero, stopping);
         if (held is null)
@@ -13,9 +13,9 @@ internal static class Import
             return Results.Conflict("another shop is importing");
         }
 
-        await ReadSuppliersAsync(held.Lost);    // canceled if the lock is lost
+        await ReadSuppliersAsync(suppliers ?? 1, held.Lost);    // canceled if the lock is lost
         return Results.Ok("imported");
     }
 
-    private static Task ReadSuppliersAsync(CancellationToken lost) => Task.Delay(TimeSpan.FromSeconds(1), lost);
+    private static Task ReadSuppliersAsync(int count, CancellationToken lost) => Task.Delay(TimeSpan.FromSeconds(count), lost);
 }
