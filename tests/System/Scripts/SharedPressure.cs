@@ -19,6 +19,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
     private const int Neighbors = 3;
     private static readonly TimeSpan RoundPause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(2);
     private readonly ConcurrentDictionary<DateTimeOffset, int> _jobRuns = [];
     private readonly SortedDictionary<string, List<TimeSpan>> _steps = [];
     private readonly List<Process> _neighbors = [];
@@ -96,7 +97,9 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         Require(announced.SetEquals(await ListEndpointsAsync(admin)), "an instance lost its registration");
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
         var steps = _steps.Select(step => $"{step.Value.Count} x {step.Key}: {ScriptRun.Summary(step.Value)}");
-        return $"{_jobRuns.Count} job runs; {string.Join("; ", steps)}; a full store rejected {_rejectedSettings} settings";
+        var summary = $"{_jobRuns.Count} job runs; {string.Join("; ", steps)}; {_rejectedSettings} settings were rejected";
+        Require(_steps.Values.All(times => times.Max() <= StepLimit), $"a step took over {StepLimit.TotalSeconds} s: {summary}");
+        return summary;
     }
 
     private DoozerClient Connect() => DoozerClient.Connect(cluster.Uri, new() { Identity = new() { Token = _token } });
@@ -149,7 +152,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         var started = TimeProvider.System.GetTimestamp();
         try
         {
-            await step().WaitAsync(StepLimit, run.Stop);
+            await step().WaitAsync(HangLimit, run.Stop);
         }
         catch (TimeoutException exception)
         {
@@ -188,9 +191,9 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         {
             await admin.SetAsync("/config/shop/Round", value, Revision.Clobber, run.Stop);
         }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+        catch (DoozerException exception) when (exception.Code is DoozerErrorCode.LimitExceeded or DoozerErrorCode.OutcomeUnknown)
         {
-            // A setting is data, for which a full store has no reserve.
+            // A setting is data, for which a full store has no reserve. Rejecting a retry leaves the outcome unknown.
             _rejectedSettings++;
             return;
         }
@@ -212,7 +215,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
     }
 
     private Task<TimeSpan> UntilAsync(Func<bool> holds) =>
-        Wait.UntilAsync(() => Task.FromResult(holds()), "the step is complete", StepLimit, run.Stop);
+        Wait.UntilAsync(() => Task.FromResult(holds()), "the step is complete", HangLimit, run.Stop);
 
     private ValueTask<HashSet<Revision>> ListEndpointsAsync(DoozerClient client) =>
         client.WalkAsync($"{ServiceFiles.Root}/shop/**", default, run.Stop).Select(file => file.Revision).ToHashSetAsync();
