@@ -137,7 +137,8 @@ internal sealed class TcpChannel(
 
     public async Task<ListReply> List(PathRequest request, CancellationToken cancellationToken)
     {
-        var call = TcpMessages.ToCall(ReadKind.Names, request);
+        // Nodes before store format 6 reject the wait as an unknown field. Without it, the caller uses a watch.
+        var call = TcpMessages.ToCall(ReadKind.Names, route.SupportsAdd ? request : request with { WaitMs = 0 });
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, [.. answer.Names], answer.More);
     }

@@ -53,6 +53,10 @@ internal static class TcpMessages
         if (request.Before is { } before)
         {
             call.Before = before;
+        }
+
+        if (request.WaitMs > 0)
+        {
             call.WaitMs = request.WaitMs;
         }
 
