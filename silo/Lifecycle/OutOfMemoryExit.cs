@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Orleans.Doozer;
 
@@ -10,6 +11,9 @@ namespace Doozer.Silo;
 internal static class OutOfMemoryExit
 {
     private const int ProbeBytes = 16 << 10;
+
+    // Writing the message needs memory too.
+    private const int ReserveBytes = 1 << 20;
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     // The code that failed may know more, such as how much memory the store needs.
@@ -25,6 +29,7 @@ internal static class OutOfMemoryExit
         error.Write([]);
         var limit = ProcessLimits.Memory;
         var isExhausted = false;
+        var reserve = GCHandle.Alloc(GC.AllocateUninitializedArray<byte>(ReserveBytes));
         AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
         {
             // In a mostly empty heap, the cause is one absurd length, which fails only its own request.
@@ -45,6 +50,8 @@ internal static class OutOfMemoryExit
 
             // An exception here aborts the process, which is an exit too.
             Thread.Sleep(GracePeriod);
+            reserve.Free();
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             error.Write(message);
             Environment.Exit(exitCode);
         }
