@@ -191,7 +191,8 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         {
             await admin.SetAsync("/config/shop/Round", value, Revision.Clobber, run.Stop);
         }
-        catch (DoozerException exception) when (exception.Code is DoozerErrorCode.LimitExceeded or DoozerErrorCode.OutcomeUnknown)
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded
+            || (exception.Code == DoozerErrorCode.OutcomeUnknown && _rejectedSettings > 0))
         {
             // A setting is data, for which a full store has no reserve. Rejecting a retry leaves the outcome unknown.
             _rejectedSettings++;
