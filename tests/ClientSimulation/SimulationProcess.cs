@@ -10,8 +10,8 @@ internal static class SimulationProcess
 
     public static async Task<(int ExitCode, string Output)> RunAsync(string arguments)
     {
-        var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var start = new ProcessStartInfo(dotnet, [typeof(Program).Assembly.Location, .. arguments.Split(' ')])
+        var launcher = Path.ChangeExtension(typeof(Program).Assembly.Location, OperatingSystem.IsWindows() ? "exe" : null);
+        var start = new ProcessStartInfo(launcher, arguments.Split(' '))
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
