@@ -24,6 +24,10 @@ public sealed class ClientSimulationTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
+    public Task MixedScenario_OneBatchReleasesALockAndBreaksAnother_Passes() => SweepAsync("--from 1798517636");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public Task FaultScenarios_WithMoreSeeds_Pass() => SweepAsync($"--scenario {FaultScenarios} --from 3 --seeds 18");
 
     [Fact]

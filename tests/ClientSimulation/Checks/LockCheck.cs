@@ -85,6 +85,17 @@ internal sealed class LockCheck(World world)
 
     private void Fail(string violation) => world.Fail(nameof(LockCheck), violation);
 
-    private bool Counts(Holder holder) => holder.IsLive
-        && !(_broken.Contains(holder.Entry) && _deletedAt.TryGetValue(holder.Entry, out var at) && world.Now - at < LongestLease);
+    private bool Counts(Holder holder) => holder.IsLive && !WasRecentlyBroken(holder.Entry);
+
+    private bool WasRecentlyBroken(string entry)
+    {
+        if (!_broken.Contains(entry) || world.Log.State.Stat(entry).IsFile)
+        {
+            return false;
+        }
+
+        // The state already includes the whole batch whose changes are being reported, so the deletion may not be recorded yet.
+        var deletedAt = _deletedAt.GetValueOrDefault(entry, world.Now);
+        return world.Now - deletedAt < LongestLease;
+    }
 }
