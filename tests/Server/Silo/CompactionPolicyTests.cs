@@ -10,6 +10,13 @@ public sealed class CompactionPolicyTests
     [InlineData(1600, 1300, GCLatencyMode.Interactive)]
     [InlineData(100, 70, GCLatencyMode.Interactive)]
     [InlineData(0, 0, GCLatencyMode.Interactive)]
-    public void Choose_AnyHeap_PostponesOnlyLongCompactionsWithinALimit(long sizeMiB, long holesMiB, GCLatencyMode expected) =>
-        Assert.Equal(expected, CompactionPolicy.Choose(sizeMiB << 20, holesMiB << 20));
+    public void Choose_LargeHeap_PostponesOnlyLongCompactionsWithinALimit(long sizeMiB, long holesMiB, GCLatencyMode expected) =>
+        Assert.Equal(expected, CompactionPolicy.Choose(4096L << 20, sizeMiB << 20, holesMiB << 20));
+
+    [Theory]
+    [InlineData(128, 0, GCLatencyMode.Batch)]
+    [InlineData(255, 100, GCLatencyMode.Batch)]
+    [InlineData(256, 0, GCLatencyMode.Interactive)]
+    public void Choose_SmallHeap_TurnsOffBackgroundCollections(long limitMiB, long sizeMiB, GCLatencyMode expected) =>
+        Assert.Equal(expected, CompactionPolicy.Choose(limitMiB << 20, sizeMiB << 20, fragmentedBytes: 0));
 }
