@@ -7,6 +7,7 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
@@ -190,6 +191,11 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
         builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
         BoundedGateway.AddTo(builder.Services);
+        if (!MemoryBudget.CoversPooledBuffers)
+        {
+            UnpinnedBuffers.AddTo(builder.Services);
+        }
+
         if (!RuntimeFeature.IsDynamicCodeSupported)
         {
             CodecServices.Add(builder.Services);
