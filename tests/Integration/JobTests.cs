@@ -87,6 +87,26 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
             "me", TimeProvider.System, default))!;
     }
 
+    /// <summary>A process repeats a completion whose outcome is unknown.</summary>
+    [Fact]
+    public async Task End_RepeatedAfterALaterRun_IsRecognizedAsRecorded()
+    {
+        var idle = new JobState { Plan = new(Never, "UTC") };
+        var created = await shared.Client.CreateAsync(JobFiles.StateOf(_name), idle.Format());
+        await using var first = await TakeAsync(idle, created, DateTimeOffset.UnixEpoch);
+        var end = new JobAttempt(first.State.Turn!, default, default, "first", null);
+        Assert.True(await first.TryCompleteAsync(end));
+        var completed = await shared.Client.StatAsync(JobFiles.StateOf(_name));
+        await using var second = await TakeAsync(first.State, completed.Revision, DateTimeOffset.UnixEpoch.AddHours(1));
+        Assert.True(await second.TryCompleteAsync(new(second.State.Turn!, default, default, "second", null)));
+
+        Assert.True(await first.TryCompleteAsync(end));
+
+        async Task<JobClaim> TakeAsync(JobState state, Revision revision, DateTimeOffset now) => (await JobClaim.TryAcquireAsync(
+            shared.Client, new(_name, revision.Value, JobRules.RequestRun(state, now)!), now, TestCluster.LongLease,
+            "me", TimeProvider.System, default))!;
+    }
+
     [Fact]
     public async Task Job_Throws_IsReportedAsFailedAndNotRepeated()
     {

@@ -139,8 +139,8 @@ internal sealed class JobClaim : IAsyncDisposable
                 var now = JobState.Parse(result.Found[0].Value.Span);
                 if (result.Found[1].Stat.Revision != Token || now is null)
                 {
-                    // The claim is gone, or it belongs to another process.
-                    return now?.Last?.Turn == end.Turn && now.Last.Ended == end.Ended;
+                    // The claim is gone, or it belongs to another process, which may have completed later runs.
+                    return now is not null && JobHistory.Contains(now, end);
                 }
 
                 running = now;

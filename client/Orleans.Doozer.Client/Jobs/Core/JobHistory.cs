@@ -22,6 +22,10 @@ internal static class JobHistory
         return [.. known.Take(MaxLength)];
     }
 
+    /// <summary>Determines whether an attempt's own process has recorded its end.</summary>
+    public static bool Contains(JobState state, JobAttempt end) => Of(state)
+        .Any(attempt => attempt.Turn == end.Turn && attempt.Ended == end.Ended && attempt.Outcome != JobAttempt.Interrupted);
+
     public static JobState Add(JobState state, JobAttempt attempt)
     {
         var earlier = Of(state).Take(MaxLength - 1);
