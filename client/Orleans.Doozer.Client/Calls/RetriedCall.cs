@@ -71,7 +71,7 @@ internal abstract class RetriedCall<TReply>(bool isWrite)
     /// Determines whether a reply settles the call. After an attempt with an unknown outcome, only a result from the log does: a
     /// node that is overloaded or too old for the request cannot know whether the earlier attempt was applied.
     /// </summary>
-    private bool Settles(DoozerErrorCode error) => error switch
+    protected bool Settles(DoozerErrorCode error) => error switch
     {
         DoozerErrorCode.Unavailable => false,
         DoozerErrorCode.OutcomeUnknown or DoozerErrorCode.ReadOnly => !isWrite,

@@ -13,6 +13,7 @@ internal sealed partial class StoreCaller
     {
         private readonly ClusterConnection _connection = caller._connection;
         private Attempt<TReply> _sent = null!;
+        private List<Attempt<TReply>>? _overdue;
         private string? _failure;
 
         /// <summary>Gets or sets whether the call waits for a revision. It is then silent, so its channel is probed.</summary>
@@ -50,7 +51,8 @@ internal sealed partial class StoreCaller
         /// <summary>Makes one attempt, and extends its timeout while its channel has a large transfer in flight.</summary>
         protected override async Task<TReply> SendAsync(int attempt)
         {
-            _sent = send();
+            // If every reply takes longer than an attempt, retries alone would never succeed, and would only add to the load.
+            _sent = _overdue?.Find(HasSettled) ?? send();
             var timeout = Waits && caller._options.AttemptTimeout < RevisionWait ? RevisionWait : caller._options.AttemptTimeout;
             while (true)
             {
@@ -90,6 +92,7 @@ internal sealed partial class StoreCaller
                 // A node without a majority accepts requests but can answer only some of them.
                 _failure = "a node did not answer in time, possibly because it cannot reach a majority";
                 caller._transport.OnSilent();
+                RememberOverdue();
             }
 
             // Silos may differ, so every channel is tried. If the store was seen before, retries continue until the deadline.
@@ -108,6 +111,21 @@ internal sealed partial class StoreCaller
         };
 
         private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+        private bool HasSettled(Attempt<TReply> attempt) =>
+            attempt.Reply.IsCompletedSuccessfully && Settles(ErrorOf(attempt.Reply.Result));
+
+        /// <summary>Keeps the attempt that has timed out. The oldest ones are the most likely to be answered first.</summary>
+        private void RememberOverdue()
+        {
+            const int MaxOverdue = 16;
+            _overdue ??= [];
+            _overdue.RemoveAll(attempt => attempt.Reply.IsCompleted && !HasSettled(attempt));
+            if (_overdue.Count < MaxOverdue)
+            {
+                _overdue.Add(_sent);
+            }
+        }
 
         private async Task BackOffAsync(int attempt)
         {

@@ -231,6 +231,22 @@ public sealed class DoozerClientTests
         Assert.Equal(new Revision(3), await write.WaitAsync(TestTimes.Hang));
     }
 
+    [Theory]
+    [InlineData(DoozerErrorCode.None, 100)]
+    [InlineData(DoozerErrorCode.Unavailable, 101)]
+    [InlineData(DoozerErrorCode.LimitExceeded, 101)]
+    public async Task Write_EveryReplyOutlastsItsAttempt_ReturnsTheFirstResultFromTheLog(DoozerErrorCode first, long expected)
+    {
+        var client = _store.CreateClient(_time, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
+        _store.OnWrite = async attempt =>
+        {
+            await Task.Delay(2 * Defaults.AttemptTimeout, _time);
+            return new(attempt == 0 ? first : DoozerErrorCode.None, null, new Revision(100 + attempt), 8);
+        };
+
+        Assert.Equal(new Revision(expected), await _time.RunAsync(client.NopAsync()));
+    }
+
     [Fact]
     public async Task Write_ReplyArrivesAsAnAttemptShorterThanTheSilenceTimeoutExpires_ReturnsTheReply()
     {
