@@ -63,10 +63,6 @@ internal sealed class ResponseSender(
                 await SendQueuedAsync();
             }
         }
-        catch (TimeoutException)
-        {
-            Fail($"it read nothing for {options.SendTimeout.TotalSeconds:0.###} s");
-        }
         catch (Exception problem) when (problem is IOException or OperationCanceledException or InvalidOperationException)
         {
             // The connection broke or was aborted during a write.
@@ -127,7 +123,7 @@ internal sealed class ResponseSender(
     private async ValueTask FlushAsync()
     {
         var flush = output.FlushAsync();
-        var result = flush.IsCompleted ? await flush : await flush.AsTask().WaitAsync(options.SendTimeout, clock);
+        var result = flush.IsCompleted ? await flush : await WaitForClientAsync(flush.AsTask());
         transfers.ReportProgress();
         Interlocked.Add(ref _unsent, -_unflushedBytes);
         onSent(_unflushedResponses, _slotsToFree);
@@ -135,6 +131,23 @@ internal sealed class ResponseSender(
         if (result.IsCompleted || result.IsCanceled)
         {
             throw new IOException("the connection has closed");
+        }
+    }
+
+    private async Task<FlushResult> WaitForClientAsync(Task<FlushResult> flush)
+    {
+        try
+        {
+            return await flush.WaitAsync(options.SendTimeout, clock);
+        }
+        catch (TimeoutException)
+        {
+            Fail($"it read nothing for {options.SendTimeout.TotalSeconds:0.###} s");
+
+            // Kestrel cannot close a TLS stream while a write is pending.
+            output.CancelPendingFlush();
+            await flush;
+            return new(isCanceled: true, isCompleted: false);
         }
     }
 
