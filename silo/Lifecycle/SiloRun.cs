@@ -129,8 +129,13 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")));
     }
 
-    private static Task CleanUpAsync(IHost app) =>
-        app.Services.GetRequiredService<FailedStartCleanup>().RunAsync(app.Services.GetRequiredService<ISiloLifecycleSubject>());
+    private static Task CleanUpAsync(IHost app)
+    {
+        // Unless the host is stopping, it logs each background service that its disposal cancels as failed.
+        app.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        var silo = app.Services.GetRequiredService<ISiloLifecycleSubject>();
+        return app.Services.GetRequiredService<FailedStartCleanup>().RunAsync(silo);
+    }
 
     private void OnStopping(IServiceProvider silo, FatalErrorHandler fatal, NodeFault fault)
     {

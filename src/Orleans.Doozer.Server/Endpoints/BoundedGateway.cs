@@ -57,17 +57,27 @@ internal static class BoundedGateway
     private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     private sealed class ListenerFactory(IConnectionListenerFactory orleans, IServiceProvider services)
-        : IConnectionListenerFactory
+        : IConnectionListenerFactory, IAsyncDisposable
     {
         private const int KeepAliveSeconds = 90;
         private const int KeepAliveIntervalSeconds = 30;
+        private IConnectionListener? _listener;
 
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+        public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+        {
+            _listener = await SelectFactory(endpoint).BindAsync(endpoint, cancellationToken);
+            return _listener;
+        }
+
+        /// <summary>Frees the port for the process's next silo. Orleans does not if this silo failed to start.</summary>
+        public ValueTask DisposeAsync() => _listener?.UnbindAsync() ?? default;
+
+        private IConnectionListenerFactory SelectFactory(EndPoint endpoint)
         {
             var endpoints = services.GetRequiredService<IOptions<EndpointOptions>>().Value;
             if ((endpoint as IPEndPoint)?.Port != (endpoints.GatewayListeningEndpoint?.Port ?? endpoints.GatewayPort))
             {
-                return orleans.BindAsync(endpoint, cancellationToken);
+                return orleans;
             }
 
             var options = new SocketTransportOptions
@@ -76,8 +86,7 @@ internal static class BoundedGateway
                 MaxWriteBufferSize = TransferBudget.Process.WriteBufferBytes,
                 CreateBoundListenSocket = CreateSocket,
             };
-            return new SocketTransportFactory(Options.Create(options), services.GetRequiredService<ILoggerFactory>())
-                .BindAsync(endpoint, cancellationToken);
+            return new SocketTransportFactory(Options.Create(options), services.GetRequiredService<ILoggerFactory>());
         }
 
         // Accepted sockets inherit the keepalive, which Orleans' listener enables too.

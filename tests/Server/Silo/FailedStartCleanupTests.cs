@@ -1,6 +1,8 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
@@ -11,13 +13,14 @@ public sealed class FailedStartCleanupTests
     [InlineData(ServiceLifecycleStage.RuntimeInitialize + 1, false)]
     [InlineData(ServiceLifecycleStage.ApplicationServices, true)]
     [InlineData(ServiceLifecycleStage.Active, true)]
-    public async Task Run_StartFailedAtAStage_StopsTheStartedServicesAndLetsTheHostBeDisposed(int stage, bool servicesStarted)
+    public async Task Run_StartFailedAtAStage_StopsTheStartedServicesAndDisposalFreesThePorts(int stage, bool servicesStarted)
     {
         var ports = TestPorts.Take(2);
         var cleanup = new FailedStartCleanup();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(silo => silo.UseLocalhostClustering(ports[0], ports[1], new(IPAddress.Loopback, ports[0])));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(cleanup);
+        BoundedGateway.AddTo(builder.Services);
         var host = builder.Build();
         var lifecycle = host.Services.GetRequiredService<ISiloLifecycleSubject>();
         var stopped = new TaskCompletionSource();
@@ -33,5 +36,10 @@ public sealed class FailedStartCleanupTests
 
         Assert.Equal(servicesStarted, stopped.Task.IsCompleted);
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(TestTimes.Hang);
+        foreach (var port in ports)
+        {
+            using var client = new TcpClient();
+            await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
+        }
     }
 }
