@@ -144,7 +144,7 @@ internal sealed class Report(IDoozer doozer) : IScheduledJob
     {
         // Revision.Clobber overwrites a file, whatever its current revision is.
         await doozer.SetAsync("/shop/report/process", $"{Environment.ProcessId}", Revision.Clobber, stopping);
-        await Task.Delay(TimeSpan.FromSeconds(5), stopping);    // the work
+        await Task.Delay(run.Attempt == 1 ? Timeout.Infinite : 0, stopping);    // The first attempt hangs.
         await doozer.SetAsync("/shop/report/result", $"written in attempt {run.Attempt}", Revision.Clobber, stopping);
     }
 }
