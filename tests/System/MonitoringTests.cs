@@ -54,8 +54,8 @@ public sealed partial class MonitoringTests
         Assert.True(result.ExitCode == 0, result.Output + result.Error);
         Assert.Equal(AlertsIn("alerts.yml"), AlertsIn("alerts.test.yml"));
 
-        static IEnumerable<string> AlertsIn(string file) =>
-            Alert().Matches(Manual.Read($"{Folder}/{file}")).Select(match => match.Groups[1].Value);
+        static HashSet<string> AlertsIn(string file) =>
+            [.. Alert().Matches(Manual.Read($"{Folder}/{file}")).Select(match => match.Groups[1].Value)];
     }
 
     [UnixFact("promtool")]
