@@ -130,8 +130,8 @@ internal sealed class MemoryBudget
     /// <summary>Gets the bytes of one peer's requests that one store may hold. Two peers usually forward writes.</summary>
     public long PeerQueueBytes => ForwardedBytes / 2 / _stores;
 
-    // With values of 1 MB, Orleans' connection buffers take 16 MiB, and the garbage collector cannot use another 16 MiB. The rest
-    // is for the runtime's own objects, the TransferBudget, and the state of a snapshot that is being saved.
+    // With values of 1 MB, Orleans' connection buffers peak at 16 MiB, and the garbage collector cannot use another 16 MiB. The
+    // rest is for the runtime's own objects, the TransferBudget, and the state of a snapshot that is being saved.
     private long RuntimeBytes { get; }
 
     private long HistoryBytes { get; }
