@@ -232,19 +232,28 @@ public sealed class DoozerClientTests
     }
 
     [Theory]
-    [InlineData(DoozerErrorCode.None, 100)]
-    [InlineData(DoozerErrorCode.Unavailable, 101)]
-    [InlineData(DoozerErrorCode.LimitExceeded, 101)]
-    public async Task Write_EveryReplyOutlastsItsAttempt_ReturnsTheFirstResultFromTheLog(DoozerErrorCode first, long expected)
+    [InlineData(DoozerErrorCode.None, 3)]
+    [InlineData(DoozerErrorCode.Unavailable, 9)]
+    [InlineData(DoozerErrorCode.LimitExceeded, 9)]
+    public async Task Write_ReplyArrivesDuringTheNextAttempt_CountsIfItIsFromTheLog(DoozerErrorCode error, long expected)
     {
-        var client = _store.CreateClient(_time, new() { RequestTimeout = TimeSpan.FromMinutes(1) });
-        _store.OnWrite = async attempt =>
+        var late = new TaskCompletionSource<WriteReply>();
+        var retried = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _store.OnWrite = attempt => attempt switch
         {
-            await Task.Delay(2 * Defaults.AttemptTimeout, _time);
-            return new(attempt == 0 ? first : DoozerErrorCode.None, null, new Revision(100 + attempt), 8);
+            0 => late.Task,
+            1 when retried.TrySetResult() => new TaskCompletionSource<WriteReply>().Task,
+            _ => Reply(DoozerErrorCode.None, 9),
         };
+        var write = Task.Run(() => _client.NopAsync());
+        await _time.PassAsync(Defaults.SilenceTimeout);
+        await _time.RunAsync(retried.Task);
 
-        Assert.Equal(new Revision(expected), await _time.RunAsync(client.NopAsync()));
+        // Without a synchronization context, the reply reaches the first attempt before this call returns.
+        await Task.Run(() => late.SetResult(new(error, null, new Revision(3), 8)));
+        await _time.PassAsync(2 * Defaults.SilenceTimeout);
+
+        Assert.Equal(new Revision(expected), await _time.RunAsync(write));
     }
 
     [Fact]
