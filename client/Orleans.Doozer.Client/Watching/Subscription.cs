@@ -32,6 +32,9 @@ internal sealed class Subscription(Glob glob, Revision from, int limit)
     /// <summary>Gets or sets whether the reply that is being dispatched has an event for this subscription.</summary>
     public bool HasNewEvents { get; set; }
 
+    /// <summary>Gets or sets the node that sent the latest events.</summary>
+    public WatchNode? Source { get; set; }
+
     /// <summary>Gets whether the subscription is closed and accepts no more events.</summary>
     public bool IsClosed => Volatile.Read(ref _isClosed);
 

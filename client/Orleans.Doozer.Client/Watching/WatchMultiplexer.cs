@@ -162,6 +162,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
         foreach (var subscription in _notified)
         {
             subscription.HasNewEvents = false;
+            subscription.Source = connection.Node;
             if (subscription.IsClosed)
             {
                 _groups.Remove(subscription, connection);

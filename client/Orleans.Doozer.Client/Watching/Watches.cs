@@ -32,6 +32,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         while (!needsEnd)
         {
             var (stream, isCompacted) = (StreamOf(cluster), false);
+            WatchNode? source = null;
             if (options.UsesWatchStream && stream.TryAttach(glob, next) is { } subscription)
             {
                 try
@@ -48,14 +49,18 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
 
                 // A subscription that was left early can have unread events.
                 next = needsEnd ? lastEvent.Next : subscription.Next;
+
+                // The node that sent the start of a transaction has all of it. Another node may not have applied it yet.
+                source = needsEnd ? subscription.Source : null;
                 if (subscription.Refusal is { } refusal)
                 {
                     ThrowUnlessRetryable(refusal.Error, refusal.Detail, refusal.Node, refused);
                     isCompacted = refusal.Error == DoozerErrorCode.TooLate;
+                    source = null;
                 }
             }
 
-            var replies = PollAsync(glob, next, isCompacted, refused, cluster, cancellationToken);
+            var replies = PollAsync(source, glob, next, isCompacted, refused, cluster, cancellationToken);
             await foreach (var reply in replies.ConfigureAwait(false))
             {
                 yield return Track(new(reply.Events, WatchPage.FindBoundary(reply.Status, reply.Next, reply.CompleteThrough)));
@@ -95,15 +100,15 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
     }
 
     /// <summary>
-    /// Reads the history from a revision to its end. After a rejection or without a stream, the first poll waits.
+    /// Reads the history from a revision to its end, and starts at <paramref name="node"/> if one is given. After a
+    /// rejection or without a stream, the first poll waits.
     /// </summary>
     private async IAsyncEnumerable<WatchReply> PollAsync(
-        Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
+        WatchNode? node, Glob glob, Revision from, bool isCompacted, HashSet<string> refused, string? cluster,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var wait = refused.Count > 0 || !options.UsesWatchStream ? options.WatchWait : TimeSpan.Zero;
         var request = new WatchRequest(glob.Pattern, from, wait, options.PageSize);
-        WatchNode? node = null;
         string? failed = null;
         for (var failures = 0; ;)
         {

@@ -112,6 +112,20 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
+    public async Task Transaction_OtherNodesLag_IsCompletedByTheNodeThatSentItsStart()
+    {
+        var applied = new ReadStatus(DoozerErrorCode.None, null, new(11), 8);
+        _store.OnRoute = () => new RouteReply(_store.Changes.IsEmpty ? "A" : "B", ["A", "B"], applied);
+        _store.OnFollow = [() => Task.FromResult(new WatchStreamReply(applied, [Change("/d/f@10")], new(11), 1))];
+        _store.OnWait = _ => _store.Polls.Last().Key == "default/A" ? Events(12, 11) : Events(10);
+
+        var transactions = _client.WatchTransactionsAsync("/d/*", new(10), CancellationToken.None);
+        var changes = await _time.RunAsync(transactions.FirstAsync().AsTask());
+
+        Assert.Equal([10L, 11], changes.Select(change => change.Revision.Value));
+    }
+
+    [Fact]
     public async Task Watch_FarBehindTheStream_ReadsTheHistoryFirst()
     {
         var (told, release) = (new TaskCompletionSource(), new TaskCompletionSource<WatchStreamReply>());
