@@ -7,6 +7,11 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 internal sealed class Shell : IDisposable
 {
     private const string EndOfOutput = "end-of-output";
+
+    // PowerShell merges a program's two streams in no fixed order, and prints errors to stderr unless they are converted to text.
+    private const string ErrorsAsLastLines =
+        "Sort-Object -Stable { $_ -is [Management.Automation.ErrorRecord] } | ForEach-Object ToString";
+
     private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
     private readonly Process _process;
 
@@ -33,8 +38,10 @@ internal sealed class Shell : IDisposable
     /// <summary>Returns the output and the errors of the commands, without the shell's own reports of killed processes.</summary>
     public async Task<string> RunAsync(string commands)
     {
-        var group = IsPowerShell ? $". {{ {commands.Replace('\n', ';')} }}" : $"{{ {commands}\n}} </dev/null";
-        await _process.StandardInput.WriteLineAsync($"{group} 2>&1\necho {EndOfOutput}");
+        var group = IsPowerShell
+            ? $". {{ {commands.Replace('\n', ';')} }} 2>&1 | {ErrorsAsLastLines}"
+            : $"{{ {commands}\n}} </dev/null 2>&1";
+        await _process.StandardInput.WriteLineAsync($"{group}\necho {EndOfOutput}");
         var output = new StringBuilder();
         while (await _process.StandardOutput.ReadLineAsync().WaitAsync(HangTimeout) is { } line and not EndOfOutput)
         {
