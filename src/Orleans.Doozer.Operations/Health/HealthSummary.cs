@@ -22,6 +22,9 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
     /// <summary>Gets whether reads and deletes succeed although other writes are unavailable.</summary>
     internal bool AcceptsDeletes { get; init; }
 
+    /// <summary>Gets whether the cluster has a quorum, and lacks only a leader.</summary>
+    internal bool IsElecting { get; init; }
+
     /// <summary>Gets the value of the JSON property <c>standing</c>.</summary>
     internal string StatusName => Status switch
     {
@@ -102,7 +105,9 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
 
         if (state.HasQuorum)
         {
-            return Stopped("there is no leader", "The nodes elect a leader within a second. If this persists, check their logs.");
+            var leaderless = Stopped(
+                "there is no leader", "The nodes elect a leader within a second. If this persists, check their logs.");
+            return leaderless with { IsElecting = true };
         }
 
         List<NodeState> unable = VotersWithProblems(state).FindAll(node => !state.CanVote(node.Id));

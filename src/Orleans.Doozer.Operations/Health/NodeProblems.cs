@@ -172,20 +172,26 @@ internal static class NodeProblems
             : null),
         new([Ready("silo")], node => node.IsServing ? null : node.Reason ?? NotReady),
         new([Ready("joined"), Ready("quorum"), Ready("writes"), Ready("caught-up")], node => node.IsServing ? null : NotReady),
-        new([Ready("leader")], node => node.KnowsLeader ? null : "this node knows no leader"),
+        new([Ready("leader")], async node => await HasLeaderAsync(node).ConfigureAwait(false)
+            ? null
+            : "this node knows no leader"),
         new([Ready("quorum")], async node => await node.ReadQuorumAsync().ConfigureAwait(false) switch
         {
             { TimedOut: true } => $"no majority of the voters answered within {node.Timeout.TotalSeconds:0.#} s",
             var read => read.Error,
         }),
-        new([Ready("writes")], node => node.Cluster is { Status: ClusterHealth.Stopped, AcceptsDeletes: false } cluster
-            ? $"{cluster.Description} {cluster.Remedy}"
-            : null),
+        new([Ready("writes")], async node => node.Cluster switch
+        {
+            // An election usually ends long before the summary is refreshed.
+            { IsElecting: true } when await HasLeaderAsync(node).ConfigureAwait(false) => null,
+            { Status: ClusterHealth.Stopped, AcceptsDeletes: false } cluster => $"{cluster.Description} {cluster.Remedy}",
+            _ => null,
+        }),
 
         // A full store is only a warning: if no node were ready, no client could delete files.
         new([Ready("writes")], node => node switch
         {
-            { Cluster: { Status: ClusterHealth.Stopped } cluster } => $"{cluster.Description} {cluster.Remedy}",
+            { Cluster: { AcceptsDeletes: true } cluster } => $"{cluster.Description} {cluster.Remedy}",
             { Report: { StoreFull: true } report } => ClusterNotices.DescribeLowMemory(report),
             _ => null,
         })
@@ -234,6 +240,17 @@ internal static class NodeProblems
         }
 
         return null;
+    }
+
+    // During a leadership transfer, no node knows a leader. Requests wait for the new one, so the probe waits like a request.
+    private static async Task<bool> HasLeaderAsync(ILocalNode node)
+    {
+        if (node.KnowsLeader)
+        {
+            return true;
+        }
+
+        return node.IsServing && await node.ReadQuorumAsync().ConfigureAwait(false) is { TimedOut: false, Error: null };
     }
 
     private static string? DescribeLocalProblem(StatusReport report, List<NodeProblem> problems)

@@ -19,6 +19,17 @@ public sealed class HealthCheckTests
         Assert.Equal("-joined -caught-up", await FindingsAsync(new() { Report = new() { Node = "a" } }));
 
     [Theory]
+    [InlineData(false, null, "")]
+    [InlineData(true, null, "-leader -quorum -writes")]
+    [InlineData(false, "no quorum", "-leader -quorum -writes")]
+    public async Task CheckAsync_DuringALeaderChange_FailsOnlyIfAReadFails(bool timedOut, string? error, string expected)
+    {
+        StatusReport report = new() { Node = "a", Joined = true, Voters = { "a" } };
+        var cluster = HealthSummary.Of(ClusterState.From(MemberFiles.None, [new(default, report, "")], reference: 0));
+        Assert.Equal(expected, await FindingsAsync(new() { IsElecting = true, Cluster = cluster, Read = new(timedOut, error) }));
+    }
+
+    [Theory]
     [InlineData(1024, "")]
     [InlineData(1025, "-caught-up")]
     public async Task CheckAsync_NodeLags_FailsAboveTheLimit(long slots, string expected) =>
@@ -57,7 +68,11 @@ public sealed class HealthCheckTests
 
         public HealthSummary? Cluster { get; init; }
 
-        public bool KnowsLeader => IsServing;
+        public bool IsElecting { get; init; }
+
+        public QuorumRead Read { get; init; }
+
+        public bool KnowsLeader => IsServing && !IsElecting;
 
         public long UnappliedSlots { get; init; }
 
@@ -69,6 +84,6 @@ public sealed class HealthCheckTests
 
         public Task<bool> IsReplicaStalledAsync() => Task.FromResult(false);
 
-        public Task<QuorumRead> ReadQuorumAsync() => Task.FromResult(default(QuorumRead));
+        public Task<QuorumRead> ReadQuorumAsync() => Task.FromResult(Read);
     }
 }
