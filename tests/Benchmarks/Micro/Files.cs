@@ -26,6 +26,7 @@ internal static class Files
         for (var first = 0; first < count; first += PerBatch)
         {
             machine.Apply(machine.Applied.Next, Batch(Enumerable.Range(first, Math.Min(PerBatch, count - first))));
+            machine.ForgetBelow(machine.SnapshotCandidate);
         }
 
         return machine;
