@@ -8,6 +8,10 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 /// In the expected output, <c>...</c> matches any text, and a number matches any number unless it is part of a sentence that the
 /// application wrote.
 /// </summary>
+/// <remarks>
+/// It shares a collection with the users of <see cref="PackageFolder"/>, which deletes this build's packages from NuGet's cache.
+/// </remarks>
+[Collection(NodeTests.Name)]
 public sealed partial class TutorialTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("doozer-tutorial-");
