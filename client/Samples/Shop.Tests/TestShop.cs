@@ -8,13 +8,14 @@ public sealed class TestShop : WebApplicationFactory<Program>
     public TestShop(DoozerTestStore store)
     {
         _store = store;
-        UseKestrel(0);            // a real port, which service discovery announces
+        UseKestrel();             // a real port, which service discovery announces
         Http = CreateClient();    // starts the shop
     }
 
     public HttpClient Http { get; }
 
     protected override void ConfigureWebHost(IWebHostBuilder builder) => builder
+        .UseUrls("http://127.0.0.1:0")    // a free port; UseKestrel(0) would race with the startup
         .UseSetting("cluster", _store.ConnectionString)
         .ConfigureLogging(logging => logging.ClearProviders().AddProvider(_store.LoggerProvider))
         .ConfigureServices(services => services.Configure<DoozerClientOptions>(
