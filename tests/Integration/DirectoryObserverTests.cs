@@ -116,7 +116,6 @@ public sealed class DirectoryObserverTests(OverOrleans shared) : IClassFixture<O
         await using var cluster = await TestCluster.StartAsync(1, options =>
         {
             options.OnDisk = true;
-            options.ConfigureNode = (_, node) => node.History = 50;
             options.ConfigureSilo = silo => silo.AddOutgoingGrainCallFilter(filter.InvokeAsync);
         });
         List<Revision> written = [await cluster.Client.CreateAsync("/d/a", default)];
@@ -129,9 +128,18 @@ public sealed class DirectoryObserverTests(OverOrleans shared) : IClassFixture<O
 
         await cluster.UntilAsync(() => seen.Contains(written[^1]), "the subscriber did not resubscribe");
         Assert.Equal(written, seen);
-        await Task.WhenAll(Enumerable.Range(0, 60).Select(_ => cluster.ClientOf(0).NopAsync()));
-        await Assert.ThrowsAsync<DoozerTooLateException>(() => RunAsync(new(cluster.ClusterClient, "/d", written[0]), []));
         await StopAsync(run);
+    }
+
+    [Fact]
+    public async Task Subscriber_CursorIsTooLate_Throws()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureNode = (_, node) => node.History = 5);
+        var first = await cluster.Client.CreateAsync("/d/a", default);
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => cluster.Client.NopAsync()));
+
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => RunAsync(new(cluster.ClusterClient, "/d", first), []));
     }
 
     private Task<Revision> WriteAsync(string name) => shared.Client.SetAsync($"{_directory}/{name}", default, Revision.Clobber);
