@@ -3,7 +3,10 @@ using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Security;
 using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
@@ -58,6 +61,24 @@ public sealed class NativeTests(SharedCluster shared)
 
         await host.StopAsync();
         Assert.Contains(cluster.Nodes, node => node.Log.Contains(nameof(Tenant), StringComparison.Ordinal));
+        Assert.All(cluster.Nodes, node => NativeCode.RequireComplete(node.Log, node.SkippedTypes));
+    }
+
+    /// <summary>Peers send these only during faults, so the request context carries them here.</summary>
+    [Fact]
+    public async Task Call_CarriesExceptionsWithoutAGeneratedSerializer_Succeeds()
+    {
+        var cluster = await shared.StartAsync();
+        using var host = await ConnectAsync(cluster, () =>
+        {
+            RequestContext.Set("register", new RegisterUnavailableException("no majority", new StrangerException("unknown")));
+            RequestContext.Set("configuration", new RegisterConfigurationException("replaced"));
+            RequestContext.Set("invariant", new InvariantViolationException("violated"));
+        });
+
+        await host.Services.GetRequiredService<IDoozer>().SetAsync("/context/exceptions", "x", Revision.Clobber);
+
+        await host.StopAsync();
         Assert.All(cluster.Nodes, node => NativeCode.RequireComplete(node.Log, node.SkippedTypes));
     }
 

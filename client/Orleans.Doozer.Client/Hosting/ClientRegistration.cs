@@ -39,6 +39,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public void AddTo(IServiceCollection services)
     {
         AddLog(services);
+        ExceptionSerialization.AddTo(services);
         if (Uri is null)
         {
             RoutingSilo.AddTo(services);
@@ -52,6 +53,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public void AddTo(IServiceCollection services, string key)
     {
         AddLog(services);
+        ExceptionSerialization.AddTo(services);
         services.AddKeyedSingleton(key, this);
         services.TryAddKeyedSingleton<IDoozer>(
             key, (provider, _) => provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider));

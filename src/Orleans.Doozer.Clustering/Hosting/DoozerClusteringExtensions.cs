@@ -108,6 +108,7 @@ public static class DoozerClusteringExtensions
         builder.Services.AddSingleton<ISiloList>(services => services.GetRequiredService<RegisterNode>());
         builder.Services.AddSingleton<IMembershipRegister, MembershipRegister>();
         SiloGeneration.Register(builder.Services);
+        ExceptionSerialization.AddTo(builder.Services);
         builder.Services.RemoveAll<IMembershipTable>();
         builder.Services.AddSingleton<IMembershipTable>(services =>
         {

@@ -32,6 +32,7 @@ public static class DoozerSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var services = builder.Services;
         services.Configure(configure);
+        ExceptionSerialization.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<DoozerBackup>();
