@@ -10,8 +10,9 @@ namespace Orleans.Doozer;
 /// <summary>Backs up the stores of this silo while they serve. <c>AddDoozer()</c> registers it as a service.</summary>
 public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> options)
 {
-    /// <summary>Writes every store to a stream, in the format of <c>doozer backup --all</c>.</summary>
+    /// <summary>Writes every store of this silo to a stream, in the format of <c>doozer backup --all</c>.</summary>
     /// <remarks>
+    /// The backup covers only this silo's <see cref="DoozerOptions.Stores"/>, and omits a store that only other silos list.
     /// The snapshot of each store contains every write that was acknowledged before this call. The snapshots share no point in
     /// time. After an exception the output is incomplete, and <c>doozerd restore</c> rejects it.
     /// </remarks>

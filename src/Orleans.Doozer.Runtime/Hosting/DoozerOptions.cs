@@ -23,6 +23,10 @@ public sealed class DoozerOptions
     /// disks. The default is false.</summary>
     public bool Join { get; set; }
 
+    /// <summary>Gets or sets whether <see cref="Join"/> applies to the store <c>default</c> alone. The node must know its cluster
+    /// before the silo starts, or another store could bootstrap a second cluster.</summary>
+    internal bool JoinsDefaultStore { get; set; }
+
     /// <summary>Gets or sets the cluster name, which is stored in <c>/ctl/name</c>. The default is <c>local</c>.</summary>
     public string ClusterName { get; set; } = "local";
 
@@ -128,4 +132,7 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets the timing of the consensus protocol. Change the values together, and identically on all
     /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();
+
+    /// <summary>Determines whether this node must not create a store.</summary>
+    internal bool MustJoin(string store) => Join || (JoinsDefaultStore && store == "default");
 }

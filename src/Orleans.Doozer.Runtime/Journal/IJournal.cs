@@ -33,6 +33,9 @@ public interface IJournal : IAsyncDisposable
     {
     }
 
+    /// <summary>Lists the stores that have a base snapshot on disk.</summary>
+    IReadOnlyList<string> ListStores() => [];
+
     /// <summary>Loads a store's persisted state, which is empty if the store was never written. The entries are read lazily,
     /// and must be enumerated before the next <see cref="Append"/> to the store. They omit damaged decided entries.</summary>
     /// <exception cref="JournalException">Another record is damaged; the message names it and the remedy.</exception>

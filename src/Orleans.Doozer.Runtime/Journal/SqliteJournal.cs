@@ -95,6 +95,9 @@ public sealed class SqliteJournal : IJournal
     public void OnDamaged(string store, Action<DamagedData> repair) => _repairs[store] = repair;
 
     /// <inheritdoc/>
+    public IReadOnlyList<string> ListStores() => Read(reader => reader.Heads().Select(head => head.Store).ToList());
+
+    /// <inheritdoc/>
     public PersistedState Load(string store) => Read(reader => reader.Marks(store)) is { Marks: var marks } acceptor
         ? new(marks.Promised, marks.TruncatedTo, marks.DecidedTo, ReadEntries(acceptor))
         : PersistedState.Empty;

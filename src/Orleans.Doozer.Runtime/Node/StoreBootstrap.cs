@@ -115,7 +115,7 @@ internal sealed class StoreBootstrap(
             }
         }
 
-        StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, MustJoin: options.Join && !isBootstrapNode)
+        StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, options.MustJoin(store) && !isBootstrapNode)
         {
             HasOpenedStore = _hasOpenedStore,
             RequiredSilos = isNewcomer ? options.FirstVoters ?? InitialSilos : 0,

@@ -151,6 +151,10 @@ internal sealed partial class StoreHosts
     {
         var isBootstrapNode = await _journal.BootstrapAsync(join: true, cancellationToken);
         var stores = _options.Stores.Distinct(StringComparer.Ordinal).ToList();
+        foreach (var unlisted in _journal.Journal.ListStores().Except(stores, StringComparer.Ordinal))
+        {
+            StoreLogMessages.Unlisted(_logger, unlisted);
+        }
 
         // The first store determines the cluster of the others.
         await AddStoreAsync(stores[0], isBootstrapNode, cancellationToken);
@@ -190,7 +194,7 @@ internal sealed partial class StoreHosts
         _inspectors[store] = new StoreInspector(host, node, services, _hooks);
         host.Start();
         _connections.Closed += new LeaderFailureDetector(host, services).Probe;
-        var mayCreate = host.Machine is null && !_options.Join && !_options.InMemory;
+        var mayCreate = host.Machine is null && !_options.MustJoin(store) && !_options.InMemory;
         var agent = new NodeAgent(host, node, services)
         {
             Missing = mayCreate ? new(host, services, _bootstrap, _journal) : null,

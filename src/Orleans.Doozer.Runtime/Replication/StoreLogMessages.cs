@@ -37,6 +37,10 @@ internal static partial class StoreLogMessages
         + "membership table if it is in a database, and start the silos again")]
     public static partial void Split(ILogger logger, string clusters);
 
+    [LoggerMessage(25, LogLevel.Warning, "Store {Store}: this node neither serves it nor votes in it, because it is in the data "
+        + "directory but not in the list of stores. Its data is kept. To serve it, add it to Stores (doozerd: --stores)")]
+    public static partial void Unlisted(ILogger logger, string store);
+
     [LoggerMessage(5, LogLevel.Information, "Store {Store}: node {Node} restarted at slot {Slot}, revision {Revision}")]
     public static partial void Continued(ILogger logger, string store, NodeId node, Slot slot, Revision revision);
 

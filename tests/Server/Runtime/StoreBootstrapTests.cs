@@ -174,6 +174,19 @@ public sealed class StoreBootstrapTests
         Assert.Equal(founder.Self, (await DecideAsync(founder, options: new() { Join = true }, isBootstrapNode: true))!.BootstrapNode);
     }
 
+    [Fact]
+    public async Task Decide_JoinsOnlyTheDefaultStore_BootstrapsAnotherInItsCluster()
+    {
+        var node = Node();
+        await node.AdoptClusterAsync("cluster", default);
+
+        Assert.Null(await DecideAsync(node, "state", options: new() { Join = true }));
+        Assert.Null(await DecideAsync(node, options: new() { JoinsDefaultStore = true }));
+        var row = await DecideAsync(node, "state", options: new() { JoinsDefaultStore = true });
+
+        Assert.Equal(("cluster", node.Self), (row!.ClusterId, row.BootstrapNode));
+    }
+
     [Theory]
     [InlineData(1, false, true)]
     [InlineData(1, true, false)]
