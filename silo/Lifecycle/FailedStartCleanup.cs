@@ -1,3 +1,5 @@
+using Orleans.Doozer.Runtime;
+
 namespace Doozer.Silo;
 
 /// <summary>Stops the services of a silo whose start failed, because the process may go on with another silo.</summary>
@@ -8,7 +10,7 @@ namespace Doozer.Silo;
 /// </remarks>
 internal sealed class FailedStartCleanup : ILifecycleParticipant<ISiloLifecycle>
 {
-    private const int Stage = ServiceLifecycleStage.RuntimeServices - 1;
+    private const int Stage = NodeStages.FailedStart;
     private volatile bool _isStarted;
     private TaskCompletionSource? _reached;
 

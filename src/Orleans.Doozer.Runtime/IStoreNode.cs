@@ -2,6 +2,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime;
 
@@ -29,6 +30,12 @@ public interface IStoreNode
     /// <summary>Gets this node's local status, which is available without a quorum and before the node has joined.</summary>
     NodeStatus Status { get; }
 
+    /// <summary>Gets the watch streams, each of which multiplexes the watches of one client.</summary>
+    internal WatchStreams Streams { get; }
+
+    /// <summary>Gets the account of the watches.</summary>
+    internal MemoryAccount WatchMemory { get; }
+
     /// <summary>
     /// Returns the state at the requested consistency level. A linearizable read costs one round trip to a majority, which
     /// concurrent readers share.
@@ -43,8 +50,7 @@ public interface IStoreNode
     /// </summary>
     /// <exception cref="DoozerTooLateException">The revision is older than the history and the versions.</exception>
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
-    Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
-        ReadAsync(read, cancellationToken);
+    Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken);
 
     /// <summary>Creates the id for a write that originates on this node.</summary>
     RequestId NewRequestId();
@@ -59,6 +65,21 @@ public interface IStoreNode
 
     /// <summary>Returns the next matching changes, waiting at most <see cref="WatchRequest.MaxWait"/>.</summary>
     Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Determines whether a store of the given size admits a transaction. Coordination has a reserve, and a node with less memory
+    /// than the leader uses the leader's limit.
+    /// </summary>
+    internal ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
+
+    /// <summary>Submits an authorized write of an access token, within the token's rate and quota.</summary>
+    internal Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request);
+
+    /// <summary>Serves a long poll within its owner's part of the watches' share.</summary>
+    internal Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Renews or queries leases within an access token's part of the memory for that.</summary>
+    internal Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request);
 }
 
 /// <summary>Provides the stores on this node.</summary>

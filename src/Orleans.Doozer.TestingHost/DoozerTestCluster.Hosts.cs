@@ -51,7 +51,7 @@ public sealed partial class DoozerTestCluster
 
         // Only the stores see the clock jump. Orleans' membership and activation collection must not.
         builder.Services
-            .Replace(ServiceDescriptor.Singleton(provider => ActivatorUtilities.CreateInstance<StoreHosts>(
+            .Replace(ServiceDescriptor.Singleton(provider => NodeServices.Create(
                 provider, DefaultStore.Replicas.Clock.Over(provider.GetRequiredService<TimeProvider>()))))
             .AddSingleton(provider => new FaultFilter(this, provider.GetRequiredService<NodeIdentity>()))
             .AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<FaultFilter>())

@@ -52,10 +52,7 @@ internal sealed class Session(
     public bool HasJoined => _node is { HasJoined: true };
 
     /// <summary>Gets the connection's watch stream and its quota of waiting requests.</summary>
-    public SessionWatches Watches { get; } = new(guards, client) { Store = node as IInternalStoreNode };
-
-    /// <summary>Gets the additional services of a real node's store, or null for another kind of store.</summary>
-    public IInternalStoreNode? InternalNode => Watches.Store;
+    public SessionWatches Watches { get; } = new(guards, client) { Store = node };
 
     /// <summary>Gets the stores on this node, or null if the session has only one.</summary>
     public IStoreNodes? Stores { get; init; }
@@ -135,7 +132,7 @@ internal sealed class Session(
         {
             _node = Stores.Get(store);
             _reads = new(Node, clock ?? TimeProvider.System);
-            Watches.Store = Node as IInternalStoreNode;
+            Watches.Store = Node;
         }
 
         _store = store;
@@ -150,7 +147,7 @@ internal sealed class Session(
             InputClosed.ThrowIfCancellationRequested();
             var reply = Node.Current.Revision.Value - from.Value > LongScanRevisions
                 ? await ScanHistoryAsync(glob, from)
-                : await Node.WatchForAsync(new(Principal.Token), new WatchRequest(glob, from, Options.MaxWait, 1), InputClosed);
+                : await Node.WatchAsync(new(Principal.Token), new WatchRequest(glob, from, Options.MaxWait, 1), InputClosed);
             if (reply.Status.Error != DoozerErrorCode.None)
             {
                 throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
@@ -169,8 +166,8 @@ internal sealed class Session(
     /// have requested thousands.</summary>
     private async Task<WatchReply> ScanHistoryAsync(string glob, Revision from)
     {
-        var memory = InternalNode?.WatchMemory.For(new(Principal.Token, IsCoordination: false));
-        if (memory?.TryReserve(DirectoryTree.MemoryOf(glob)) == false)
+        var memory = Node.WatchMemory.For(new(Principal.Token, IsCoordination: false));
+        if (!memory.TryReserve(DirectoryTree.MemoryOf(glob)))
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(Self, memory, Principal.Token));
@@ -182,7 +179,7 @@ internal sealed class Session(
         }
         finally
         {
-            memory?.Release(DirectoryTree.MemoryOf(glob));
+            memory.Release(DirectoryTree.MemoryOf(glob));
         }
 
         try

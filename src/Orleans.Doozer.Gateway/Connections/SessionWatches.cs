@@ -1,7 +1,7 @@
 using System.Net;
 using Google.Protobuf;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
@@ -17,8 +17,8 @@ internal sealed class SessionWatches(GatewayGuards guards, EndPoint? client)
     private Guid _stream;
     private bool _isClosed;
 
-    /// <summary>Gets or sets the store, or null if it does not support watch streams.</summary>
-    public IInternalStoreNode? Store { get; set; }
+    /// <summary>Gets or sets the store, or null while the node is starting.</summary>
+    public IStoreNode? Store { get; set; }
 
     /// <summary>Gets or sets the key under which clients share a quota of waiting requests: an address group or a token name.
     /// It is null for cluster members, which are subject only to the node's limit.</summary>

@@ -59,7 +59,7 @@ internal sealed class TokenGate(Session session, X509Certificate2 certificate, s
             while (FindUnchangedRevision() is { } revision)
             {
                 session.InputClosed.ThrowIfCancellationRequested();
-                var reply = await session.Node.WatchForAsync(
+                var reply = await session.Node.WatchAsync(
                     WatchOwner.Node, new(_path, revision.Next, session.Options.MaxWait, 1), session.InputClosed);
                 if (reply.Events.Length > 0 || reply.Status.Error is not (DoozerErrorCode.None or DoozerErrorCode.TooLate))
                 {

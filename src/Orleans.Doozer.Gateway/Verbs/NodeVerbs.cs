@@ -95,7 +95,7 @@ internal static class NodeVerbs
     public static async Task<Response> UsageAsync(ClientRequest request)
     {
         var view = await request.Session.Node.ReadAsync(DoozerRead.Linearizable, request.Session.Aborted);
-        var answer = new UsageAnswer { Tokens = { TokenUsage.List(view, request.Session.Principal).Select(ToState) } };
+        var answer = new UsageAnswer { Tokens = { request.Session.Principal.ListTokens(view).Select(ToState) } };
         return new() { Value = answer.ToByteString() };
     }
 

@@ -71,7 +71,7 @@ internal static class TransactionVerbs
             return ErrorResponses.Of(DoozerErrorCode.ReadOnly);
         }
 
-        var reply = await request.Session.Node.RequestLeasesForAsync(
+        var reply = await request.Session.Node.RequestLeasesAsync(
             request.Session.Principal.Token, new LeaseRequest([.. call.Leases.Select(id => new LeaseId(id))], call.Prolong));
         return reply.Status.Error == DoozerErrorCode.None
             ? new() { Value = new LeaseAnswer { RemainingMs = { reply.RemainingMs } }.ToByteString() }

@@ -15,6 +15,7 @@ namespace Orleans.Doozer.Gateway.Verbs;
 /// of the original protocol, whose errors differ.</item>
 /// <item>Define its messages in <c>Protocol/calls.proto</c>, and add its handler and a row here.</item>
 /// <item>Call it from <c>Client/Transport/Tcp/TcpChannel.cs</c> or the CLI. Older nodes respond with UNKNOWN_VERB.</item>
+/// <item>If it takes a path, add a request to <c>VerbDenialTests</c>.</item>
 /// <item>Document it in <c>docs/reference/tcp-protocol.md</c>.</item>
 /// </list>
 /// </remarks>
@@ -56,6 +57,9 @@ internal static class VerbTable
         /// <summary>Changes the store. The handler calls <see cref="WriteVerbs.SubmitAsync"/>, which authorizes.</summary>
         Write,
     }
+
+    /// <summary>Gets the numbers of all verbs.</summary>
+    public static IEnumerable<int> Numbers => Verbs.Keys;
 
     /// <summary>Returns whether a verb changes the store.</summary>
     public static bool IsWrite(int verb) => Verbs.GetValueOrDefault(verb)?.Access == VerbAccess.Write;

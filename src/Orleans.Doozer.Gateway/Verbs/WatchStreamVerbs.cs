@@ -23,11 +23,7 @@ internal static class WatchStreamVerbs
             return refusal;
         }
 
-        if (session.InternalNode?.Streams is not { } streams)
-        {
-            return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this node does not support watch streams");
-        }
-
+        var streams = session.Node.Streams;
         if (call.Stream.Length != NameBytes)
         {
             return ErrorResponses.Other($"a stream name must be {NameBytes} bytes long");
@@ -88,9 +84,9 @@ internal static class WatchStreamVerbs
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(call.WaitMs, 0, MaxWait.TotalMilliseconds));
         if (call.Alone is not { } alone)
         {
-            var streams = session.InternalNode?.Streams;
-            var stream = streams is null ? Guid.Empty : session.Watches.Find(call.Stream);
-            if (streams is null || stream == Guid.Empty)
+            var streams = session.Node.Streams;
+            var stream = session.Watches.Find(call.Stream);
+            if (stream == Guid.Empty)
             {
                 return ErrorResponses.Of(DoozerErrorCode.Unavailable, "this connection has no such watch stream; open a new one");
             }
@@ -118,7 +114,7 @@ internal static class WatchStreamVerbs
 
         request.MarkWaiting(alone.Glob);
         await Task.Yield();
-        var reply = await session.Node.WatchForAsync(
+        var reply = await session.Node.WatchAsync(
             new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
         return Answer(request, reply.Status, reply.Events, reply.Next, reply.CompleteThrough, number: 0);
     }

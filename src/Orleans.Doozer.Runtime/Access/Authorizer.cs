@@ -1,6 +1,5 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -50,6 +49,10 @@ internal static class Authorizer
 
     /// <summary>Determines whether a path is one of an access token's own, which searches and watches may show.</summary>
     public static bool Covers(this Principal principal, string path) => Matches(principal.Readable, path);
+
+    /// <summary>Returns the usage of the access tokens whose entries the caller may read.</summary>
+    public static IEnumerable<TokenUsage> ListTokens(this Principal? principal, StoreView view) =>
+        TokenUsage.List(view, path => principal?.AuthorizeRead(path) is null);
 
     /// <summary>Requires permission to list every name in a directory.</summary>
     public static Denial? AuthorizeList(this Principal principal, string directory)
@@ -105,8 +108,7 @@ internal static class Authorizer
             return (request, denial);
         }
 
-        if (node is IInternalStoreNode store
-            && !await store.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / TokenQuotaPercent))
+        if (!await node.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / TokenQuotaPercent))
         {
             return (request, new(
                 DoozerErrorCode.LimitExceeded,
@@ -119,8 +121,8 @@ internal static class Authorizer
 
     /// <summary>Submits a write that <see cref="AuthorizeAsync"/> allowed. It continues even if the caller disconnects.</summary>
     public static Task<WriteReply> SubmitAsync(this Principal? principal, WriteRequest request, IStoreNode node) =>
-        principal?.Token is { } token && node is IInternalStoreNode store
-            ? store.WriteAsTokenAsync(token, request)
+        principal?.Token is { } token
+            ? node.WriteAsTokenAsync(token, request)
             : node.WriteAsync(request, CancellationToken.None);
 
     private static Denial? AuthorizeChange(Principal principal, DoozerWrite write) => write.Kind switch

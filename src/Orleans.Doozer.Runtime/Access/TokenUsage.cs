@@ -10,10 +10,10 @@ internal sealed record TokenUsage(string Name, long Bytes, TokenLimits Limits)
 
     /// <summary>Returns the usage of the tokens whose entries a caller may read, in order of their names.</summary>
     /// <param name="view">The store's current state.</param>
-    /// <param name="caller">The caller, or null for one that may read everything.</param>
-    public static IEnumerable<TokenUsage> List(StoreView view, Principal? caller = null) =>
+    /// <param name="mayRead">Determines whether the caller may read a file, or null if it may read everything.</param>
+    public static IEnumerable<TokenUsage> List(StoreView view, Func<string, bool>? mayRead = null) =>
         view.List(AccessEntry.Directory, after: null, TokensMax).Names
-            .Where(name => caller?.AuthorizeRead(AccessEntry.PathOf(name)) is null)
+            .Where(name => mayRead is null || mayRead(AccessEntry.PathOf(name)))
             .Select(static name => name.Split('~')[0])
             .Distinct()
             .Select(name => new TokenUsage(name, view.BytesOf(AuthorName.OfToken(name)), LimitsOf(view, name)));

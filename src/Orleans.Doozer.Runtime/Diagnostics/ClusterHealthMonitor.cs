@@ -44,6 +44,13 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     /// <summary>Gets whether the latest observation found writes unavailable.</summary>
     public bool AreWritesUnavailable => _summary is { Status: ClusterHealth.Stopped };
 
+    /// <summary>Starts a poll, and returns <see cref="AreWritesUnavailable"/> without waiting for other nodes.</summary>
+    public bool PollWritesUnavailable()
+    {
+        _ = PollAsync();
+        return AreWritesUnavailable;
+    }
+
     /// <summary>Asks all nodes now. Concurrent callers share one observation.</summary>
     public Task<ClusterObservation> ObserveAsync() => _observations.GetAsync(this, QueryAllNodesAsync);
 

@@ -134,8 +134,8 @@ public sealed class DoozerMetrics : IDisposable
     /// <summary>Gets or sets the function that determines whether a node is unreachable or was declared dead.</summary>
     internal Func<NodeId, bool> IsMissing { get; set; } = _ => false;
 
-    /// <summary>Gets or sets the function that returns a store's health monitor.</summary>
-    internal Func<string, ClusterHealthMonitor>? HealthOf { get; set; }
+    /// <summary>Gets or sets the function that returns whether the cluster's health shows that a store's writes fail.</summary>
+    internal Func<string, bool>? AreWritesUnavailable { get; set; }
 
     /// <summary>Gets or sets the source of the access tokens' gauges.</summary>
     internal Func<IEnumerable<TokenUsage>>? Tokens { get; set; }
@@ -166,10 +166,8 @@ public sealed class DoozerMetrics : IDisposable
 
     private bool IsWritable(NodeStatus status)
     {
-        // A collection must not wait for other nodes, so the poll's result counts from the next collection on.
-        var health = HealthOf?.Invoke(status.Store);
-        _ = health?.PollAsync();
-        return status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && health is not { AreWritesUnavailable: true };
+        var areUnavailable = AreWritesUnavailable?.Invoke(status.Store) == true;
+        return status.CanWrite && !status.IsStoreFull && !status.Leader.IsNone && !areUnavailable;
     }
 
     private void Gauge(string name, string description, Func<NodeStatus, long> read) => Meter.CreateObservableGauge(

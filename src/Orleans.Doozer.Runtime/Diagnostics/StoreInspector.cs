@@ -1,7 +1,5 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
 
@@ -24,7 +22,7 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
     {
         get
         {
-            var nodes = new SortedSet<NodeId>(services.Locator.ActiveNodes()) { Self };
+            var nodes = new SortedSet<NodeId>(services.Peers.ActiveNodes()) { Self };
             if (host.Machine is { } machine)
             {
                 nodes.UnionWith(ControlFiles.Nodes(machine.Current));
@@ -34,27 +32,33 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
         }
     }
 
-    public bool IsActive(NodeId other) => other == Self || services.Locator.Find(other.Value) is not null;
+    public bool IsActive(NodeId other) => other == Self || services.Peers.IsActive(other);
 
     public Task<NodeStatus> GetStatusAsync(NodeId other, CancellationToken cancellationToken) => other == Self
         ? Task.FromResult(ReadStatus())
-        : QueryAsync(other, grain => grain.Status(Envelope), cancellationToken);
+        : QueryAsync(other, peer => peer.GetStatusAsync(services.Envelope), cancellationToken);
 
     public Task<ProtocolPage> GetProtocolAsync(NodeId other, long after, int limit, CancellationToken cancellationToken) =>
         other == Self
             ? Task.FromResult(ReadProtocol(after, limit))
-            : QueryAsync(other, grain => grain.Protocol(Envelope, after, limit), cancellationToken);
+            : QueryAsync(other, peer => peer.GetProtocolAsync(services.Envelope, after, limit), cancellationToken);
 
     public Task<IReadOnlyList<string>> FindReplacedAsync(CancellationToken cancellationToken) =>
         hooks?.FindReplaced(cancellationToken) ?? Task.FromResult<IReadOnlyList<string>>([]);
 
     public string? FindOtherCluster(NodeId other) => AddressOf(other) is { } address ? hooks?.OtherClusterAt(address) : null;
 
-    public Task PingAsync(CancellationToken cancellationToken)
+    public async Task PingAsync(CancellationToken cancellationToken)
     {
-        var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        host.Post(new ActionInput((_, _, _) => taken.TrySetResult()));
-        return taken.Task.WaitAsync(cancellationToken);
+        // A replica that is being loaded makes progress, and one that is never opened does not.
+        if (host.Holder.Replica is not null)
+        {
+            await host.Holder.Opened.WaitAsync(cancellationToken);
+        }
+
+        var ping = new ActionInput(static (_, _, _) => { });
+        host.Post(ping);
+        await ping.HasRun.WaitAsync(cancellationToken);
     }
 
     /// <summary>Returns this node's status, including its disk usage and the information from its host.</summary>
@@ -71,20 +75,16 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
         return new(node.Status, counts, events, last);
     }
 
-    private Envelope Envelope => new(services.ClusterId, Self);
-
-    private async Task<T> QueryAsync<T>(NodeId other, Func<IKeyStoreGrain, Task<T>> query, CancellationToken cancellationToken)
+    private async Task<T> QueryAsync<T>(NodeId other, Func<IPeer, Task<T>> query, CancellationToken cancellationToken)
     {
-        // A call to a node that is down would only fail with an exception and add a line to the Orleans log.
-        if (!IsActive(other))
+        if (services.Peers.Find(host.Store, other) is not { } peer)
         {
             throw CreateUnreachableError(other);
         }
 
         try
         {
-            var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, other.Value));
-            return await query(grain).WaitAsync(cancellationToken);
+            return await query(peer).WaitAsync(cancellationToken);
         }
         catch (Exception exception) when (exception is not DoozerException
             && (exception is not OperationCanceledException || CreateUnreachableError(other).Code == DoozerErrorCode.AccessDenied))

@@ -7,8 +7,8 @@ using Orleans.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// Promises and votes for one node in one store's Paxos instance. Each call steps the replica in its own turn, or shares a step
-/// that is already running. The votes belong to the silo's journal, so deactivation loses none.
+/// The address of one node's acceptor in one store's Paxos instance. It has no state, because acceptor and learner share one log:
+/// each call steps the replica that <see cref="KeyStoreGrain"/> owns. While that is closed, a call fails like a lost message.
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 internal sealed class AcceptorGrain(StoreHosts stores) : NodeGrain(stores), IAcceptorGrain

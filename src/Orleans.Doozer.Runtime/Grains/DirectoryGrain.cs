@@ -3,7 +3,6 @@ using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Runtime.Watches;
 using Orleans.GrainDirectory;
@@ -23,7 +22,7 @@ internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeP
     : Grain, IDirectoryGrain, IDirectoryLogGrain, IDisposable
 {
     private string _path = null!;
-    private StoreHost _host = null!;
+    private OpenStore _store = null!;
     private DirectoryActivation? _state;
     private ReadRequests? _reads;
     private DirectoryForwarder? _forwarder;
@@ -33,7 +32,7 @@ internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeP
         get
         {
             _state!.Use();
-            return _reads ??= new(stores.Get(_host.Store), time);
+            return _reads ??= new(_store.Node, time);
         }
     }
 
@@ -53,8 +52,8 @@ internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeP
                 $"'{DoozerPath.Shorten(key)}' is not the key of a directory on node {stores.Self}; use GetDirectoryAsync");
         }
 
-        _host = stores.GetHost(store);
-        _state = new(_host.Directories, _path, Deactivate);
+        _store = stores.GetStore(store);
+        _state = new(_store.Watches.Directories, _path, Deactivate);
         return Task.CompletedTask;
     }
 
@@ -86,8 +85,9 @@ internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeP
         }
 
         var status = request is null || observer is null
-            ? HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.MissingArgument, "Subscribe needs a request and an observer")
-            : _host.Observers.Subscribe(_path, request, observer);
+            ? HistoryRange.StatusOf(
+                _store.Host.Machine, DoozerErrorCode.MissingArgument, "Subscribe needs a request and an observer")
+            : _store.Watches.Observers.Subscribe(_path, request, observer);
         _state!.Use();
         return Task.FromResult(status);
     }
@@ -99,7 +99,7 @@ internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeP
             return _forwarder.UnsubscribeAsync(id);
         }
 
-        _host.Observers.Unsubscribe(id);
+        _store.Watches.Observers.Unsubscribe(id);
         _state!.Use();
         return Task.CompletedTask;
     }

@@ -1,6 +1,5 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.GrainDirectory;
@@ -12,8 +11,6 @@ namespace Orleans.Doozer.Runtime.Grains;
 [GrainType("doozer.heartbeat")]
 internal sealed class HeartbeatGrain(StoreHosts hosts) : NodeGrain(hosts), IHeartbeatGrain
 {
-    public static string KeyOf(NodeId node) => NodeGrainKeys.Create("*", node.Value);
-
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         RequireOwnKey();

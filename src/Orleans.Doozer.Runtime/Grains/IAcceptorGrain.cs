@@ -4,7 +4,7 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// A node's Paxos acceptor for one store. It calls no other grain, and its state belongs to the silo, not to the activation.
+/// A node's Paxos acceptor for one store. It calls no other grain, and its votes are in the silo's journal.
 /// The key is <c>store/node</c>, and the grain is activated only on that node.
 /// </summary>
 /// <remarks>Both phases carry batches, so their timeouts allow for a slow link. The replica retries on its own timers.</remarks>

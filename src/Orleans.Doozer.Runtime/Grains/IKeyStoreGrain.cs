@@ -7,8 +7,8 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// A node's replica of a store, which proposes commands and learns and applies the decided log. Its state belongs to the silo,
-/// not to the activation. The key is <c>store/node</c>, and the grain is activated only on that node.
+/// A node's replica of a store, which proposes commands and learns and applies the decided log. The activation owns the running
+/// replica. The key is <c>store/node</c>, and the grain is activated only on that node.
 /// </summary>
 [Alias("doozer.IKeyStoreGrain")]
 public interface IKeyStoreGrain : IGrainWithStringKey

@@ -4,6 +4,7 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.GrainDirectory;
@@ -11,12 +12,38 @@ using Orleans.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>
-/// Proposes, learns and applies one store's log on one node. Each protocol call steps the replica in its own turn, or shares a
-/// step that is already running. The replica belongs to the silo, so deactivation loses nothing.
+/// Owns one store's running Paxos instance on one node: it proposes, learns and applies the log, and feeds the topmost directory
+/// grains. Activation opens the replica, and deactivation closes it. The votes stay in the silo's journal, so that is a restart
+/// which loses nothing. Each protocol call steps the replica in its own turn, or shares a step that is already running.
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
-internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown) : NodeGrain(stores), IKeyStoreGrain
+internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown)
+    : NodeGrain(stores), IKeyStoreGrain, IAsyncDisposable
 {
+    private ReplicaActivation? _replica;
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        await base.OnActivateAsync(cancellationToken);
+        _replica = new ReplicaActivation(Host);
+        await _replica.Opened.WaitAsync(cancellationToken);
+        _replica.StartClock();
+    }
+
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        if (reason.ReasonCode == DeactivationReasonCode.ShuttingDown)
+        {
+            // No activation follows, so the silo's callers must not wait for one.
+            Host.ShutDown();
+        }
+
+        return DisposeAsync().AsTask().WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Closes the replica. An activation that has timed out gets only this call.</summary>
+    public ValueTask DisposeAsync() => _replica?.DisposeAsync() ?? default;
+
     public Task<Message> Heartbeat(Envelope envelope, Heartbeat heartbeat) => Host.ReceiveAsync(RequireMember(envelope), heartbeat);
 
     public Task<Message> Applied(Envelope envelope, AppliedQuery query) => Host.ReceiveAsync(RequireMember(envelope), query);
@@ -45,18 +72,18 @@ internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown) :
     }
 
     public Task<SnapshotChunk> FetchSnapshot(Envelope envelope, int chunk) =>
-        Host.Snapshots.ReadChunkAsync(RequireMemberOrJoining(envelope), chunk);
+        Host.RequiredRunner.Snapshots.ReadChunkAsync(RequireMemberOrJoining(envelope), chunk);
 
     public Task<NodeStatus> Status(Envelope envelope)
     {
         RequireMemberOrJoining(envelope);
-        return Task.FromResult(shutdown.AddProgress(Stores.GetInspector(Host.Store).ReadStatus()));
+        return Task.FromResult(shutdown.AddProgress(Store.Inspector.ReadStatus()));
     }
 
     public Task<ProtocolPage> Protocol(Envelope envelope, long after, int limit)
     {
         RequireMemberOrJoining(envelope);
-        return Task.FromResult(Stores.GetInspector(Host.Store).ReadProtocol(after, limit));
+        return Task.FromResult(Store.Inspector.ReadProtocol(after, limit));
     }
 
     private static DoozerException Incomplete() => new(DoozerErrorCode.Other, "a peer sent an incomplete or oversized request");

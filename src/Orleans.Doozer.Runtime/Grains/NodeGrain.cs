@@ -8,15 +8,17 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// <summary>The base of grains that are pinned to a node. It finds the store's host and rejects other clusters' nodes.</summary>
 internal abstract class NodeGrain(StoreHosts stores) : Grain
 {
-    private StoreHost? _host;
+    private OpenStore? _store;
 
     protected StoreHosts Stores => stores;
 
-    protected StoreHost Host => _host ?? throw new InvalidOperationException("the grain is not active");
+    protected StoreHost Host => Store.Host;
+
+    protected OpenStore Store => _store ?? throw new InvalidOperationException("the grain is not active");
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _host = stores.GetHost(RequireOwnKey());
+        _store = stores.GetStore(RequireOwnKey());
         return Task.CompletedTask;
     }
 

@@ -81,7 +81,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
         FindLocalStreams(node)?.FollowAsync(request with { MaxWait = WatchGrain.Bounded(request.MaxWait) }, cancellationToken)
             ?? WatchGrainOf(node).Follow(request, cancellationToken);
 
-    private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? (Node as IInternalStoreNode)?.Streams : null;
+    private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? Node.Streams : null;
 
     private IWatchGrain WatchGrainOf(string node) =>
         GrainFactory.GetGrain<IWatchGrain>(NodeGrainKeys.Create(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()), node));

@@ -14,12 +14,12 @@ internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchG
     private static readonly TimeSpan MaxPollTime = TimeSpan.FromSeconds(5);
 
     public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
-        Stores.Get(Host.Store).WatchAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
+        Store.Node.WatchAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
 
-    public Task<WatchStreamChanged> Change(WatchStreamChange change) => Task.FromResult(Host.WatchStreams.Change(change));
+    public Task<WatchStreamChanged> Change(WatchStreamChange change) => Task.FromResult(Store.Watches.Streams.Change(change));
 
     public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
-        Host.WatchStreams.FollowAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
+        Store.Watches.Streams.FollowAsync(request with { MaxWait = Bounded(request.MaxWait) }, cancellationToken);
 
     internal static TimeSpan Bounded(TimeSpan wait) => TimeSpan.FromTicks(Math.Clamp(wait.Ticks, 0, MaxPollTime.Ticks));
 }

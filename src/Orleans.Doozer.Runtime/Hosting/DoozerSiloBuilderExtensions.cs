@@ -58,7 +58,11 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreHosts>();
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreHosts>());
+        services.AddSingleton(provider => NodeServices.Create(provider, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<StoreFactory>();
+        services.AddSingleton<StoreOpener>();
+        services.AddSingleton<NodeLifecycle>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<NodeLifecycle>());
         services.AddSingleton<ApplicationGrains>();
         services.AddSingleton<IActivationWorkingSetObserver>(provider => provider.GetRequiredService<ApplicationGrains>());
         services.AddSingleton<StoreShutdown>();

@@ -15,7 +15,7 @@ internal sealed partial class MissingStore(
     /// <summary>Gets whether the membership table had no row for the store at the last check.</summary>
     public bool HasNoRow { get; private set; }
 
-    public async Task RunAsync(IReadOnlyList<Command> genesis, CancellationToken cancellationToken)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         StoreRow? row = null;
         for (var check = 1; row is null || check <= ChecksBeforeWarning; check++)
@@ -23,7 +23,7 @@ internal sealed partial class MissingStore(
             await Task.Delay(Interval, services.Time, cancellationToken);
 
             // A node that has ever had a state must never create another.
-            if (host.Snapshots.Progress is not null || journal.Journal.LoadSnapshot(host.Store) is not null)
+            if (host.SnapshotProgress is not null || journal.Journal.LoadSnapshot(host.Store) is not null)
             {
                 return;
             }
@@ -32,7 +32,7 @@ internal sealed partial class MissingStore(
             HasNoRow = row is null;
             if (row?.BootstrapNode == host.Self)
             {
-                await CreateAsync(row, genesis, cancellationToken);
+                await CreateAsync(row, cancellationToken);
                 return;
             }
 
@@ -56,13 +56,14 @@ internal sealed partial class MissingStore(
     }
 
     // Clients can already write, so the first entries are part of the first state.
-    private async Task CreateAsync(StoreRow row, IReadOnlyList<Command> genesis, CancellationToken cancellationToken)
+    private async Task CreateAsync(StoreRow row, CancellationToken cancellationToken)
     {
+        var genesis = FirstEntries.Genesis(host.Self, services.Options);
         var machine = StateMachine.CreateGenesis([.. genesis, ControlFiles.RecordFormat(host.Self)], host.StateOptions);
         await services.Identity.AdoptClusterAsync(row.ClusterId, cancellationToken);
         await journal.SaveFirstStateAsync(host.Store, machine.CaptureAt(machine.Applied), cancellationToken);
         var snapshot = SnapshotCodec.Decode(journal.Journal.LoadSnapshot(host.Store)!.Value.Chunks, host.StateOptions);
-        host.Post(new ActionInput((replica, nowMs, effects) => replica.Install(snapshot, nowMs, effects)));
+        host.PostWhenOpen((replica, nowMs, effects) => replica.Install(snapshot, nowMs, effects));
         StoreLogMessages.Bootstrapped(services.Logger, host.Store, row.ClusterId, host.Self);
     }
 

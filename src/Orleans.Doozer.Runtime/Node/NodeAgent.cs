@@ -17,11 +17,6 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan DiskStateDelay = TimeSpan.FromSeconds(5);
-    private static readonly string Version =
-        typeof(NodeAgent).Assembly.GetName().Version?.ToString(3) ?? "0";
-
-    // The leader assigns a vote within 2 s.
-    private static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VotePollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _stop = new();
@@ -38,28 +33,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private string _disk = "ok";
     private long _diskSince;
 
-    /// <summary>Gets whether all of the store's bootstrap entries are written.</summary>
-    public bool IsBootstrapped => node.Current.Revision.Value >= BootstrapCommands().Count;
-
-    /// <summary>Gets the handler for a store that this node has no state of, if it may create one.</summary>
-    public MissingStore? Missing { get; init; }
+    /// <summary>Gets or sets the handler for a store that this node has no state of, if it may create one.</summary>
+    public MissingStore? Missing { get; set; }
 
     private string Address => services.Options.Address;
-
-    /// <summary>Writes the first entries of a store that this node bootstraps. No other write can precede the last of them, so
-    /// the revision shows how many exist, and a bootstrap node that crashed partway resumes from there.</summary>
-    public async Task BootstrapAsync(CancellationToken cancellationToken)
-    {
-        var genesis = BootstrapCommands();
-        for (var i = (int)Math.Min(node.Current.Revision.Value, genesis.Count); i < genesis.Count; i++)
-        {
-            var command = genesis[i];
-            await SetAsync(command.Write.Path, command.Write.Value, Revision.Missing, cancellationToken);
-        }
-
-        // The format is written before the first client arrives, so that client writes get timestamps.
-        await WriteCapabilitiesAsync(cancellationToken);
-    }
 
     public void Start(DiskMonitor disk) => _loop = Task.WhenAll(Task.Run(() => RunAsync(disk)), Task.Run(HandleMissingAsync));
 
@@ -70,7 +47,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     public async Task AwaitVoteAsync(CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(VoteTimeout);
+        timeout.CancelAfter(NodeStages.VoteTimeout);
         while (!timeout.IsCancellationRequested && LacksVote())
         {
             await Task.Delay(VotePollInterval, services.Time, timeout.Token)
@@ -82,16 +59,15 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     public async Task DepartAsync(CancellationToken cancellationToken)
     {
         // The loop would clear the mark.
-        await _stop.CancelAsync();
-        await _loop;
+        await DisposeAsync();
         await _departure.RunAsync(cancellationToken);
     }
 
+    /// <summary>Stops the background tasks. The call is idempotent.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _loop;
-        _stop.Dispose();
     }
 
     private bool LacksVote()
@@ -101,18 +77,12 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             || !_isRegistered
             || (!status.IsVoter
                 && !ControlFiles.IsStandby(node.Current, host.Self)
-                && status.Voters.Except(services.Locator.ActiveNodes()).Any());
+                && status.Voters.Except(services.Peers.ActiveNodes()).Any());
     }
-
-    private IReadOnlyList<Command> BootstrapCommands() =>
-    [
-        .. ControlFiles.Genesis(services.Options.ClusterName, host.Self, Address, Environment.MachineName, Version),
-        ControlFiles.VersionConfiguration(),
-    ];
 
     private async Task HandleMissingAsync()
     {
-        var handling = Missing?.RunAsync(BootstrapCommands(), _stop.Token) ?? Task.CompletedTask;
+        var handling = Missing?.RunAsync(_stop.Token) ?? Task.CompletedTask;
         await handling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (handling.Exception?.InnerException is { } failure)
         {
@@ -261,7 +231,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     private void RequestState()
     {
-        var others = services.Locator.ActiveNodes().Where(other => other != host.Self).ToList();
+        var others = services.Peers.ActiveNodes().Where(other => other != host.Self).ToList();
         if (others.Count > 0)
         {
             var other = others[_nextPeer++ % others.Count];
@@ -275,7 +245,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         await UndoDepartureAsync(cancellationToken);
         await WriteOwnAsync(NodeFileNames.Address, Address, cancellationToken);
         await WriteOwnAsync(NodeFileNames.HostName, Environment.MachineName, cancellationToken);
-        await WriteOwnAsync(NodeFileNames.Version, Version, cancellationToken);
+        await WriteOwnAsync(NodeFileNames.Version, FirstEntries.Version, cancellationToken);
         if (services.Options.Zone is { Length: > 0 } zone)
         {
             await WriteOwnAsync(NodeFileNames.Zone, zone, cancellationToken);

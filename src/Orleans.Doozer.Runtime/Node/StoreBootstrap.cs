@@ -2,7 +2,6 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Placement;
@@ -27,6 +26,7 @@ internal sealed class StoreBootstrap(
     private const int InitialSilos = 3;
 
     private readonly bool _isFirstStart = identity.ClusterId is null;
+    private readonly GrainPeers _peers = new(grains, locator);
     private Task _previous = Task.CompletedTask;
     private MembershipTableData? _lastRows;
     private bool _hasOpenedStore;
@@ -289,8 +289,12 @@ internal sealed class StoreBootstrap(
     {
         try
         {
-            var grain = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
-            var status = await grain.Status(new Envelope(identity.ClusterId, identity.Self));
+            if (_peers.Find(store, node) is not { } peer)
+            {
+                return Answer.Silent;
+            }
+
+            var status = await peer.GetStatusAsync(new Envelope(identity.ClusterId, identity.Self));
             return status.HasJoined || status.IsDiskDamaged ? Answer.HasStore : Answer.HasNone;
         }
         catch (Exception exception) when (exception is TimeoutException or DoozerUnavailableException or SiloUnavailableException)

@@ -25,6 +25,7 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        await host.WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!services.Options.HandOverVotes || host.Machine is not { } machine || ControlFiles.Nodes(machine.Current).Count < 2)
         {
             return;
@@ -51,10 +52,10 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
     private async Task TransferOwnVoteAsync(CancellationToken cancellationToken)
     {
         while (host.Machine?.Current is { } view && IsActive(host.Self)
-            && MustTransferVote(host.Self, host.Status.Voters, services.Locator.ActiveNodes()))
+            && MustTransferVote(host.Self, host.Status.Voters, services.Peers.ActiveNodes()))
         {
             var slots = ControlFiles.VoterSlots(view);
-            var successor = services.Locator.ActiveNodes().FirstOrDefault(other =>
+            var successor = services.Peers.ActiveNodes().FirstOrDefault(other =>
                 slots.All(slot => slot.Voter != other)
                 && ControlFiles.Address(view, other) is not null
                 && !ControlFiles.IsStandby(view, other));
@@ -87,7 +88,7 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
         }
     }
 
-    private bool IsActive(NodeId other) => services.Locator.Find(other.Value) is not null;
+    private bool IsActive(NodeId other) => services.Peers.IsActive(other);
 
     private async Task<Revision> MarkAsync(CancellationToken cancellationToken)
     {
@@ -123,9 +124,10 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
             return false;
         }
 
-        var verdict = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        host.Post(new ActionInput((replica, _, _) => verdict.SetResult(replica.MayStop(revision, IsActive))));
-        return await verdict.Task.WaitAsync(cancellationToken);
+        var mayStop = false;
+        var query = new ActionInput((replica, _, _) => mayStop = replica.MayStop(revision, IsActive));
+        host.Post(query);
+        return await query.HasRun.WaitAsync(cancellationToken) && mayStop;
     }
 
     [LoggerMessage(60, LogLevel.Warning,

@@ -15,7 +15,7 @@ public sealed class AcceptorQuorumPlacement : PlacementStrategy;
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class AcceptorQuorumPlacementAttribute() : PlacementAttribute(new AcceptorQuorumPlacement());
 
-/// <summary>Applies the same rule as <see cref="NodeGrainDirectory"/>, which normally resolves the grain first.</summary>
+/// <summary>Chooses the silo whose journal holds the grain's votes. Orleans caches the choice.</summary>
 internal sealed class AcceptorQuorumPlacementDirector(NodeLocator nodes) : IPlacementDirector
 {
     public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context) =>

@@ -3,8 +3,9 @@ using Orleans.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// A grain directory that stores nothing and makes no remote calls, because the silo of a node-bound grain follows from its key
-/// and the membership. Orleans deactivates an activation on any other silo and forwards its messages.
+/// A grain directory that stores nothing and makes no remote calls, so another silo's death never deactivates a voter. A lookup
+/// finds nothing, which leaves the choice to <see cref="AcceptorQuorumPlacementDirector"/>. A registration on the wrong silo
+/// fails, and Orleans then forwards the grain's messages.
 /// </summary>
 internal sealed class NodeGrainDirectory(NodeLocator nodes) : IGrainDirectory
 {
@@ -14,8 +15,7 @@ internal sealed class NodeGrainDirectory(NodeLocator nodes) : IGrainDirectory
 
     public Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress) => Register(address);
 
-    public Task<GrainAddress?> Lookup(GrainId grainId) =>
-        Task.FromResult<GrainAddress?>(new GrainAddress { GrainId = grainId, SiloAddress = nodes.Locate(grainId) });
+    public Task<GrainAddress?> Lookup(GrainId grainId) => Task.FromResult<GrainAddress?>(null);
 
     public Task Unregister(GrainAddress address) => Task.CompletedTask;
 

@@ -8,12 +8,13 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// Executes the effects of a step in the order in which <see cref="ReplicaDriver"/> calls it: sends messages, appends to the
 /// journal and completes the waiting callers. Only <see cref="Reply"/> also runs outside a step.
 /// </summary>
-internal sealed class EffectExecutor(StoreHost host, StoreHostServices services, Replica replica, ReplicaClock clock)
+internal sealed class EffectExecutor(
+    StoreHost host, ReplicaRunner runner, StoreHostServices services, Replica replica, ReplicaClock clock)
     : IReplicaHost, IAsyncDisposable
 {
     // A peer that sends one invalid message may send thousands.
     private const long InvalidMessageLogIntervalMs = 60_000;
-    private readonly PeerSender _peers = new(host, services, replica.Flow);
+    private readonly PeerSender _peers = new(host.Store, runner, services, replica.Flow);
     private readonly JournalReads _journalReads = new(host.Store, services.Journal);
     private readonly Dictionary<long, (StoreInput Input, int Index)> _waiters = [];
     private long _lastToken;
@@ -93,10 +94,10 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         }
     }
 
-    public void FetchSnapshot(NodeId source) => host.Snapshots.BeginFetch(source);
+    public void FetchSnapshot(NodeId source) => runner.Snapshots.BeginFetch(source);
 
     public void SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
-        host.Snapshots.BeginSave(state, configurations);
+        runner.Snapshots.BeginSave(state, configurations);
 
     public void WakeAt(long atMs) => clock.WakeAt(atMs);
 
@@ -131,7 +132,7 @@ internal sealed class EffectExecutor(StoreHost host, StoreHostServices services,
         else
         {
             // This node's own vote arrives on the journal thread, which must return to the disk instead of stepping.
-            host.Schedule(new MessageInput(host.Self, reply.Message, null));
+            runner.Schedule(new MessageInput(host.Self, reply.Message, null));
         }
     }
 

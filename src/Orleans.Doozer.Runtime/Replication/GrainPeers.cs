@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Replication;
 
@@ -15,6 +17,9 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 
     /// <summary>Gets the function that returns a store's current <see cref="StoreFormat"/>.</summary>
     public Func<string, int> FormatOf { get; init; } = _ => StoreFormat.First;
+
+    /// <summary>Returns the key of a node's <see cref="IHeartbeatGrain"/>, which serves all its stores.</summary>
+    public static string HeartbeatKeyOf(NodeId node) => NodeGrainKeys.Create("*", node.Value);
 
     /// <inheritdoc/>
     /// <remarks>An inactive node gets no calls, because each would throw and add a line to Orleans' log. Nothing is cached for it
@@ -32,6 +37,10 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
             (grains, FormatOf));
     }
 
+    public IReadOnlyList<NodeId> ActiveNodes() => locator.ActiveNodes();
+
+    public bool IsActive(NodeId node) => locator.Find(node.Value) is not null;
+
     private sealed class GrainPeer(IGrainFactory grains, string store, NodeId node, Func<string, int> formatOf)
         : IPeer, IHeartbeatRoute
     {
@@ -47,7 +56,7 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 
         public Task<HeartbeatReply?[]> SendTogetherAsync(Envelope envelope, string[] stores, Heartbeat[] heartbeats)
         {
-            _heartbeats ??= grains.GetGrain<IHeartbeatGrain>(HeartbeatGrain.KeyOf(node));
+            _heartbeats ??= grains.GetGrain<IHeartbeatGrain>(HeartbeatKeyOf(node));
             return _heartbeats.Heartbeats(envelope, stores, heartbeats);
         }
 
@@ -69,5 +78,12 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
         public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => _keyStore.Propose(envelope, request);
 
         public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => _keyStore.Leases(envelope, request);
+
+        public Task<SnapshotChunk> FetchSnapshotAsync(Envelope envelope, int chunk) => _keyStore.FetchSnapshot(envelope, chunk);
+
+        public Task<NodeStatus> GetStatusAsync(Envelope envelope) => _keyStore.Status(envelope);
+
+        public Task<ProtocolPage> GetProtocolAsync(Envelope envelope, long after, int limit) =>
+            _keyStore.Protocol(envelope, after, limit);
     }
 }

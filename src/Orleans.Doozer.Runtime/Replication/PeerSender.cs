@@ -8,7 +8,11 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// message, and the protocol resends any that it still needs. <see cref="FlowControl"/> has already limited the messages, and
 /// learns from here which of them have left Orleans' send queue. Only a step may call it.
 /// </summary>
-internal sealed class PeerSender(StoreHost host, StoreHostServices services, FlowControl flow)
+/// <remarks>
+/// A reply goes to the runner that sent the request. A restarted replica numbers its read rounds from 1 again, so a late reply to
+/// its predecessor would complete a read with stale data.
+/// </remarks>
+internal sealed class PeerSender(string store, ReplicaRunner runner, StoreHostServices services, FlowControl flow)
 {
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly List<Peer> _touched = [];
@@ -36,7 +40,7 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services, Flo
         var envelope = services.Envelope;
         foreach (var peer in _touched)
         {
-            if (services.Peers.Find(host.Store, peer.Node) is not { } proxy)
+            if (services.Peers.Find(store, peer.Node) is not { } proxy)
             {
                 // Orleans drops the queue of a silo that is not active. Its id may also come from a made-up sender.
                 _peers.Remove(peer.Node);
@@ -103,17 +107,17 @@ internal sealed class PeerSender(StoreHost host, StoreHostServices services, Flo
             }
         }
 
-        host.Post(inputs.AsSpan(0, count));
+        runner.Post(inputs.AsSpan(0, count));
     }
 
     private void OnFailed(Outgoing[] requests, Exception exception)
     {
-        StoreLogMessages.MessageLost(services.Logger, host.Store, requests[0].To, exception.Message);
+        StoreLogMessages.MessageLost(services.Logger, store, requests[0].To, exception.Message);
 
         // A request that timed out may still be queued. Any other failure comes from the peer or from a closed connection.
         if (exception is not TimeoutException)
         {
-            host.Post(new ActionInput((_, nowMs, _) => Array.ForEach(requests, request => flow.OnReply(request, null, nowMs))));
+            runner.Post(new ActionInput((_, nowMs, _) => Array.ForEach(requests, request => flow.OnReply(request, null, nowMs))));
         }
     }
 

@@ -10,9 +10,16 @@ internal sealed class ReadGate(StoreHost host, StoreHostServices services)
 
     /// <summary>Completes when the applied state contains every write that was acknowledged before the call.</summary>
     /// <exception cref="DoozerUnavailableException">No majority answered in time.</exception>
-    public Task WaitAsync(CancellationToken cancellationToken) => Join().WaitAsync(cancellationToken);
+    public Task WaitAsync(CancellationToken cancellationToken) =>
+        host.Runner is { } runner ? Join(runner).WaitAsync(cancellationToken) : JoinNextReplicaAsync(cancellationToken);
 
-    private Task Join()
+    private async Task JoinNextReplicaAsync(CancellationToken cancellationToken)
+    {
+        await host.WaitUntilOpenAsync(cancellationToken).ConfigureAwait(false);
+        await Join(host.RequiredRunner).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task Join(ReplicaRunner runner)
     {
         ReadInput group;
         bool isIdle;
@@ -29,20 +36,20 @@ internal sealed class ReadGate(StoreHost host, StoreHostServices services)
 
         if (isIdle)
         {
-            host.Post(group);
+            runner.Post(group);
         }
         else
         {
             // Under load, stepping immediately would give every read its own group. This group stays open until the thread pool
             // runs the step.
-            host.Schedule(group);
+            runner.Schedule(group);
         }
 
-        _ = FailAfterTimeoutAsync(group);
+        _ = FailAfterTimeoutAsync(runner, group);
         return group.Readers.Task;
     }
 
-    private async Task FailAfterTimeoutAsync(ReadInput group)
+    private async Task FailAfterTimeoutAsync(ReplicaRunner runner, ReadInput group)
     {
         var timeout = services.Options.RequestTimeout;
         await group.Readers.Task.WaitAsync(timeout, services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -51,7 +58,7 @@ internal sealed class ReadGate(StoreHost host, StoreHostServices services)
             return;
         }
 
-        host.Post(group);
+        runner.Post(group);
         var disks = DiskProblems.Describe(host, services) is { } problem ? $"; {problem}; free space there" : "";
         group.Readers.TrySetException(new DoozerUnavailableException(
             $"no majority of the store's voters answered within {timeout.TotalSeconds:0.#} s{disks}; "

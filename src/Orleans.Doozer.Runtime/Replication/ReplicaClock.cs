@@ -5,11 +5,9 @@ internal sealed class ReplicaClock : IDisposable
 {
     private readonly TimeProvider _time;
     private readonly Action _postTick;
-    private readonly long _created;
     private readonly ITimer _nextTick;
     private readonly ITimer _extraTick;
     private readonly SharedTicks? _shared;
-    private volatile bool _isStarted;
     private int _isTickQueued;
 
     /// <param name="time">The node's clock.</param>
@@ -18,21 +16,17 @@ internal sealed class ReplicaClock : IDisposable
     public ReplicaClock(TimeProvider time, Action postTick, SharedTicks? shared = null)
     {
         _shared = shared;
-        (_time, _postTick, _created) = (time, postTick, time.GetTimestamp());
+        _time = time;
+        _postTick = postTick;
+        Origin = time.GetTimestamp();
         _nextTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _extraTick = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public long NowMs => (long)_time.GetElapsedTime(_created).TotalMilliseconds;
+    /// <summary>Gets the timestamp from which <see cref="NowMs"/> counts.</summary>
+    public long Origin { get; init; }
 
-    /// <summary>Gets whether the timers run. Until then, setting one has no effect.</summary>
-    public bool IsStarted => _isStarted;
-
-    public void Start()
-    {
-        _isStarted = true;
-        SetNextTick(0);
-    }
+    public long NowMs => (long)_time.GetElapsedTime(Origin).TotalMilliseconds;
 
     /// <summary>Delivers a tick, unless one is still queued.</summary>
     public void Tick()
@@ -48,7 +42,7 @@ internal sealed class ReplicaClock : IDisposable
     /// <summary>Sets the regular tick.</summary>
     public void SetNextTick(long delayMs)
     {
-        var isShared = _isStarted && _shared is not null && _shared.TrySet(this, delayMs);
+        var isShared = _shared is not null && _shared.TrySet(this, delayMs);
         Set(_nextTick, isShared ? Timeout.Infinite : delayMs);
     }
 
@@ -61,11 +55,6 @@ internal sealed class ReplicaClock : IDisposable
         _extraTick.Dispose();
     }
 
-    private void Set(ITimer timer, long delayMs)
-    {
-        if (_isStarted)
-        {
-            timer.Change(TimeSpan.FromMilliseconds(delayMs), Timeout.InfiniteTimeSpan);
-        }
-    }
+    private static void Set(ITimer timer, long delayMs) =>
+        timer.Change(TimeSpan.FromMilliseconds(delayMs), Timeout.InfiniteTimeSpan);
 }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// Copies the replica's leader and progress after each step, so that any thread can read them, and reports their changes to
 /// waiting readers, watches, the log and the metrics.
 /// </summary>
-internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices services, Replica replica)
+internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices services)
 {
     private readonly long _created = services.Time.GetTimestamp();
 
@@ -17,6 +17,10 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
     private volatile LeaderView _leader = new(NodeId.None, Ballot.Zero, new());
     private volatile TaskCompletionSource _applied = NewSignal();
     private VotingConfiguration? _voters;
+    private int _earlierRepairs;
+
+    /// <summary>Occurs when slots were applied, or the state was replaced or freed. Handlers must not block.</summary>
+    public event Action? StateChanged;
 
     public LeaderView Leader => _leader;
 
@@ -27,14 +31,17 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
     public RepairStatus Repair { get; private set; } = RepairStatus.None;
 
+    public int Format { get; private set; }
+
     public Task NextApplied => _applied.Task;
 
-    /// <summary>Publishes the replica's state. Only a step may call it.</summary>
-    public void Publish()
+    /// <summary>Publishes the replica's state. Only a step or the load may call it.</summary>
+    public void Publish(Replica replica)
     {
-        PublishRepair();
-        PublishLeader();
-        PublishVoters();
+        Format = replica.Format;
+        PublishRepair(replica);
+        PublishLeader(replica);
+        PublishVoters(replica);
         if (replica.DecidedEarly > Status.Applied && replica.Machine is { } machine)
         {
             host.Forwarded.CompleteFrom(machine);
@@ -42,15 +49,28 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
         if (Status.Applied != replica.Applied || Status.HasJoined != (replica.Machine is not null))
         {
-            Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
-            host.Directories.RouteAppliedChanges();
+            SignalChange();
             if (host.ProtocolTap.IsOn)
             {
                 host.ProtocolTap.Decided(replica.Applied);
             }
         }
 
-        PublishStatus();
+        PublishStatus(replica);
+    }
+
+    /// <summary>Reports that the state was freed, so that its users release it too. The last status stays published.</summary>
+    public void PublishUnloaded()
+    {
+        _earlierRepairs = Repair.Count;
+        StateChanged?.Invoke();
+    }
+
+    /// <summary>Notifies the waiting readers and the directories of a new state.</summary>
+    public void SignalChange()
+    {
+        Interlocked.Exchange(ref _applied, NewSignal()).TrySetResult();
+        StateChanged?.Invoke();
     }
 
     /// <summary>Completes <see cref="NextApplied"/> so that its waiters notice that the node has stopped.</summary>
@@ -61,15 +81,16 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private void PublishRepair()
+    private void PublishRepair(Replica replica)
     {
         var previous = Repair;
-        if (previous.Damage == replica.Damage && previous.Count == replica.Repairs)
+        var repairs = _earlierRepairs + replica.Repairs;
+        if (previous.Damage == replica.Damage && previous.Count == repairs)
         {
             return;
         }
 
-        Repair = new(replica.Damage, replica.IsRebuilding, replica.Repairs);
+        Repair = new(replica.Damage, replica.IsRebuilding, repairs);
         if (Repair.Count > previous.Count)
         {
             StoreLogMessages.Repaired(services.Logger, host.Store);
@@ -82,7 +103,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         }
     }
 
-    private void PublishLeader()
+    private void PublishLeader(Replica replica)
     {
         if (_leader.Node != replica.Leader || _leader.Ballot != replica.Ballot)
         {
@@ -102,7 +123,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         _ = previous.Source.CancelAsync();
     }
 
-    private void PublishVoters()
+    private void PublishVoters(Replica replica)
     {
         if (replica.Voters is not null && !Equals(_voters, replica.Voters))
         {
@@ -112,7 +133,7 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
         }
     }
 
-    private void PublishStatus()
+    private void PublishStatus(Replica replica)
     {
         var status = Status;
         var hasJoined = replica.Machine is not null;

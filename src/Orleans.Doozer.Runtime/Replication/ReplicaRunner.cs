@@ -23,27 +23,37 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     private readonly ReplicaClock _clock;
     private readonly Task _stopped;
     private long _lastStepMs;
+    private bool _mayHavePaused;
 
-    public ReplicaRunner(StoreHost host, StoreHostServices services, Replica replica, ReplicaPublisher publisher)
+    public ReplicaRunner(StoreHost host, StoreHostServices services, LoadedReplica loaded, ReplicaPublisher publisher)
     {
-        (_host, _services, _replica, _publisher) = (host, services, replica, publisher);
+        _host = host;
+        _services = services;
+        _replica = loaded.Replica;
+        _publisher = publisher;
+
+        // The new clock cannot show a pause that began before the load.
+        _mayHavePaused = loaded.IsRestart;
         _stepper = new(StepAsync);
-        _clock = new(services.Time, () => Post(TickInput.Instance), services.Ticks);
-        _effects = new(host, services, replica, _clock);
-        _driver = new(host.Self, replica, _effects);
+        _clock = new(services.Time, () => Post(TickInput.Instance), services.Ticks) { Origin = loaded.Timestamp };
+        _effects = new(host, this, services, _replica, _clock);
+        _driver = new(host.Self, _replica, _effects);
+        Snapshots = new(host, this, services);
         _stopped = AbandonAfterLastStepAsync();
     }
+
+    public SnapshotTransfer Snapshots { get; }
 
     /// <summary>Starts taking inputs.</summary>
     public void Start() => _stepper.Start();
 
     /// <summary>Starts the ticks, which drive elections, heartbeats and retries.</summary>
-    public void StartClock() => _clock.Start();
+    public void StartClock() => _clock.SetNextTick(0);
 
     /// <summary>Ticks now instead of at the next due time.</summary>
     public void Tick() => _clock.Tick();
 
-    /// <inheritdoc cref="StoreHost.Post"/>
+    /// <summary>Queues inputs together, and steps the replica on this thread unless a step is running.</summary>
     public void Post(params ReadOnlySpan<StoreInput> inputs)
     {
         if (!_stepper.Post(inputs))
@@ -55,7 +65,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc cref="StoreHost.Schedule"/>
+    /// <summary>Queues an input without stepping the replica on this thread.</summary>
     public void Schedule(StoreInput input)
     {
         if (!_stepper.Schedule(input))
@@ -67,12 +77,14 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     /// <summary>Rejects further inputs, and fails the callers that still wait after the last step.</summary>
     public void Close() => _stepper.Close();
 
+    /// <summary>Completes after the last step and transfer.</summary>
     public async ValueTask DisposeAsync()
     {
         _clock.Dispose();
         Close();
         await _stopped;
         await _effects.DisposeAsync();
+        await Snapshots.DisposeAsync();
     }
 
     private async Task StepAsync()
@@ -84,7 +96,8 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             // measured intervals.
             var previousMs = _lastStepMs;
             _lastStepMs = _clock.NowMs;
-            var wasPaused = _clock.IsStarted && _lastStepMs - previousMs > LongPauseMs;
+            var wasPaused = _mayHavePaused || _lastStepMs - previousMs > LongPauseMs;
+            _mayHavePaused = false;
             if (wasPaused && _host.Failure is null && _services.ResumeCheck is { } check)
             {
                 if (!await check.MayResumeAsync())
@@ -123,7 +136,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
             _driver.Finish(_clock.NowMs);
 
             // A waiting writer retries when the leader changes, so the results of this step must reach it first.
-            _publisher.Publish();
+            _publisher.Publish(_replica);
         }
     }
 
@@ -213,12 +226,8 @@ internal sealed class ReplicaRunner : IAsyncDisposable
         }
         finally
         {
-            if (_host.Failure is not null)
-            {
-                // A faulted node may have been the leader, so it names none.
-                _publisher.ForgetLeader();
-            }
-
+            // The replica may have been the leader, and no longer learns of another.
+            _publisher.ForgetLeader();
             AbandonQueuedInputs();
             _effects.AbandonWaiters();
         }

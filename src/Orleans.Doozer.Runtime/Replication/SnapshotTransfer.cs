@@ -1,5 +1,4 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
@@ -8,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Replication;
 
 /// <summary>Saves one store's base snapshots, serves them to nodes that lag too far, and fetches one when this node does. All of
 /// this runs outside the replica's steps.</summary>
-internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices services) : IAsyncDisposable
+internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, StoreHostServices services) : IAsyncDisposable
 {
     // Chunks are small because a vote waits for the chunk that is being written (see the journal's README). A transfer is limited
     // to about 32 MiB per second because its link also carries votes.
@@ -46,11 +45,6 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         await _reading.WaitAsync(_stop.Token);
         try
         {
-            if (host.Failure is not null)
-            {
-                throw new DoozerUnavailableException(host.UnavailableReason);
-            }
-
             if (chunk == 0)
             {
                 // Readers that preempt each other would restart forever, so an active reader keeps the snapshot.
@@ -98,7 +92,10 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         }
     }
 
-    /// <summary>Cancels the transfers in progress, and completes when they no longer use the journal.</summary>
+    /// <summary>Cancels the copies in progress, and completes when no transfer uses the journal.</summary>
+    /// <remarks>
+    /// Only the host's stop cancels a save. A canceled save can still replace the snapshot while the next replica loads it.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -110,7 +107,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     }
 
     private void RetainLog(NodeId reader, Slot slot) =>
-        host.Post(new ActionInput((replica, nowMs, _) => replica.RetainLog(reader, slot, nowMs)));
+        runner.Post(new ActionInput((replica, nowMs, _) => replica.RetainLog(reader, slot, nowMs)));
 
     private void Begin(Task transfer, Action<Replica, long> failed) =>
         _transfers = Task.WhenAll(_transfers, FinishAsync(transfer, failed));
@@ -134,28 +131,28 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
                 // Several nodes that start together take turns.
                 StoreLogMessages.SnapshotWaits(services.Logger, host.Store, exception.Message);
             }
-            else if (!_stop.IsCancellationRequested)
+            else if (!_stop.IsCancellationRequested && !host.Stopping.IsCancellationRequested)
             {
                 StoreLogMessages.SnapshotFailed(services.Logger, host.Store, exception.Message);
             }
 
-            host.Post(new ActionInput((replica, nowMs, _) => failed(replica, nowMs)));
+            runner.Post(new ActionInput((replica, nowMs, _) => failed(replica, nowMs)));
         }
     }
 
     private async Task SaveAsync(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
         var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes);
-        await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, _stop.Token);
+        await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, host.Stopping);
         StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);
-        host.Post(new ActionInput((replica, nowMs, effects) => replica.SnapshotSaved(state.Slot, nowMs, effects)));
+        runner.Post(new ActionInput((replica, nowMs, effects) => replica.SnapshotSaved(state.Slot, nowMs, effects)));
     }
 
     private async Task FetchAsync(NodeId source)
     {
         StoreLogMessages.SnapshotFetching(services.Logger, host.Store, source);
-        var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(host.Store, source.Value));
-        var status = await grain.Status(services.Envelope).WaitAsync(_stop.Token);
+        var peer = services.Peers.Get(host.Store, source);
+        var status = await peer.GetStatusAsync(services.Envelope).WaitAsync(_stop.Token);
         if (ProcessLimits.DescribeShortage(status.Files, status.Bytes) is { } shortage)
         {
             throw new OrleansConfigurationException(shortage);
@@ -164,7 +161,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         await services.Memory.SnapshotCopy.WaitAsync(_stop.Token);
         try
         {
-            await CopyAndInstallAsync(source, grain, status.Bytes);
+            await CopyAndInstallAsync(source, peer, status.Bytes);
         }
         finally
         {
@@ -173,9 +170,9 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         }
     }
 
-    private async Task CopyAndInstallAsync(NodeId source, IKeyStoreGrain grain, long storeBytes)
+    private async Task CopyAndInstallAsync(NodeId source, IPeer peer, long storeBytes)
     {
-        var (slot, clusterId, chunks) = await CopyAsync(source, grain, storeBytes);
+        var (slot, clusterId, chunks) = await CopyAsync(source, peer, storeBytes);
         var bytes = chunks.Sum(chunk => (long)chunk.Length);
         var (files, fileBytes) = SnapshotCodec.ReadSize(chunks);
 
@@ -191,11 +188,11 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         await services.Identity.AdoptClusterAsync(clusterId, _stop.Token);
         if (!isRebuilding)
         {
-            await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, _stop.Token);
+            await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, host.Stopping);
         }
 
         StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, bytes, slot);
-        host.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
+        runner.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }
 
     /// <summary>Discards the outdated state, because the memory cannot hold a completely copied snapshot beside it.</summary>
@@ -205,13 +202,13 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     /// </remarks>
     private async Task UnloadAsync(Slot slot)
     {
-        var unloaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        host.Post(new ActionInput((replica, nowMs, effects) =>
+        var unload = new ActionInput((replica, nowMs, effects) => replica.Unload(slot, nowMs, effects));
+        runner.Post(unload);
+        if (!await unload.HasRun)
         {
-            replica.Unload(slot, nowMs, effects);
-            unloaded.SetResult();
-        }));
-        await unloaded.Task.WaitAsync(_stop.Token);
+            throw new DoozerUnavailableException("the replica has stopped");
+        }
+
         RequireNeeded(slot);
 
         // A save holds the old state until it ends. FinishAsync reports its failure.
@@ -238,7 +235,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
     }
 
     private async Task<(Slot Slot, string ClusterId, List<byte[]> Chunks)> CopyAsync(
-        NodeId source, IKeyStoreGrain grain, long storeBytes)
+        NodeId source, IPeer peer, long storeBytes)
     {
         var chunks = new List<byte[]>();
         var limitBytes = Math.Max(services.Options.MaxStoreBytes, MinStoreLimitBytes) * 4;
@@ -246,7 +243,7 @@ internal sealed class SnapshotTransfer(StoreHost host, StoreHostServices service
         while (true)
         {
             _progress = new(source, copiedBytes, storeBytes);
-            var chunk = await grain.FetchSnapshot(services.Envelope, chunks.Count).WaitAsync(_stop.Token);
+            var chunk = await peer.FetchSnapshotAsync(services.Envelope, chunks.Count).WaitAsync(_stop.Token);
             StoreFormat.RequireReadable(chunk.Format);
             RequireNeeded(chunk.Slot);
             if (chunk.Bytes is null)

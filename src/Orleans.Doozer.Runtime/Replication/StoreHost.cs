@@ -3,22 +3,18 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Replication;
 
 /// <summary>
-/// Owns one store's <see cref="Replica"/> on this node, from the silo's start to its stop. Every activation of the store's grains
-/// finds this object, so a vote outlives an activation. It has no loop: the grain turn, timer or gateway request that delivers an
-/// input also steps the replica, through <see cref="ReplicaRunner"/>.
+/// The silo's side of one store's Paxos instance: the last published state, the waiting callers, and the route to the replica. It
+/// lives from the silo's start to its stop. The replica runs only while a <see cref="ReplicaActivation"/> owns it.
 /// </summary>
 internal sealed class StoreHost : IAsyncDisposable
 {
-    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
     private readonly StoreHostServices _services;
-    private readonly Replica _replica;
     private readonly ReplicaPublisher _publisher;
-    private readonly ReplicaRunner _runner;
+    private readonly CancellationTokenSource _stopping = new();
     private volatile bool _isLeaving;
     private volatile Exception? _fault;
 
@@ -29,21 +25,26 @@ internal sealed class StoreHost : IAsyncDisposable
         StateOptions = options.State;
         Self = services.Self;
         _services = services;
-        _replica = new Replica(Self, options, persisted, snapshot, services.Seed);
-        _publisher = new ReplicaPublisher(this, services, _replica);
-        _runner = new ReplicaRunner(this, services, _replica, _publisher);
+        _publisher = new ReplicaPublisher(this, services);
+        Holder = new ReplicaHolder(this, services, options, _publisher);
         PeerBacklog = new PeerQueue(services.Memory.PeerQueueBytes);
         LeaseBacklog = new PeerQueue(services.Memory.Leases.Limit);
-        services.Memory.Track(() => _replica.Machine);
+        services.Memory.Track(() => Holder.Replica?.Machine);
         ProtocolTap = new ProtocolTap(services.Time);
-        Snapshots = new SnapshotTransfer(this, services);
         Reads = new ReadGate(this, services);
-        Directories = new DirectoryTree(store, () => Machine, services);
-        Observers = new ObserverSubscriptions(this, services);
-        WatchStreams = new WatchStreams(this, services);
-        _publisher.Publish();
-        services.Journal.OnDamaged(store, damage => Schedule(new ActionInput((replica, _, _) => replica.OnDamaged(damage))));
+        Holder.Load(persisted, snapshot);
+        services.Journal.OnDamaged(store, damage => PostWhenOpen((replica, _, _) => replica.OnDamaged(damage)));
     }
+
+    /// <inheritdoc cref="ReplicaPublisher.StateChanged"/>
+    public event Action? StateChanged
+    {
+        add => _publisher.StateChanged += value;
+        remove => _publisher.StateChanged -= value;
+    }
+
+    /// <summary>Occurs when <see cref="Failure"/> is set.</summary>
+    public event Action? Failed;
 
     public string Store { get; }
 
@@ -57,7 +58,19 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets the limit on each peer's lease requests, which its forwarded writes must not displace.</summary>
     public PeerQueue LeaseBacklog { get; }
 
-    public SnapshotTransfer Snapshots { get; }
+    public ReplicaHolder Holder { get; }
+
+    /// <summary>Gets the runner of the open replica, or null between activations and after a fault.</summary>
+    public ReplicaRunner? Runner => _fault is null ? Holder.Runner : null;
+
+    /// <exception cref="DoozerUnavailableException"><see cref="Runner"/> is null.</exception>
+    public ReplicaRunner RequiredRunner => Runner ?? throw new DoozerUnavailableException(UnavailableReason);
+
+    /// <summary>Gets a token that is canceled when no replica will run again, because of a fault or the silo's stop.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
+    /// <summary>Gets the progress of the snapshot that this node is copying, or null if there is none.</summary>
+    public SnapshotProgress? SnapshotProgress => Runner?.Snapshots.Progress;
 
     public ReadGate Reads { get; }
 
@@ -66,27 +79,23 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets the recent protocol events, for the web UI.</summary>
     public ProtocolTap ProtocolTap { get; }
 
-    public DirectoryTree Directories { get; }
-
-    public ObserverSubscriptions Observers { get; }
-
-    public WatchStreams WatchStreams { get; }
-
     /// <summary>
-    /// Gets the applied state, which any thread may read. It is null until this node has joined, and after a fault, when the
-    /// state may be wrong.
+    /// Gets the applied state, which any thread may read. It is null until this node has joined, while the replica is loaded
+    /// again, and after a fault, when the state may be wrong.
     /// </summary>
-    public StateMachine? Machine => _fault is null ? _replica.Machine : null;
+    public StateMachine? Machine => _fault is null ? Holder.Replica?.Machine : null;
 
     /// <summary>Gets the applied state to answer a request from.</summary>
     /// <exception cref="DoozerUnavailableException"><see cref="Machine"/> is null.</exception>
     public StateMachine RequiredMachine => Machine ?? throw new DoozerUnavailableException(UnavailableReason);
 
-    /// <summary>Gets the error message for requests while <see cref="Machine"/> is null.</summary>
+    /// <summary>Gets the error message for requests while <see cref="Machine"/> or <see cref="Runner"/> is null.</summary>
     public string UnavailableReason => this switch
     {
         { Failure: not null } => $"node {Self} has faulted and no longer serves requests; use another node",
+        { Stopping.IsCancellationRequested: true } => $"node {Self} is shutting down; use another node",
         { Repair.Problem: { } problem } => $"node {Self} cannot serve store '{Store}': {problem}",
+        { Status.HasJoined: true } => $"node {Self} is starting its replica of store '{Store}'; use another node",
         _ => $"node {Self} has not joined store '{Store}' yet; use another node",
     };
 
@@ -103,7 +112,7 @@ internal sealed class StoreHost : IAsyncDisposable
     public bool IsBacklogged => _services.Journal.BacklogPercent >= DiskHealth.FetchPercent && Status.IsBehind;
 
     /// <summary>Gets the progress of a long catch-up, or null if there is none.</summary>
-    public CatchUpProgress? CatchUpProgress => _replica.CatchUpProgress;
+    public CatchUpProgress? CatchUpProgress => Holder.Replica?.CatchUpProgress;
 
     /// <summary>Gets how long this node has known no leader.</summary>
     public TimeSpan Leaderless => _publisher.Leaderless;
@@ -115,19 +124,35 @@ internal sealed class StoreHost : IAsyncDisposable
     public RepairStatus Repair => _publisher.Repair;
 
     /// <summary>Gets the <see cref="StoreFormat"/> that all members can read.</summary>
-    public int Format => _replica.Format;
+    public int Format => Holder.Replica?.Format ?? _publisher.Format;
 
     /// <summary>Gets a task that completes when the next slots are applied.</summary>
     public Task NextApplied => _publisher.NextApplied;
 
-    /// <summary>Starts answering requests. The replica takes no initiative until <see cref="StartClock"/>.</summary>
-    public void Start() => _runner.Start();
+    /// <summary>Returns <see cref="RequiredMachine"/>, after waiting for a load that is in progress.</summary>
+    public ValueTask<StateMachine> GetMachineAsync(CancellationToken cancellationToken)
+    {
+        return Machine is { } machine ? new(machine) : WaitAsync();
 
-    /// <summary>
-    /// Lets the replica stand for election. A silo that is not active yet could win one, but its peers could not reach it, so all
-    /// their writes would wait.
-    /// </summary>
-    public void StartClock() => _runner.StartClock();
+        async ValueTask<StateMachine> WaitAsync()
+        {
+            await WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(false);
+            return RequiredMachine;
+        }
+    }
+
+    /// <summary>Waits like <see cref="WaitUntilOpenAsync"/> if a load is in progress.</summary>
+    public Task WaitUntilLoadedAsync(CancellationToken cancellationToken) =>
+        Holder.Replica is null ? WaitUntilOpenAsync(cancellationToken) : Task.CompletedTask;
+
+    /// <summary>Waits until the replica is open, the host stops or a request's timeout expires.</summary>
+    public async Task WaitUntilOpenAsync(CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Stopping);
+        await Holder.Opened.WaitAsync(_services.Options.RequestTimeout, _services.Time, either.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
 
     /// <summary>Delivers a peer's request. The reply completes once the writes that it depends on are durable.</summary>
     public Task<Message> ReceiveAsync(NodeId from, PeerRequest request)
@@ -178,11 +203,25 @@ internal sealed class StoreHost : IAsyncDisposable
         return input.Reply.Task;
     }
 
-    /// <summary>Queues inputs together, and steps the replica on this thread unless a step is running.</summary>
-    public void Post(params ReadOnlySpan<StoreInput> inputs) => _runner.Post(inputs);
+    /// <summary>Posts inputs to the open replica, or abandons them if there is none.</summary>
+    /// <remarks>The result of a replica's own call or write must go to its <see cref="ReplicaRunner"/> instead.</remarks>
+    public void Post(params ReadOnlySpan<StoreInput> inputs)
+    {
+        if (Runner is { } runner)
+        {
+            runner.Post(inputs);
+            return;
+        }
 
-    /// <summary>Queues an input without stepping the replica on this thread.</summary>
-    public void Schedule(StoreInput input) => _runner.Schedule(input);
+        foreach (var input in inputs)
+        {
+            input.Abandon();
+        }
+    }
+
+    /// <summary>Runs a rare action on the open replica, or on the next one. It never steps on this thread.</summary>
+    public void PostWhenOpen(Action<Replica, long, Effects> action) => _ = Holder.Opened.ContinueWith(
+        _ => Post(new ActionInput(action)), Stopping, TaskContinuationOptions.None, TaskScheduler.Default);
 
     /// <summary>
     /// Gives up the leadership before the silo stops, and waits briefly for a successor, so that writes barely pause.
@@ -197,14 +236,14 @@ internal sealed class StoreHost : IAsyncDisposable
         // Read the role first, because Tick may make this node step down before it returns.
         var wasLeader = Leader.Node == Self;
         _isLeaving = true;
-        _runner.Tick();
+        Runner?.Tick();
         if (!wasLeader)
         {
             return;
         }
 
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(LeaveTimeout);
+        timeout.CancelAfter(NodeStages.LeaveTimeout);
         while (Leader is var leader && (leader.Node == Self || leader.Node.IsNone) && !timeout.IsCancellationRequested)
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, leader.Changed);
@@ -225,16 +264,13 @@ internal sealed class StoreHost : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _runner.DisposeAsync();
-        await Snapshots.DisposeAsync();
-        WatchStreams.Dispose();
-        Observers.Dispose();
-        Directories.Dispose();
+    /// <summary>Closes the replica permanently. Requests that wait for a leader fail, and the state stays readable.</summary>
+    public void ShutDown() => _ = _stopping.CancelAsync();
 
-        // A silo that restarts in this process loads the store again, while timers and calls may still refer to this host.
-        _replica.Unload(new(long.MaxValue), nowMs: 0, new());
+    public ValueTask DisposeAsync()
+    {
+        ShutDown();
+        return Holder.DisposeAsync();
     }
 
     private async Task<Message[]> VoteAsync(NodeId from, Accept[] accepts)
@@ -283,9 +319,10 @@ internal sealed class StoreHost : IAsyncDisposable
             return false;
         }
 
-        _runner.Close();
+        ShutDown();
+        Holder.Runner?.Close();
         _publisher.WakeWaiters();
-        Directories.WakeAll();
+        Failed?.Invoke();
         return true;
     }
 }

@@ -1,33 +1,28 @@
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Replication;
 
-/// <summary>The node-wide dependencies of a store's host and its helpers.</summary>
-internal sealed class StoreHostServices(
-    NodeIdentity identity, IGrainFactory grains, NodeLocator locator, IJournal journal, DoozerOptions options, TimeProvider time,
-    ILogger logger, DoozerMetrics metrics, ulong seed, Action<Exception> onFault)
+/// <summary>The dependencies of a store on one node. None of them needs a silo, so simulations can supply their own.</summary>
+internal sealed record StoreHostServices(
+    NodeIdentity Identity, IPeers Peers, IJournal Journal, DoozerOptions Options, TimeProvider Time, ILogger Logger,
+    DoozerMetrics Metrics, Action<Exception> OnFault)
 {
-    public NodeId Self => identity.Self;
+    public NodeId Self => Identity.Self;
 
     /// <summary>Gets the cluster id, or null until the node has bootstrapped or joined a cluster.</summary>
-    public string? ClusterId => identity.ClusterId;
-
-    public NodeIdentity Identity => identity;
+    public string? ClusterId => Identity.ClusterId;
 
     /// <summary>Gets the envelope that identifies this node to its peers.</summary>
     public Envelope Envelope => new(ClusterId, Self);
 
-    public IPeers Peers { get; init; } = new GrainPeers(grains, locator);
-
     /// <summary>Gets the node's memory budget, which all its stores share.</summary>
-    public MemoryBudget Memory { get; init; } = new(options);
+    public MemoryBudget Memory { get; init; } = new(Options);
 
     /// <summary>Gets the timers that the node's stores share, or null if it has only one store.</summary>
     public SharedTicks? Ticks { get; init; }
@@ -35,24 +30,6 @@ internal sealed class StoreHostServices(
     /// <summary>Gets the check after a long pause, or null if no other cluster can replace this one.</summary>
     public IResumeCheck? ResumeCheck { get; init; }
 
-    /// <summary>Gets the store's directory grains. Without them, watches receive no new changes.</summary>
-    public IDirectoryGrains? Directories { get; init; }
-
-    public IGrainFactory Grains => grains;
-
-    public NodeLocator Locator => locator;
-
-    public IJournal Journal => journal;
-
-    public DoozerOptions Options => options;
-
-    public TimeProvider Time => time;
-
-    public ILogger Logger => logger;
-
-    public DoozerMetrics Metrics => metrics;
-
-    public ulong Seed => seed;
-
-    public Action<Exception> OnFault => onFault;
+    /// <summary>Gets the source of each loaded replica's seed, which varies its election timeouts.</summary>
+    public Func<ulong> NewSeed { get; init; } = () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 }

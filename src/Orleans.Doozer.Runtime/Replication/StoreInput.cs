@@ -8,12 +8,12 @@ namespace Orleans.Doozer.Runtime.Replication;
 /// <summary>An input for a step of the replica.</summary>
 internal abstract class StoreInput
 {
-    /// <summary>Notifies the waiting caller that no step will answer it.</summary>
+    /// <summary>Releases the input's resources, and notifies the waiting caller that no step will answer it.</summary>
     public virtual void Abandon()
     {
     }
 
-    protected static DoozerUnavailableException Stopped() => new("this node has stopped; use another one");
+    protected static DoozerUnavailableException Stopped() => new("this node's replica has stopped; use another node");
 }
 
 /// <summary>A message from a peer or from this node, with the caller that waits for its reply, if any.</summary>
@@ -39,7 +39,11 @@ internal sealed class MessageInput(
         }
     }
 
-    public override void Abandon() => caller?.TrySetException(Stopped());
+    public override void Abandon()
+    {
+        ReleaseShare();
+        caller?.TrySetException(Stopped());
+    }
 }
 
 /// <summary>The commands of one propose call, which completes when all their outcomes are known.</summary>
@@ -107,7 +111,11 @@ internal sealed class ReadInput : StoreInput
     /// <summary>Excludes later reads. It is a full fence, so that every thread sees it before the round reads any vote.</summary>
     public void Close() => Interlocked.Exchange(ref _isClosed, 1);
 
-    public override void Abandon() => Readers.TrySetException(Stopped());
+    public override void Abandon()
+    {
+        Close();
+        Readers.TrySetException(Stopped());
+    }
 }
 
 /// <summary>A timer tick.</summary>
@@ -119,7 +127,27 @@ internal sealed class TickInput : StoreInput
 /// <summary>An infrequent action to run on the replica during a step.</summary>
 internal sealed class ActionInput(Action<Replica, long, Effects> run) : StoreInput
 {
-    public void Run(Replica replica, long nowMs, Effects effects) => run(replica, nowMs, effects);
+    private readonly TaskCompletionSource<bool> _hasRun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Gets a task that completes with true after the action, or with false if the replica stopped first.</summary>
+    public Task<bool> HasRun => _hasRun.Task;
+
+    public void Run(Replica replica, long nowMs, Effects effects)
+    {
+        try
+        {
+            run(replica, nowMs, effects);
+        }
+        catch
+        {
+            Abandon();
+            throw;
+        }
+
+        _hasRun.TrySetResult(true);
+    }
+
+    public override void Abandon() => _hasRun.TrySetResult(false);
 }
 
 /// <summary>The leader as this node currently knows it.</summary>

@@ -44,6 +44,9 @@ internal static partial class StoreLogMessages
     [LoggerMessage(5, LogLevel.Information, "Store {Store}: node {Node} restarted at slot {Slot}, revision {Revision}")]
     public static partial void Continued(ILogger logger, string store, NodeId node, Slot slot, Revision revision);
 
+    [LoggerMessage(26, LogLevel.Information, "Store {Store}: its grain was reactivated; the replica restarts at slot {Slot}")]
+    public static partial void Reloaded(ILogger logger, string store, Slot slot);
+
     [LoggerMessage(6, LogLevel.Information, "Store {Store}: node {Node} has no data yet; looking for a node to copy it from")]
     public static partial void Joining(ILogger logger, string store, NodeId node);
 

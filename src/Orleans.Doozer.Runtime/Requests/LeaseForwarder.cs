@@ -45,7 +45,7 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
     private async Task<LeaseReply> ForwardAsync(LeaseRequest request)
     {
         var started = services.Time.GetTimestamp();
-        while (host.Failure is null && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
+        while (!host.Stopping.IsCancellationRequested && services.Time.GetElapsedTime(started) < services.Options.RequestTimeout)
         {
             if (await TrySendAsync(request).ConfigureAwait(false) is { } remaining)
             {
@@ -57,7 +57,7 @@ internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
             await Task.Delay(RetryDelay, services.Time, host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        var detail = host.Failure is not null
+        var detail = host.Stopping.IsCancellationRequested
             ? host.UnavailableReason
             : "no leader with a quorum is reachable; no lease was renewed; try again later";
         return Reject(DoozerErrorCode.Unavailable, detail);

@@ -139,7 +139,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         {
             var glob = DoozerPath.Combine(request.Path, request.Limit == 1 ? list.Names[0] : "*");
             var watch = new WatchRequest(glob, list.Status.Revision.Next, remaining, 1);
-            var changed = await node.WatchForAsync(owner, watch, cancellationToken).ConfigureAwait(false);
+            var changed = await node.WatchAsync(owner, watch, cancellationToken).ConfigureAwait(false);
             list = await ListAsync(request with { Read = DoozerRead.Local }, cancellationToken).ConfigureAwait(false);
             if (changed.Events.Length == 0)
             {

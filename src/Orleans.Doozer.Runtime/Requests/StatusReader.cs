@@ -61,7 +61,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             MaxMemoryBytes = memory.MaxDataBytes,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.Describe(
-                services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.Snapshots.Progress),
+                services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),
         };
     }
 }

@@ -3,20 +3,18 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
-internal sealed class StoreNode(StoreHost host, StoreHostServices services, AuditTrail audit) : IStoreNode, IInternalStoreNode
+internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostServices services, AuditTrail audit) : IStoreNode
 {
     // A waiting read with its timer and its caller's request.
     private const int FutureReadBytes = 2048;
     private readonly WriteForwarder _forwarder = new(host, services);
     private readonly LeaseForwarder _leases = new(host, services);
-    private readonly WatchReader _watches = new(host, services.Time);
     private readonly StatusReader _status = new(host, services);
     private readonly VersionReader _versions = new(services.Time);
     private readonly Guid _client = Guid.NewGuid();
@@ -36,14 +34,14 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     public NodeStatus Status => _status.Read();
 
-    public WatchStreams Streams => host.WatchStreams;
+    public WatchStreams Streams => watches.Streams;
 
     public MemoryAccount WatchMemory => services.Memory.Watches;
 
     private StateMachine Machine => host.RequiredMachine;
 
     public RequestId NewRequestId() =>
-        new(_client, Interlocked.Increment(ref _sequence), host.Machine?.Current.Position.Value ?? 0);
+        new(_client, Interlocked.Increment(ref _sequence), host.Machine?.Current.Position.Value ?? host.Status.Applied.Value);
 
     public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
         ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
@@ -73,6 +71,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     /// <summary>Submits a write within an access token's part of the pending writes' share.</summary>
     public async Task<WriteReply> WriteAsync(string? token, WriteRequest request, CancellationToken cancellationToken)
     {
+        await host.WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(false);
         if (host.Failure is not null)
         {
             return new(DoozerErrorCode.ReadOnly, host.UnavailableReason, default, 0);
@@ -118,7 +117,13 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     public Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request)
     {
-        var limits = HasJoined ? TokenUsage.LimitsOf(Current, token) : TokenLimits.None;
+        // Without a state, the token's limits are unknown.
+        if (host.Machine is not { } machine)
+        {
+            return Task.FromResult(new WriteReply(DoozerErrorCode.ReadOnly, host.UnavailableReason, default, 0));
+        }
+
+        var limits = TokenUsage.LimitsOf(machine.Current, token);
         return limits == TokenLimits.None
             ? WriteAsync(token, request, CancellationToken.None)
             : _limiters.GetOrAdd(token, CreateLimiter).WriteAsync(request, limits);
@@ -152,7 +157,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     public async Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var reply = await _watches.ReadAsync(owner, request, cancellationToken);
+        var reply = await watches.Polls.ReadAsync(owner, request, cancellationToken);
         services.Metrics.RecordWatchEvents(reply.Events.Length);
         return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
@@ -163,15 +168,14 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     private async Task<long> QueryLimitAsync(LeaderView leader)
     {
         // Without a leader, the write is admitted. It waits for a leader and fails with that reason if none is elected.
-        if (leader.Node.IsNone || services.Locator.Find(leader.Node.Value) is null)
+        if (services.Peers.Find(Store, leader.Node) is not { } peer)
         {
             return long.MaxValue;
         }
 
         try
         {
-            var grain = services.Grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(Store, leader.Node.Value));
-            return (await grain.Status(services.Envelope).WaitAsync(leader.Changed).ConfigureAwait(false)).MaxBytes;
+            return (await peer.GetStatusAsync(services.Envelope).WaitAsync(leader.Changed).ConfigureAwait(false)).MaxBytes;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
@@ -182,6 +186,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
 
     private async Task<StoreView> ReadCoreAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {
+        await host.WaitUntilLoadedAsync(cancellationToken).ConfigureAwait(false);
         switch (read.Consistency)
         {
             case ReadConsistency.Local:
@@ -244,7 +249,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
         while (true)
         {
             var applied = host.NextApplied;
-            if (Current.Revision >= revision)
+            if ((await host.GetMachineAsync(cancellationToken)).Current.Revision >= revision)
             {
                 return;
             }
@@ -259,7 +264,7 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
     /// </summary>
     private async Task<DoozerFound[]?> ReadPathsAsync(string[] paths, Revision revision, CancellationToken cancellationToken)
     {
-        if (Current.Revision < revision)
+        if ((await host.GetMachineAsync(cancellationToken).ConfigureAwait(false)).Current.Revision < revision)
         {
             using var timeout = new CancellationTokenSource(services.Options.RequestTimeout, services.Time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
@@ -273,7 +278,8 @@ internal sealed class StoreNode(StoreHost host, StoreHostServices services, Audi
             }
         }
 
-        return Machine.History.TryGetView(revision, out var view)
+        var machine = await host.GetMachineAsync(cancellationToken).ConfigureAwait(false);
+        return machine.History.TryGetView(revision, out var view)
             ? Array.ConvertAll(paths, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value))
             : null;
     }

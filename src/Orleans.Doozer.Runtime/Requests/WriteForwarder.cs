@@ -194,13 +194,14 @@ internal sealed class WriteForwarder
 
     private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
 
-    /// <summary>Fails the writes whose deadline has passed, or all if this node has failed, and returns the others.</summary>
+    /// <summary>Fails the writes whose deadline has passed, or all if this node has stopped, and returns the others.</summary>
     private List<PendingWrite> AbandonExpired(List<PendingWrite> writes)
     {
         var now = NowMs;
+        var hasStopped = _host.Stopping.IsCancellationRequested;
         return writes.FindAll(write =>
         {
-            if (now < write.DeadlineMs && _host.Failure is null)
+            if (now < write.DeadlineMs && !hasStopped)
             {
                 return true;
             }
@@ -208,7 +209,7 @@ internal sealed class WriteForwarder
             var badDisks = DiskProblems.Describe(_host, _services);
             write.Abandon(
                 DoozerErrorCode.Unavailable,
-                _host.Failure is not null ? _host.UnavailableReason
+                hasStopped ? _host.UnavailableReason
                     : badDisks is not null ? $"{badDisks}; nothing was changed; free space there"
                     : "no leader with a quorum is reachable, or the leader is overloaded; nothing was changed; try again later",
                 badDisks);

@@ -15,14 +15,11 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 internal sealed class ShutdownDrain(ApplicationGrains application)
     : IIncomingGrainCallFilter, ILifecycleParticipant<ISiloLifecycle>
 {
-    // An election takes a third of this time, so stopping one node of several loses no call.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
     private readonly CancellationTokenSource _leaving = new();
     private readonly CancellationTokenSource _deadline = new();
 
     public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(ShutdownDrain), ServiceLifecycleStage.BecomeActive, _ => Task.CompletedTask, BeginAsync);
+        lifecycle.Subscribe(nameof(ShutdownDrain), NodeStages.Membership, _ => Task.CompletedTask, BeginAsync);
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
@@ -47,7 +44,7 @@ internal sealed class ShutdownDrain(ApplicationGrains application)
 
     private Task BeginAsync(CancellationToken cancellationToken)
     {
-        _deadline.CancelAfter(Timeout);
+        _deadline.CancelAfter(NodeStages.CallDrainTimeout);
         return _leaving.CancelAsync();
     }
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Replication;
@@ -19,14 +18,9 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 /// <remarks>A silo reports that it is stopping before it queries its peers, so two silos never both rely on each other.</remarks>
 internal sealed partial class StoreShutdown(
     StoreHosts stores, ApplicationGrains application, NodeLocator locator, IClusterMembershipService membership,
-    IGrainFactory grains, IOptions<DoozerOptions> options, ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
+    NodeLifecycle stages, IOptions<DoozerOptions> options, ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
     : ILifecycleParticipant<ISiloLifecycle>, IStoreShutdown
 {
-    // Stages stop in reverse order, so this one precedes the client port and the transfer of leadership.
-    private const int DrainStage = ServiceLifecycleStage.Active + 2;
-
-    // The rest of the shutdown must fit into the 30 s that the host and Kubernetes allow by default.
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // Like the host's shutdown timeout, the waits use real time. A test's fake clock would never advance during disposal.
@@ -41,8 +35,8 @@ internal sealed partial class StoreShutdown(
     {
         if (options.Value.HasApplication)
         {
-            lifecycle.Subscribe(nameof(StoreShutdown), DrainStage, _ => Task.CompletedTask, StopAsync);
-            lifecycle.Subscribe(nameof(StoreShutdown), ServiceLifecycleStage.BecomeActive, _ => Task.CompletedTask, CloseAsync);
+            lifecycle.Subscribe(nameof(StoreShutdown), NodeStages.GrainDrain, _ => Task.CompletedTask, StopAsync);
+            lifecycle.Subscribe(nameof(StoreShutdown), NodeStages.Membership, _ => Task.CompletedTask, CloseAsync);
         }
     }
 
@@ -58,7 +52,7 @@ internal sealed partial class StoreShutdown(
         _isStopping = true;
         var started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(DrainTimeout - stores.HandoverTime);
+        timeout.CancelAfter(NodeStages.GrainDrainTimeout - stages.HandoverTime);
         try
         {
             if (!(await SurveyAsync(timeout.Token)).MustDrain)
@@ -127,8 +121,8 @@ internal sealed partial class StoreShutdown(
         var store = options.Value.Stores.First();
         try
         {
-            var status = await grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value))
-                .Status(new(stores.ClusterId, stores.Self));
+            var services = stores.GetStore(store).Services;
+            var status = await services.Peers.Get(store, node).GetStatusAsync(services.Envelope);
             var phase = status.IsStopping || status.IsLeaving ? PeerPhase.Stopping : PeerPhase.Serving;
             return new(node, phase, status.HasApplicationGrains);
         }

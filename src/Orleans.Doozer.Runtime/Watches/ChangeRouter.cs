@@ -80,7 +80,7 @@ internal sealed class ChangeRouter(DirectoryTree tree, DirectoryTable directorie
         {
             directory.IsSending = true;
             directory.Feed ??= new(directory, tree);
-            tree.Services.Directories?.Schedule(directory.Feed, preferLocal);
+            tree.Grains.Schedule(directory.Feed, preferLocal);
         }
     }
 }

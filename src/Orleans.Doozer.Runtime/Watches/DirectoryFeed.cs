@@ -35,12 +35,12 @@ internal sealed class DirectoryFeed(WatchedDirectory directory, DirectoryTree tr
     {
         try
         {
-            if (tree.Services.Directories is not { AreReachable: true } grains)
+            if (!tree.Grains.AreReachable)
             {
                 return false;
             }
 
-            _apply ??= grains.Connect(directory.Path);
+            _apply ??= tree.Grains.Connect(directory.Path);
             await _apply(batch).ConfigureAwait(false);
             return true;
         }

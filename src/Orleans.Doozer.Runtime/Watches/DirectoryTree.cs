@@ -34,8 +34,10 @@ internal sealed partial class DirectoryTree : IDisposable
     /// <param name="store">The store's name.</param>
     /// <param name="machine">Returns the replica's state, or null while the node does not serve.</param>
     /// <param name="services">The node's services.</param>
-    public DirectoryTree(string store, Func<StateMachine?> machine, StoreHostServices services)
+    /// <param name="grains">Reaches the directory grains.</param>
+    public DirectoryTree(string store, Func<StateMachine?> machine, StoreHostServices services, IDirectoryGrains grains)
     {
+        Grains = grains;
         (Store, _machine, Services) = (store, machine, services);
         _directories = new(services.Memory);
         _progress = new(_directories);
@@ -47,6 +49,8 @@ internal sealed partial class DirectoryTree : IDisposable
     public string Store { get; }
 
     public StoreHostServices Services { get; }
+
+    public IDirectoryGrains Grains { get; }
 
     /// <summary>Gets the number of the clients' subscriptions.</summary>
     public int Count { get; private set; }

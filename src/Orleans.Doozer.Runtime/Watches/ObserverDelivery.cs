@@ -11,14 +11,15 @@ namespace Orleans.Doozer.Runtime.Watches;
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token sources have no timer and no wait handle.")]
 internal sealed class ObserverDelivery(
-    string directory, SubscribeRequest request, IDirectoryObserver observer, StoreHost host, StoreHostServices services)
+    string directory, SubscribeRequest request, IDirectoryObserver observer, ObserverSubscriptions subscriptions, StoreHost host,
+    DirectoryTree tree, StoreHostServices services)
 {
     private const int Attempts = 3;
     private const int BatchItems = 1000;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RevisionTimeout = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
-    private readonly WatchStream _stream = new(host, services.Time, request.From);
+    private readonly WatchStream _stream = new(host, tree, services.Time, request.From);
     private readonly string _pattern = DoozerPath.Combine(directory, request.Pattern);
     private (DirectoryActivation Activation, CancellationTokenSource Stop)? _owner;
     private Task _running = Task.CompletedTask;
@@ -104,7 +105,7 @@ internal sealed class ObserverDelivery(
         }
 
         Close();
-        host.Observers.Remove(request.Id, this);
+        subscriptions.Remove(request.Id, this);
         WatchLog.SubscriptionClosed(services.Logger, reason, host.Store, request.Id);
     }
 

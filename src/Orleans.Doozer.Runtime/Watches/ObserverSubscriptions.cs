@@ -4,7 +4,7 @@ using Orleans.Doozer.Runtime.Replication;
 namespace Orleans.Doozer.Runtime.Watches;
 
 /// <summary>The observers of a store's directories, by subscription id. The directories' grains deliver to them.</summary>
-internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices services) : IDisposable
+internal sealed class ObserverSubscriptions(StoreHost host, DirectoryTree tree, StoreHostServices services) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<Guid, ObserverDelivery> _observers = [];
@@ -17,7 +17,7 @@ internal sealed class ObserverSubscriptions(StoreHost host, StoreHostServices se
             return HistoryRange.StatusOf(null, DoozerErrorCode.Unavailable, host.UnavailableReason);
         }
 
-        var delivery = new ObserverDelivery(directory, request, observer, host, services);
+        var delivery = new ObserverDelivery(directory, request, observer, this, host, tree, services);
         ObserverDelivery? replaced;
         lock (_lock)
         {

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Watches;
 /// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is
 /// kept between replies, so any node can continue the watch without losing or duplicating an event.
 /// </summary>
-internal sealed class WatchReader(StoreHost host, TimeProvider time)
+internal sealed class WatchReader(StoreHost host, DirectoryTree tree, TimeProvider time)
 {
     private const int MaxEvents = 1000;
 
@@ -21,6 +21,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
             return Reject(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}");
         }
 
+        await host.WaitUntilLoadedAsync(cancellationToken);
         if (host.Machine is null)
         {
             return Reject(DoozerErrorCode.Unavailable, host.UnavailableReason);
@@ -44,14 +45,14 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         WatchOwner owner, Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
-        var subscriber = host.Directories.CreateSubscriber(from);
+        var subscriber = tree.CreateSubscriber(from);
         subscriber.Owner = owner;
-        var subscription = host.Directories.Subscribe(subscriber, glob, from);
+        var subscription = tree.Subscribe(subscriber, glob, from);
         try
         {
             for (var isLast = false; ;)
             {
-                var delivery = host.Directories.Take(subscriber, limit);
+                var delivery = tree.Take(subscriber, limit);
                 var remaining = TimeSpan.FromTicks(Math.Max(0, (wait - time.GetElapsedTime(started)).Ticks));
                 if (delivery.HistoryFrom is { } first)
                 {
@@ -66,7 +67,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
 
                 // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced
                 // it.
-                var status = HistoryRange.StatusOf(host.RequiredMachine);
+                var status = HistoryRange.StatusOf(await host.GetMachineAsync(cancellationToken));
                 if (isLast || delivery.Events.Length > 0)
                 {
                     return new(status, delivery.Events, delivery.Next);
@@ -81,7 +82,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         }
         finally
         {
-            host.Directories.Unsubscribe(subscription);
+            tree.Unsubscribe(subscription);
             subscriber.Close();
         }
     }
@@ -95,7 +96,7 @@ internal sealed class WatchReader(StoreHost host, TimeProvider time)
         using var deadline = new CancellationTokenSource(wait ?? Timeout.InfiniteTimeSpan, time);
         using var canceled = cancellationToken.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).Cancel(), deadline);
-        var machine = host.RequiredMachine;
+        var machine = await host.GetMachineAsync(cancellationToken);
         var range = await HistoryRange.ReadAsync(machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token);
         cancellationToken.ThrowIfCancellationRequested();
         return new(range.StatusOf(machine, from), [.. range.Events], range.Next);

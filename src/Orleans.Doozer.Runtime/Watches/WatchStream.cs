@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Watches;
@@ -12,6 +14,7 @@ internal sealed class WatchStream
     private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly StoreHost _host;
+    private readonly DirectoryTree _tree;
     private readonly TimeProvider _time;
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
@@ -21,15 +24,17 @@ internal sealed class WatchStream
     private long _lastRequest;
 
     /// <param name="host">The store.</param>
+    /// <param name="tree">The store's directories.</param>
     /// <param name="time">The clock.</param>
     /// <param name="start">
     /// A revision that no glob of the stream starts before. A lagging node skips the changes up to it.
     /// </param>
-    public WatchStream(StoreHost host, TimeProvider time, Revision start = default)
+    public WatchStream(StoreHost host, DirectoryTree tree, TimeProvider time, Revision start = default)
     {
         (_host, _time, _lastRequest) = (host, time, time.GetTimestamp());
         Start = Revision.Max(host.Machine?.Current.Revision.Next ?? default, start);
-        Subscriber = host.Directories.CreateSubscriber(Start);
+        _tree = tree;
+        Subscriber = tree.CreateSubscriber(Start);
     }
 
     /// <summary>Gets the first revision that the stream sends, unless a glob starts earlier.</summary>
@@ -85,7 +90,7 @@ internal sealed class WatchStream
                 var (delivery, changes) = Take(limit);
                 var reply = delivery.HistoryFrom is { } from
                     ? await ReadHistoryAsync(from, delivery.Next, limit, changes, scanDeadline).ConfigureAwait(false)
-                    : new(HistoryRange.StatusOf(_host.RequiredMachine), delivery.Events, delivery.Next, changes);
+                    : new(HistoryRange.StatusOf(await GetMachineAsync()), delivery.Events, delivery.Next, changes);
                 ThrowIfClosed();
                 if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
                 {
@@ -128,7 +133,7 @@ internal sealed class WatchStream
         lock (_lock)
         {
             ThrowIfClosed();
-            return (_host.Directories.Take(Subscriber, limit), _subscriptionVersion);
+            return (_tree.Take(Subscriber, limit), _subscriptionVersion);
         }
     }
 
@@ -182,13 +187,13 @@ internal sealed class WatchStream
 
         if (_subscriptions.ContainsKey(added.Glob))
         {
-            _host.Directories.Resume(Subscriber, from);
+            _tree.Resume(Subscriber, from);
             return null;
         }
 
         try
         {
-            _subscriptions[added.Glob] = _host.Directories.Subscribe(Subscriber, glob, from, observer);
+            _subscriptions[added.Glob] = _tree.Subscribe(Subscriber, glob, from, observer);
             if (!glob.IsLiteral)
             {
                 _wildcards.Add(glob, true);
@@ -205,7 +210,7 @@ internal sealed class WatchStream
     private void Unsubscribe(Subscription subscription)
     {
         _wildcards.Remove(subscription.Glob, true);
-        _host.Directories.Unsubscribe(subscription);
+        _tree.Unsubscribe(subscription);
     }
 
     private bool IsWatched(string path)
@@ -216,6 +221,10 @@ internal sealed class WatchStream
             return _subscriptions.ContainsKey(path) || _wildcards.Contains(path, true);
         }
     }
+
+    // The wait cannot be canceled, because the changes that were just taken would be lost.
+    private ConfiguredValueTaskAwaitable<StateMachine> GetMachineAsync() =>
+        _host.GetMachineAsync(CancellationToken.None).ConfigureAwait(false);
 
     private string? DescribeStall(Delivery delivery)
     {
@@ -230,7 +239,7 @@ internal sealed class WatchStream
     private async ValueTask<WatchStreamReply> ReadHistoryAsync(
         Revision from, Revision end, int limit, long changes, CancellationToken deadline)
     {
-        var machine = _host.RequiredMachine;
+        var machine = await GetMachineAsync();
         var range = await HistoryRange.ReadAsync(machine, from, new(end.Value - 1), limit, IsWatched, _time, deadline)
             .ConfigureAwait(false);
         if (range.Next < end)

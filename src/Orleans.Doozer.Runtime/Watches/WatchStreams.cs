@@ -15,12 +15,15 @@ internal sealed class WatchStreams : IDisposable
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
     private readonly ConcurrentDictionary<Guid, WatchStream> _streams = [];
     private readonly StoreHost _host;
+    private readonly DirectoryTree _tree;
     private readonly StoreHostServices _services;
     private readonly ITimer _sweep;
 
-    public WatchStreams(StoreHost host, StoreHostServices services)
+    public WatchStreams(StoreHost host, DirectoryTree tree, StoreHostServices services)
     {
-        (_host, _services) = (host, services);
+        _host = host;
+        _tree = tree;
+        _services = services;
         _sweep = services.Time.CreateTimer(_ => Remove(IdleTimeout), null, SweepInterval, SweepInterval);
     }
 
@@ -60,7 +63,7 @@ internal sealed class WatchStreams : IDisposable
                     DoozerErrorCode.LimitExceeded, DirectoryTree.DescribeFullMemory(_host.Self, _services.Memory.Watches, token));
             }
 
-            var created = new WatchStream(_host, _services.Time);
+            var created = new WatchStream(_host, _tree, _services.Time);
             created.Subscriber.Owner = new(token);
             stream = _streams.GetOrAdd(change.Stream, created);
             if (stream != created)

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
 
@@ -24,8 +25,8 @@ internal sealed partial class EmbeddedEndpoints(
     public void Participate(ISiloLifecycle lifecycle)
     {
         fault.Reported += LogConflict;
-        lifecycle.Subscribe(nameof(WebUi), ServiceLifecycleStage.First, OpenAsync, _ => DisposeAsync().AsTask());
-        lifecycle.Subscribe(nameof(EmbeddedEndpoints), ServingState.Stage + 1, Announce);
+        lifecycle.Subscribe(nameof(WebUi), NodeStages.Listeners, OpenAsync, _ => DisposeAsync().AsTask());
+        lifecycle.Subscribe(nameof(EmbeddedEndpoints), NodeStages.Announcement, Announce);
     }
 
     /// <summary>Closes the web UI. A host that fails to start is disposed without being stopped.</summary>

@@ -117,17 +117,15 @@ internal sealed class NodeAssembly : IAsyncDisposable
     /// <summary>Admits clients once the stores are active, and drains them before the stores stop.</summary>
     private sealed class Steps(NodeAssembly node, IServiceProvider silo) : ILifecycleParticipant<ISiloLifecycle>
     {
-        // The register starts at the first stage.
-        private const int MonitorStage = ServiceLifecycleStage.First + 1;
-
         public void Participate(ISiloLifecycle lifecycle)
         {
-            lifecycle.Subscribe(nameof(StartupReporter), ServiceLifecycleStage.First, Report);
-            lifecycle.Subscribe(nameof(IdentityMonitorRunner), MonitorStage, Monitor, _ => node.DisposeAsync().AsTask());
+            lifecycle.Subscribe(nameof(StartupReporter), NodeStages.Listeners, Report);
+            lifecycle.Subscribe(
+                nameof(IdentityMonitorRunner), NodeStages.IdentityMonitor, Monitor, _ => node.DisposeAsync().AsTask());
 
             // The listener's tasks must not inherit the lifecycle's single-threaded scheduler.
             lifecycle.Subscribe(
-                nameof(ClientListener), ServingState.Stage, token => Task.Run(() => node.ServeAsync(silo, token), token),
+                nameof(ClientListener), NodeStages.Serving, token => Task.Run(() => node.ServeAsync(silo, token), token),
                 node._clients.StopAsync);
         }
 

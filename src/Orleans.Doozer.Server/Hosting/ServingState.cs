@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Server;
@@ -8,16 +9,14 @@ namespace Orleans.Doozer.Server;
 internal sealed class ServingState(NodeSettings settings, ViewerNode viewer, IServiceProvider silo)
     : ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>The first stage at which the stores are active.</summary>
-    public const int Stage = ServiceLifecycleStage.Active + 1;
-
     public static void AddTo(IServiceCollection services)
     {
         services.TryAddSingleton<ViewerNode>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, ServingState>());
     }
 
-    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(nameof(ServingState), Stage, Serve, Stop);
+    public void Participate(ISiloLifecycle lifecycle) =>
+        lifecycle.Subscribe(nameof(ServingState), NodeStages.Serving, Serve, Stop);
 
     private Task Serve(CancellationToken cancellationToken)
     {

@@ -1,53 +1,63 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Reflection;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.TestingHost;
 
 /// <summary>Presents a test's store to the TCP gateway as the default store, with the faults of its writes.</summary>
 internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IStoreNodes
 {
-    internal interface IServedStore : IStoreNode, IInternalStoreNode;
-
     public NodeId Self => replica.Node.Id;
 
     public IStoreNode Get(string store) =>
-        store == StoreReplicas.DefaultName ? Proxy.For(replica.Store, writes) : replica.Node.GetStore(store);
+        store == StoreReplicas.DefaultName ? new ServedStore(replica.Store, writes) : replica.Node.GetStore(store);
 
-    /// <summary>Intercepts every method that takes a write, and forwards the others.</summary>
-    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from this class.")]
-    internal class Proxy : DispatchProxy
+    private sealed class ServedStore(IStoreNode store, WriteFaults writes) : IStoreNode
     {
-        private IStoreNode _store = null!;
-        private WriteFaults _writes = null!;
+        public string Store => StoreReplicas.DefaultName;
 
-        public static IStoreNode For(IStoreNode store, WriteFaults writes)
-        {
-            var served = Create<IServedStore, Proxy>();
-            var proxy = (Proxy)served;
-            proxy._store = store;
-            proxy._writes = writes;
-            return served;
-        }
+        public NodeId Self => store.Self;
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
-        {
-            if (targetMethod!.Name == $"get_{nameof(IStoreNode.Store)}")
-            {
-                return StoreReplicas.DefaultName;
-            }
+        public NodeId Leader => store.Leader;
 
-            if (targetMethod.ReturnType == typeof(Task<WriteReply>))
-            {
-                return _writes.SendAsync(args!.OfType<WriteRequest>().Single(), () => (Task<WriteReply>)Forward()!);
-            }
+        public bool HasJoined => store.HasJoined;
 
-            return Forward();
+        public StoreView Current => store.Current;
 
-            object? Forward() => targetMethod.Invoke(_store, BindingFlags.DoNotWrapExceptions, null, args, null);
-        }
+        public NodeStatus Status => store.Status;
+
+        public WatchStreams Streams => store.Streams;
+
+        public MemoryAccount WatchMemory => store.WatchMemory;
+
+        public Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken) =>
+            writes.SendAsync(request, () => store.WriteAsync(request, cancellationToken));
+
+        public Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
+            writes.SendAsync(request, () => store.WriteAsTokenAsync(token, request));
+
+        public RequestId NewRequestId() => store.NewRequestId();
+
+        public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) => store.HasRoomAsync(transaction, bytes);
+
+        public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
+            store.ReadAsync(read, cancellationToken);
+
+        public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken) =>
+            store.ReadWithinAsync(scope, read, cancellationToken);
+
+        public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => store.RequestLeasesAsync(request);
+
+        public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) =>
+            store.RequestLeasesAsync(token, request);
+
+        public Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
+            store.WatchAsync(request, cancellationToken);
+
+        public Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken) =>
+            store.WatchAsync(owner, request, cancellationToken);
     }
 }

@@ -1,14 +1,21 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.TestingHost;
 
 /// <summary>A store on one running node.</summary>
-internal sealed record TestReplica(DoozerTestNode Node, StoreHost Host, IStoreNode Store, Func<Task> DetachAsync);
+internal sealed record TestReplica(DoozerTestNode Node, OpenStore Open)
+{
+    public StoreHost Host => Open.Host;
+
+    public IStoreNode Store => Open.Node;
+}
 
 /// <summary>One store's replicas on the running nodes, with its clock and faults.</summary>
 /// <param name="name">The store's name.</param>
@@ -64,7 +71,7 @@ internal sealed class StoreReplicas(string name, TestLog log, Dictionary<NodeId,
         if (journals is not null && added.Count > 0)
         {
             HastenElection(added[0]);
-            added.ForEach(replica => replica.Host.StartClock());
+            added.ForEach(replica => _ = EmptyContext.StartAsync(() => StartAsync(replica)));
         }
     }
 
@@ -75,9 +82,9 @@ internal sealed class StoreReplicas(string name, TestLog log, Dictionary<NodeId,
             await leaving.Host.LeaveAsync(CancellationToken.None);
         }
 
-        if (_replicas.TryRemove(node.Id, out var replica))
+        if (_replicas.TryRemove(node.Id, out var replica) && journals is not null)
         {
-            await replica.DetachAsync();
+            await node.Stores.CloseAsync(replica.Open);
         }
     }
 
@@ -115,15 +122,25 @@ internal sealed class StoreReplicas(string name, TestLog log, Dictionary<NodeId,
     private static void HastenElection(TestReplica replica)
     {
         var leader = replica.Host.Leader.Node;
-        EmptyContext.Run(
-            () => replica.Host.Post(new ActionInput((state, nowMs, effects) => state.OnPeerExited(leader, nowMs, effects))));
+        EmptyContext.Run(() => replica.Host.PostWhenOpen((state, nowMs, effects) => state.OnPeerExited(leader, nowMs, effects)));
+    }
+
+    private static async Task StartAsync(TestReplica replica)
+    {
+        await replica.Open.Activator.StartAsync(CancellationToken.None);
+
+        // The first state already has the files of its members.
+        if (replica.Open.IsJoining)
+        {
+            replica.Open.Agent.Start(replica.Node.Services.GetRequiredService<NodeLifecycle>().Disk!);
+        }
     }
 
     private TestReplica Open(DoozerTestNode node)
     {
         if (journals is null)
         {
-            return new(node, node.Stores.GetHost(name), node.GetStore(name), () => Task.CompletedTask);
+            return new(node, node.Stores.GetStore(name));
         }
 
         if (!journals.TryGetValue(node.Id, out var journal))
@@ -132,7 +149,19 @@ internal sealed class StoreReplicas(string name, TestLog log, Dictionary<NodeId,
             journals[node.Id] = journal;
         }
 
-        var store = EmptyContext.Run(() => node.Stores.Attach(name, journal, Clock, log.CreateLogger($"Node {node.Index}")));
-        return new(node, store.Host, store.Node, store.DetachAsync);
+        // Tests must not affect each other, or leave anything behind, so each store has its own budget, timers and references.
+        var shared = node.Services.GetRequiredService<StoreHostServices>();
+        var services = shared with
+        {
+            Journal = journal,
+            Time = Clock,
+            Logger = log.CreateLogger($"Node {node.Index}"),
+            Memory = new(shared.Options),
+            Ticks = null,
+            Peers = NodeServices.CreatePeers(node.Services),
+        };
+        var store = EmptyContext.Run(() => node.Services.GetRequiredService<StoreFactory>().Create(name, services));
+        node.Stores.Add(store);
+        return new(node, store);
     }
 }

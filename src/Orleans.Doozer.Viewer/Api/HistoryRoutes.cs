@@ -178,7 +178,7 @@ internal sealed class HistoryRoutes(
     private static async Task<WatchReply> ReadAsync(
         ServingNode serving, WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var reply = await serving.Store.WatchForAsync(owner, request, cancellationToken);
+        var reply = await serving.Store.WatchAsync(owner, request, cancellationToken);
         return reply.Status.Error switch
         {
             DoozerErrorCode.None => reply,

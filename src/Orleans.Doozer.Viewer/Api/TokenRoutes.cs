@@ -18,7 +18,7 @@ internal sealed class TokenRoutes(ViewerNode node)
     {
         var view = node.Require(context).Store.Current;
         var caller = TokenAuthorization.CallerOf(context).Token;
-        var tokens = TokenUsage.List(view, caller).Select(
+        var tokens = caller.ListTokens(view).Select(
             token => new TokenRow(token.Name, token.Bytes, token.Limits.Quota, token.Limits.Rate, FindPermissions(token.Name)));
         return context.Response.WriteAsJsonAsync(
             new TokensReply([.. tokens]), ViewerJson.Shapes.TokensReply, cancellationToken: context.RequestAborted);

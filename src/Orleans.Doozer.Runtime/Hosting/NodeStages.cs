@@ -1,0 +1,72 @@
+namespace Orleans.Doozer.Runtime;
+
+/// <summary>
+/// The stages of the silo's lifecycle at which a node acts, and their time limits. Stages start from top to bottom, and stop from
+/// bottom to top. The observers of one stage run concurrently.
+/// </summary>
+/// <remarks>
+/// The membership register also runs without a store, so it uses Orleans' own stages: it listens from
+/// <see cref="Listeners"/>, and reconciles its acceptors from <see cref="Replicas"/>.
+/// </remarks>
+internal static class NodeStages
+{
+    /// <summary>Start: the web UI and the client port report what the node waits for.</summary>
+    public const int Listeners = ServiceLifecycleStage.First;
+
+    /// <summary>Start: the node uses the register to check that its cluster has not been replaced.</summary>
+    public const int IdentityMonitor = Listeners + 1;
+
+    /// <summary>Stop: doozerd learns that Orleans' services have stopped after a failed start.</summary>
+    public const int FailedStart = ServiceLifecycleStage.RuntimeServices - 1;
+
+    /// <summary>
+    /// Start: the stores are bootstrapped and loaded. The membership table is available but does not list this silo yet, so a
+    /// slow load delays no grain call. Stop: whatever is still open closes.
+    /// </summary>
+    public const int Stores = (ServiceLifecycleStage.RuntimeGrainServices + ServiceLifecycleStage.AfterRuntimeGrainServices) / 2;
+
+    /// <summary>
+    /// Start: Orleans can activate grains. Stop: the silo leaves its cluster, and running calls get
+    /// <see cref="CallDrainTimeout"/>. Orleans then deactivates all grains, which closes the replicas.
+    /// </summary>
+    public const int Membership = ServiceLifecycleStage.BecomeActive;
+
+    /// <summary>
+    /// Start: the silo activates each store's grain and starts the node agents, while the application's startup tasks run.
+    /// Stop: the agents stop, and the leadership moves within <see cref="LeaveTimeout"/>.
+    /// </summary>
+    public const int Replicas = ServiceLifecycleStage.Active;
+
+    /// <summary>Start: the client port and the web UI serve the stores. Stop: they drain their clients.</summary>
+    public const int Serving = Replicas + 1;
+
+    /// <summary>Start: an embedded node logs its endpoints.</summary>
+    public const int Announcement = Serving + 1;
+
+    /// <summary>Stop: the application's grains deactivate early if a store would not outlive them.</summary>
+    public const int GrainDrain = Serving + 1;
+
+    /// <summary>Stop: the votes move. This comes first, because the later steps depend on whether a quorum remains.</summary>
+    public const int Handover = GrainDrain + 1;
+
+    /// <summary>How long the startup waits for a store's first activation. Attempts continue afterward.</summary>
+    public static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long the startup of a node without data waits for a vote. The leader assigns one within 2 s.</summary>
+    public static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The limit of <see cref="Handover"/>.</summary>
+    public static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>
+    /// The limit of <see cref="Handover"/> and <see cref="GrainDrain"/> together. The rest of the shutdown must fit into the 30 s
+    /// that the host and Kubernetes allow by default.
+    /// </summary>
+    public static readonly TimeSpan GrainDrainTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long a stopping leader waits for its successor.</summary>
+    public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long calls may run after the silo has left. An election takes a third of it, so none is lost.</summary>
+    public static readonly TimeSpan CallDrainTimeout = TimeSpan.FromSeconds(1);
+}

@@ -1,0 +1,54 @@
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>
+/// All that a silo keeps of one store. Production, the test cluster, the client simulation and the fuzzer build a store this way.
+/// The constructor loads it from the journal, and a <see cref="ReplicaActivation"/> runs it.
+/// </summary>
+internal sealed class OpenStore : IAsyncDisposable
+{
+    public OpenStore(
+        string name, StoreHostServices services, ReplicaOptions options, IDirectoryGrains directories, AuditTrail audit,
+        HostHooks? hooks = null)
+    {
+        var (persisted, snapshot) = StoreLoader.Load(services.Journal, name, options.State);
+        Services = services;
+        Host = new StoreHost(name, services, options, persisted, snapshot);
+        Watches = new(Host, services, directories);
+        Node = new(Host, Watches, services, audit);
+        Inspector = new(Host, Node, services, hooks);
+        Agent = new(Host, Node, services);
+        Activator = new(Host, services, () => directories.AreReachable);
+        IsJoining = Host.Machine is null;
+    }
+
+    public StoreHostServices Services { get; }
+
+    public StoreHost Host { get; }
+
+    public StoreWatches Watches { get; }
+
+    public StoreNode Node { get; }
+
+    public StoreInspector Inspector { get; }
+
+    public NodeAgent Agent { get; }
+
+    public ReplicaActivator Activator { get; }
+
+    /// <summary>Gets whether the journal had no usable state, so that the node must copy one.</summary>
+    public bool IsJoining { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Agent.DisposeAsync().ConfigureAwait(false);
+        await Host.DisposeAsync().ConfigureAwait(false);
+        Watches.Dispose();
+    }
+}

@@ -1,0 +1,85 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Placement;
+using Orleans.Doozer.Runtime.Replication;
+
+namespace Orleans.Doozer.Runtime.Node;
+
+/// <summary>Bootstraps or loads the configured stores before the silo joins its cluster. No replica runs yet.</summary>
+internal sealed class StoreOpener(
+    StoreHosts stores, StoreFactory factory, StoreHostServices services, NodeJournal journal, IMembershipTable table,
+    IGrainFactory grains, NodeLocator locator, ISiloList? silos = null)
+{
+    private const int ConcurrentOpens = 8;
+
+    private readonly StoreBootstrap _bootstrap =
+        new(table, services.Identity, grains, locator, services.Options, services.Time, services.Logger) { Records = journal };
+
+    /// <summary>Adds the stores to the table, and returns them.</summary>
+    public async Task<List<OpenStore>> OpenAllAsync(CancellationToken cancellationToken)
+    {
+        var isBootstrapNode = await journal.BootstrapAsync(join: true, cancellationToken);
+        var names = services.Options.Stores.Distinct(StringComparer.Ordinal).ToList();
+        foreach (var unlisted in services.Journal.ListStores().Except(names, StringComparer.Ordinal))
+        {
+            StoreLogMessages.Unlisted(services.Logger, unlisted);
+        }
+
+        try
+        {
+            // The first store determines the cluster of the others.
+            await OpenAsync(names[0], isBootstrapNode, cancellationToken);
+            await Parallel.ForEachAsync(
+                names.Skip(1),
+                new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOpens, CancellationToken = cancellationToken },
+                (name, token) => new(OpenAsync(name, isBootstrapNode, token)));
+        }
+        catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
+        {
+            var dataBytes = DiskSpace.DataBytes(services.Identity.Directory?.Path) ?? 0;
+            throw new OrleansConfigurationException(ProcessLimits.DescribeShortage(0, dataBytes, memory: 0)!);
+        }
+
+        return names.ConvertAll(stores.GetStore);
+    }
+
+    private async Task OpenAsync(string name, bool isBootstrapNode, CancellationToken cancellationToken)
+    {
+        var hasState = StoreLoader.HasState(services.Journal, name, services.Identity.Directory?.Path ?? "memory");
+        var row = await _bootstrap.DecideAsync(name, hasState, isBootstrapNode, cancellationToken);
+        if (row?.BootstrapNode == services.Self)
+        {
+            if (!hasState)
+            {
+                await CreateAsync(name, row.ClusterId, cancellationToken);
+            }
+
+            await FirstEntries.CompleteAsync(services.Journal, name, services.Self, services.Options, cancellationToken);
+        }
+
+        var store = factory.Create(name, services);
+        if (store.IsJoining && !services.Options.MustJoin(name) && !services.Options.InMemory)
+        {
+            store.Agent.Missing = new(store.Host, services, _bootstrap, journal);
+        }
+
+        stores.Add(store);
+        if (hasState && store.Host.Machine is { } machine)
+        {
+            StoreLogMessages.Continued(services.Logger, name, services.Self, machine.Applied, machine.Current.Revision);
+        }
+        else if (store.IsJoining && !store.Host.Repair.IsRebuilding)
+        {
+            StoreLogMessages.Joining(services.Logger, name, services.Self);
+        }
+    }
+
+    private async Task CreateAsync(string name, string clusterId, CancellationToken cancellationToken)
+    {
+        await journal.RecordBootstrapAsync(clusterId, cancellationToken);
+        await journal.SaveFirstStateAsync(name, new StateMachine(new()).CaptureAt(Slot.Zero), cancellationToken);
+        StoreLogMessages.Bootstrapped(services.Logger, name, services.ClusterId, services.Self);
+        _bootstrap.WarnIfAlone(name, silos);
+    }
+}
