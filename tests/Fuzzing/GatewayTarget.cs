@@ -15,10 +15,8 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Hosting;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Gateway.Tests.Support;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime;
-using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Fuzzing;
@@ -27,8 +25,9 @@ namespace Orleans.Doozer.Fuzzing;
 internal sealed class GatewayTarget : ITarget
 {
     private const string Hidden = "TOPSECRET";
+    private const int MaxReusedWatchBytes = 1 << 16;
+    private const int TurnsOfAWatch = 8;
     private const string ReadSecret = "a secret for reading";
-    private static readonly DoozerOptions StoreOptions = new();
     private static readonly TimeSpan Never = TimeSpan.FromDays(1);
     private static readonly DoozerGatewayOptions Open = new() { DrainTimeout = Never, OtherStores = { "other" } };
     private static readonly DoozerGatewayOptions Closed = new()
@@ -45,6 +44,7 @@ internal sealed class GatewayTarget : ITarget
     private readonly GatewayGuards _guards;
     private readonly X509Certificate2 _certificate;
     private readonly AccessEntry _entry;
+    private SingleNodeStore? _unchanged;
     private uint _address;
 
     /// <summary>Creates the target.</summary>
@@ -80,7 +80,8 @@ internal sealed class GatewayTarget : ITarget
     public async Task<string?> ServeAsync(Input input)
     {
         var caller = (Caller)input.Caller;
-        var store = NewStore();
+        var store = _unchanged ?? NewStore();
+        _unchanged = null;
         var before = store.Current.Revision;
         var others = new OtherStores();
         var (there, back) = (new Pipe(new(pauseWriterThreshold: 0)), new Pipe(new(pauseWriterThreshold: 0)));
@@ -96,11 +97,16 @@ internal sealed class GatewayTarget : ITarget
         var serving = caller == Caller.Plain ? PlaintextDetector.RejectPlaintextAsync(connection, _ => Task.CompletedTask) : new GatewayConnection(
             connection, store, caller is Caller.Stranger or Caller.Reader ? Closed : Open, _metrics, _guards, _logger, Time, others).RunAsync();
         var frames = caller == Caller.Reader ? [$"2:99 5:\"{ReadSecret}\"", .. input.Frames] : input.Frames;
-        await there.Writer.WriteAsync(input.Damage([.. frames.SelectMany(Encode)]));
-        await Task.Yield();
+        await SendAsync(there.Writer, frames, input.Damage([.. frames.SelectMany(Encode)]));
         await there.Writer.CompleteAsync();
         await serving;
         await back.Writer.CompleteAsync();
+
+        // Building a store takes longer than most inputs. One that has used up its watches' memory would hide code paths.
+        if (store.WritesBegun.Value == 0 && store.WatchMemory.Used < MaxReusedWatchBytes)
+        {
+            _unchanged = store;
+        }
 
         // A wrong secret occupies a throttle slot for one second.
         Time.Advance(TimeSpan.FromSeconds(1));
@@ -112,6 +118,28 @@ internal sealed class GatewayTarget : ITarget
 
         _guards.AddressWaits.Remove(client, Open.MaxWaitingOfAddress);
         return _alarm.Take() ?? (back.Reader.TryRead(out var answers) ? JudgeAnswers(caller, answers.Buffer) : null) ?? JudgeStore(caller, store, before) ?? others.FindViolation(caller);
+    }
+
+    /// <summary>Pipelines the frames, but pauses after each WATCH, because a FOLLOW that overtakes it finds no stream.</summary>
+    private static async Task SendAsync(PipeWriter writer, string[] frames, ReadOnlyMemory<byte> bytes)
+    {
+        foreach (var frame in frames)
+        {
+            var length = Math.Min(Encode(frame).Length, bytes.Length);
+            writer.Write(bytes.Span[..length]);
+            bytes = bytes[length..];
+            if (frame.Contains($"2:{Protocol.Wire.DoozerVerb.Watch}", StringComparison.Ordinal))
+            {
+                await writer.FlushAsync();
+                for (var turn = 0; turn < TurnsOfAWatch; turn++)
+                {
+                    await Task.Yield();
+                }
+            }
+        }
+
+        await writer.WriteAsync(bytes);
+        await Task.Yield();
     }
 
     private static byte[] Encode(string frame)
@@ -152,8 +180,6 @@ internal sealed class GatewayTarget : ITarget
     private SingleNodeStore NewStore()
     {
         var store = new SingleNodeStore();
-        store.OnWrite = request => Task.FromResult(WriteLimits.Describe(request, StoreOptions) is { } flaw
-            ? new WriteReply(flaw.Error, flaw.Detail, store.Current.Revision, 0) : null);
         store.Set(AccessEntry.PathOf("tok"), _entry.ToString());
         store.Set("/own/a", "own");
         store.Set("/pub/a", "pub");

@@ -81,7 +81,7 @@ internal sealed class WebTarget : ITarget
         _store.Set("/own/b/c", "own");
         _store.Set("/sec/a", Hidden);
         _store.Set($"/sec/{Hidden}", "");
-        _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store).AddSingleton<IStoreInspectors>(new SingleNodeInspector(_store))
+        _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store).AddSingleton<IStoreInspectors>(_store)
             .AddSingleton(_metrics).AddOptions().BuildServiceProvider());
     }
 }

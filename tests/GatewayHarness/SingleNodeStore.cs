@@ -3,30 +3,46 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 
-/// <summary>A single-node store that uses the production state machine, with one slot per write.</summary>
-internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
+/// <summary>A real store with one voter, behind hooks with which a test observes, delays or fails its requests.</summary>
+internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspectors
 {
     public const string SelfId = "ABCDEFGHIJKLMNOP";
-    private readonly object _gate = new();
-    private readonly StateMachine _machine;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _sequence;
+    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private readonly StillClock _clock = new();
+    private readonly OpenStore _store;
 
     public SingleNodeStore(int history = 1000)
     {
-        _machine = StateMachine.CreateGenesis(
-            ControlFiles.Genesis("local", Self, "127.0.0.1:8046", "host", "0.1"), new() { History = history });
+        // The format replaces the host name, so that the store starts at revision 6 like the original Doozer.
+        var genesis = ControlFiles.Genesis("local", Self, "127.0.0.1:8046", "host", "0.1").ToList();
+        genesis[2] = ControlFiles.RecordFormat(Self);
+        var journal = new InlineJournal(new(new()), Self);
+        var first = new AcceptedEntry(new(1), new(1, Self), BatchCodec.Encode([.. genesis.Select(CommandCodec.Encode)]));
+        journal.Append(Store, [new PromiseWrite(first.Ballot), new AcceptWrite(first), new DecidedWrite(first.Slot)], null);
+        var options = new ReplicaOptions { Voters = new() { Count = 0 }, State = new() { History = history } };
+        _store = LoneNode.Load(Store, LoneNode.CreateServices(Self, journal, _clock), options);
+        _ = new ReplicaActivation(_store.Host);
+        _store.Host.RequiredRunner.Tick();
+        Invariant.Require(SpinWait.SpinUntil(() => Leader == Self, Hang), "the only voter was not elected");
     }
 
     public string Store { get; init; } = "default";
 
     public NodeId Self { get; } = NodeId.Parse(SelfId);
 
-    public NodeId Leader => Self;
+    public NodeId Leader => _store.Node.Leader;
+
+    public WatchStreams Streams => _store.Node.Streams;
+
+    public MemoryAccount WatchMemory => _store.Node.WatchMemory;
 
     public bool HasJoined { get; set; } = true;
 
@@ -34,7 +50,7 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     {
         get
         {
-            var view = _machine.Current;
+            var view = _store.Node.Current;
             AfterCurrent?.Invoke();
             return view;
         }
@@ -70,12 +86,16 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     };
 
     /// <summary>The timestamp of writes in Unix milliseconds, or 0 for a store that records no timestamps.</summary>
-    public long WallMs { get; set; }
+    public long WallMs
+    {
+        get => _clock.WallMs;
+        set => _clock.WallMs = value;
+    }
 
-    /// <summary>Calls of <see cref="WatchAsync"/> that have not returned.</summary>
+    /// <summary>Long polls that have not returned.</summary>
     public Signal Watching { get; } = new();
 
-    /// <summary>Calls of <see cref="WriteAsync"/> that have begun.</summary>
+    /// <summary>Writes that have begun.</summary>
     public Signal WritesBegun { get; } = new();
 
     /// <summary>Runs before a write, to delay it or replace its reply.</summary>
@@ -90,7 +110,9 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
     public IStoreNode Get(string store) =>
         store == Store ? this : throw new DoozerException(DoozerErrorCode.Other, $"there is no store '{store}' here");
 
-    public RequestId NewRequestId() => new(Guid.Empty, Interlocked.Increment(ref _sequence), 0);
+    public IStoreInspector Inspect(string store) => _store.Inspector;
+
+    public RequestId NewRequestId() => _store.Node.NewRequestId();
 
     public long Set(string path, string value) => Apply(WriteKind.Set, path, value);
 
@@ -98,95 +120,40 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
 
     public long Nop() => Apply(WriteKind.Nop, "/", "");
 
-    public async Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken)
+    public Task<StoreView> ReadAsync(DoozerRead read, CancellationToken cancellationToken) =>
+        ReadWithinAsync(DoozerPath.Root, read, cancellationToken);
+
+    public async Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {
-        if (OnRead is { } hook)
-        {
-            await hook(read, cancellationToken);
-        }
-
-        while (read.Consistency == ReadConsistency.At)
-        {
-            var changed = Volatile.Read(ref _changed).Task;
-            if (_machine.History.TryGetView(read.Revision, out var view))
-            {
-                return view;
-            }
-
-            if (read.Revision <= Current.Revision)
-            {
-                throw new DoozerTooLateException("gone");
-            }
-
-            await changed.WaitAsync(cancellationToken);
-        }
-
-        return Current;
+        await (OnRead?.Invoke(read, cancellationToken) ?? Task.CompletedTask);
+        var view = await _store.Node.ReadWithinAsync(scope, read, cancellationToken);
+        return read.Consistency == ReadConsistency.At ? view : Current;
     }
 
-    public Task<StoreView> ReadWithinAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
+    public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken) =>
+        await InterceptAsync(request) ?? await _store.Node.WriteAsync(request, cancellationToken);
+
+    public async Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
+        await InterceptAsync(request) ?? await _store.Node.WriteAsTokenAsync(token, request);
+
+    public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) =>
+        _store.Node.HasRoomAsync(transaction, bytes);
+
+    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => _store.Node.RequestLeasesAsync(request);
+
+    public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) =>
+        _store.Node.RequestLeasesAsync(token, request);
+
+    public Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        WatchAsync(default, request, cancellationToken);
+
+    public async Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var versions = new StoreVersions(_machine.Current);
-        return read.Consistency == ReadConsistency.At && read.Revision < _machine.History.Oldest && versions.Covers(scope)
-            ? Task.FromResult(versions.Reconstruct(scope, read.Revision))
-            : ReadAsync(read, cancellationToken);
-    }
-
-    public async Task<WriteReply> WriteAsync(WriteRequest request, CancellationToken cancellationToken)
-    {
-        WritesBegun.Add(1);
-        if (OnWrite is { } hook && await hook(request) is { } reply)
-        {
-            return reply;
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
-        var outcome = Apply(new Command(request.Id, request.Transaction) { Author = WallMs > 0 ? request.Author : null });
-        Invariant.Require(_machine.History.TryGetView(outcome.Revision, out var view), "the history lacks its newest revision");
-        return new(
-            outcome.Error, null, outcome.Revision, 0,
-            Found: request.Read is null ? null : Array.ConvertAll(request.Read, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value)))
-        {
-            Time = outcome.TimeMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(outcome.TimeMs),
-        };
-    }
-
-    /// <summary>Reports the full TTL for every lease, because time does not advance in this store.</summary>
-    public Task<LeaseReply> RequestLeasesAsync(LeaseRequest request) => Task.FromResult(new LeaseReply(
-        StatusOf(DoozerErrorCode.None),
-        Array.ConvertAll(request.Leases, lease => LeaseFile.TryReadTime(Current.Get(lease.Path).Value.Span, out var timeMs) ? timeMs : -1)));
-
-    public async Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken)
-    {
-        var glob = Glob.Parse(request.Glob);
         Watching.Add(1);
         try
         {
             await (OnWatch?.Invoke(request) ?? Task.CompletedTask);
-            while (true)
-            {
-                var changed = Volatile.Read(ref _changed).Task;
-                var page = _machine.History.Read(request.From, int.MaxValue);
-                var matches = page.Events.Where(change => glob.IsMatch(change.Path)).ToArray();
-
-                // As on a real node, a page ends between revisions, and the next one starts there.
-                var isPartial = request.Limit > 0 && matches.Length > request.Limit;
-                var next = isPartial ? matches[request.Limit - 1].Revision.Next : page.Next;
-                var events = Array.FindAll(matches, change => change.Revision < next);
-                if (page.TooLate || events.Length > 0 || request.MaxWait == TimeSpan.Zero)
-                {
-                    return new(StatusOf(page.TooLate ? DoozerErrorCode.TooLate : DoozerErrorCode.None), events, next);
-                }
-
-                try
-                {
-                    await changed.WaitAsync(request.MaxWait, cancellationToken);
-                }
-                catch (TimeoutException)
-                {
-                    return new(StatusOf(DoozerErrorCode.None), [], page.Next);
-                }
-            }
+            return await _store.Node.WatchAsync(owner, request, cancellationToken);
         }
         finally
         {
@@ -194,23 +161,19 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes
         }
     }
 
-    private ReadStatus StatusOf(DoozerErrorCode error) => new(error, null, Current.Revision, 0);
+    private Task<WriteReply?> InterceptAsync(WriteRequest request)
+    {
+        WritesBegun.Add(1);
+        return OnWrite?.Invoke(request) ?? Task.FromResult<WriteReply?>(null);
+    }
 
     private long Apply(WriteKind kind, string path, string value)
     {
-        var outcome = Apply(new Command(null, kind, path, Encoding.UTF8.GetBytes(value), Revision.Clobber));
-        Invariant.Require(outcome.Error == DoozerErrorCode.None, $"{path}: {outcome.Error}");
-        return outcome.Revision.Value;
-    }
-
-    private CommandOutcome Apply(Command command)
-    {
-        lock (_gate)
-        {
-            var outcome = _machine.Apply(_machine.Applied.Next, BatchCodec.Encode([CommandCodec.Encode(command)], WallMs))[0];
-            var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            Interlocked.Exchange(ref _changed, next).TrySetResult();
-            return outcome;
-        }
+        var command = CommandCodec.Encode(new Command(null, kind, path, Encoding.UTF8.GetBytes(value), Revision.Clobber));
+        var proposal = _store.Host.ProposeAsync(new([command]));
+        Invariant.Require(proposal.Wait(Hang), $"{path}: the write was not decided");
+        var result = proposal.Result.Results[0];
+        Invariant.Require(result is { Status: CommandStatus.Applied, Error: DoozerErrorCode.None }, $"{path}: {result}");
+        return result.Revision.Value;
     }
 }

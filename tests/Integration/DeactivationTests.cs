@@ -20,7 +20,7 @@ public sealed class DeactivationTests
     public async Task Grains_DeactivatedRepeatedlyUnderLoad_LoseNoWriteAndNoEvent()
     {
         var activations = new ActivationCounter();
-        await using var cluster = await TestCluster.StartAsync(
+        await using var cluster = await TestCluster.StartWithElectionsAsync(
             Nodes,
             options => options.ConfigureSilo = silo => silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations));
         using var timeout = new CancellationTokenSource(TestTimes.Hang);
@@ -44,6 +44,9 @@ public sealed class DeactivationTests
             {
                 deactivated.UnionWith(await DeactivateStoreGrainsAsync(cluster, node, activations));
             }
+
+            // The replicas restart, so they must elect a leader. This skips their timeout.
+            await cluster.DefaultStore.LeaderAsync(timeout.Token);
         }
 
         Volatile.Write(ref isDone, true);

@@ -33,19 +33,19 @@ public sealed class DirectoryDeliveryTests(OverOrleans shared) : IClassFixture<O
 
                 await context.Invoke();
             }));
-        var host = cluster.GetService<StoreHosts>(0).GetHost("default");
+        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
         var (next, stream) = ((await cluster.Client.NopAsync()).Next, Guid.NewGuid());
-        host.WatchStreams.Change(new(stream, 1, [new("/blocked/*", next)], []));
+        store.Watches.Streams.Change(new(stream, 1, [new("/blocked/*", next)], []));
         var poll = cluster.Node(0).Store.WatchAsync(new("/blocked/*", next, TestTimes.Hang, 10), _stop.Token);
         var other = cluster.Client.WaitAsync("/other/*", next, _stop.Token);
 
         var written = await cluster.Client.CreateAsync("/blocked/a", default);
         Assert.Equal(await cluster.Client.CreateAsync("/other/a", default), (await other).Revision);
 
-        var held = await host.WatchStreams.FollowAsync(new(stream, TimeSpan.Zero, 10), default);
+        var held = await store.Watches.Streams.FollowAsync(new(stream, TimeSpan.Zero, 10), default);
         Assert.Empty(held.Events);
         Assert.True(held.Next <= written);
-        var moved = await host.WatchStreams.FollowAsync(new(stream, TestTimes.Hang, 10), default);
+        var moved = await store.Watches.Streams.FollowAsync(new(stream, TestTimes.Hang, 10), default);
         Assert.Equal(DoozerErrorCode.Unavailable, moved.Status.Error);
         Assert.False(poll.IsCompleted);
         unblocked.SetResult();

@@ -1,7 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.TestingHost;
 
@@ -52,20 +51,20 @@ public abstract class DirectoryGrainTests(SharedCluster shared)
     public async Task Grains_OfWatchedDirectories_LiveOnTheirNodeUntilTheWatchEnds()
     {
         var (node, stream) = (Cluster.Node(1), Guid.NewGuid());
-        var host = Cluster.GetService<StoreHosts>(1).GetHost("default");
+        var store = Cluster.GetService<StoreHosts>(1).GetStore("default");
         var next = (await shared.Client.CreateAsync(_directory + "/unwatched/x", default)).Next;
         Assert.Empty(await FindGrainsAsync());
 
-        host.WatchStreams.Change(new(stream, 1, [new(_directory + "/*", next), new(_directory + "/a/b/x", next)], []));
+        store.Watches.Streams.Change(new(stream, 1, [new(_directory + "/*", next), new(_directory + "/a/b/x", next)], []));
         await shared.Client.CreateAsync(_directory + "/a/b/x", default);
-        Assert.Single((await host.WatchStreams.FollowAsync(new(stream, TestTimes.Hang, 10), default)).Events);
-        SweepTwice(host);
+        Assert.Single((await store.Watches.Streams.FollowAsync(new(stream, TestTimes.Hang, 10), default)).Events);
+        SweepTwice(store);
 
         await ExpectAsync(_directory, _directory + "/a/b");
         Assert.All(await FindGrainsAsync(), grain => Assert.Equal(node.Silo.SiloAddress, grain.SiloAddress));
-        host.WatchStreams.Change(new(stream, 2, [], [_directory + "/*"]));
+        store.Watches.Streams.Change(new(stream, 2, [], [_directory + "/*"]));
         await ExpectAsync(_directory + "/a/b");
-        host.WatchStreams.Remove(stream);
+        store.Watches.Streams.Remove(stream);
         await ExpectAsync();
 
         async Task ExpectAsync(params string[] paths)
@@ -75,7 +74,7 @@ public abstract class DirectoryGrainTests(SharedCluster shared)
             while (!keys.SetEquals((await FindGrainsAsync()).Select(grain => grain.GrainId.Key.ToString()!)))
             {
                 timeout.Token.ThrowIfCancellationRequested();
-                SweepTwice(host);
+                SweepTwice(store);
             }
         }
     }
@@ -111,10 +110,10 @@ public abstract class DirectoryGrainTests(SharedCluster shared)
     }
 
     /// <summary>Stands in for two intervals of <see cref="DirectoryTree.SweepInterval"/>.</summary>
-    private static void SweepTwice(StoreHost host)
+    private static void SweepTwice(OpenStore store)
     {
-        host.Directories.Sweep();
-        host.Directories.Sweep();
+        store.Watches.Directories.Sweep();
+        store.Watches.Directories.Sweep();
     }
 
     private async Task<List<Revision>> CollectUntilEndAsync(string glob, Revision from, CancellationToken cancellationToken) =>

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -17,9 +16,9 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
 
     private IDoozer Client => shared.Client;
 
-    private StoreHost Host => shared.Cluster.GetService<StoreHosts>(0).GetHost("default");
+    private OpenStore Store => shared.Cluster.GetService<StoreHosts>(0).GetStore("default");
 
-    private WatchStreams Streams => Host.WatchStreams;
+    private WatchStreams Streams => Store.Watches.Streams;
 
     [Fact]
     public async Task Stream_AfterAChange_DeliversFromTheRequestedRevision()
@@ -144,16 +143,16 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
             await cluster.Client.NopAsync();
         }
 
-        var host = cluster.GetService<StoreHosts>(0).GetHost("default");
-        var oldest = host.Machine!.History.Oldest;
+        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var oldest = store.Host.Machine!.History.Oldest;
         var next = (await cluster.Client.RevisionAsync()).Next;
-        var changed = host.WatchStreams.Change(
+        var changed = store.Watches.Streams.Change(
             new(_stream, 1, [new("no-slash", oldest), new("/a", next), new("/b", new(1))], []));
         Assert.Equal(
             [("no-slash", DoozerErrorCode.BadPath), ("/b", DoozerErrorCode.TooLate)],
             changed.Refused.Select(refused => (refused.Glob, refused.Error)));
         await cluster.Client.CreateAsync("/a", default);
-        Assert.Single((await host.WatchStreams.FollowAsync(new(_stream, TestTimes.Hang, 100), default)).Events);
+        Assert.Single((await store.Watches.Streams.FollowAsync(new(_stream, TestTimes.Hang, 100), default)).Events);
     }
 
     /// <summary>Uses a dedicated node, because the watches of other tests may expire at any time.</summary>
@@ -161,19 +160,19 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
     public async Task Stream_NotPolled_Expires()
     {
         await using var cluster = await TestCluster.StartAsync(1);
-        var host = cluster.GetService<StoreHosts>(0).GetHost("default");
+        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
         var next = (await cluster.Client.RevisionAsync()).Next;
-        host.WatchStreams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
-        Assert.Equal(2, host.Directories.Count);
+        store.Watches.Streams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
+        Assert.Equal(2, store.Watches.Directories.Count);
 
-        host.WatchStreams.Remove(TimeSpan.FromMinutes(1));
-        Assert.Equal(2, host.Directories.Count);
-        host.WatchStreams.Remove(TimeSpan.FromTicks(-1));
+        store.Watches.Streams.Remove(TimeSpan.FromMinutes(1));
+        Assert.Equal(2, store.Watches.Directories.Count);
+        store.Watches.Streams.Remove(TimeSpan.FromTicks(-1));
 
-        await cluster.UntilAsync(() => host.Directories.Count == 0, "the expired stream's globs are still watched");
+        await cluster.UntilAsync(() => store.Watches.Directories.Count == 0, "the expired stream's globs are still watched");
         Assert.Equal(
-            DoozerErrorCode.Unavailable, (await host.WatchStreams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
-        Assert.Equal(DoozerErrorCode.Unavailable, host.WatchStreams.Change(new(_stream, 2, [], [])).Status.Error);
+            DoozerErrorCode.Unavailable, (await store.Watches.Streams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
+        Assert.Equal(DoozerErrorCode.Unavailable, store.Watches.Streams.Change(new(_stream, 2, [], [])).Status.Error);
     }
 
     private WatchStreamChanged Change(long number, WatchedGlob[] added, params string[] removed) =>
@@ -182,6 +181,6 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
     /// <summary>Waits until the first node's replica has applied the revision.</summary>
     private Task CaughtUpAsync(Revision revision) =>
         shared.Cluster.UntilAsync(
-            () => Host.RequiredMachine.Current.Revision >= revision,
+            () => Store.Host.RequiredMachine.Current.Revision >= revision,
             $"the node did not apply revision {revision}");
 }

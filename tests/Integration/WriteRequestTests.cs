@@ -1,9 +1,5 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -64,18 +60,12 @@ public sealed class WriteRequestTests(ExclusiveOverOrleans shared)
     [Fact]
     public async Task Write_ThatNotAllNodesCanRead_FailsDefinitively()
     {
-        var services = new StoreHostServices(
-            Service<NodeIdentity>(), Service<IGrainFactory>(), Service<NodeLocator>(),
-            Service<NodeJournal>().Journal, new(), TimeProvider.System,
-            NullLogger.Instance, Service<DoozerMetrics>(), seed: 1, static _ => { });
-        var forwarder = new WriteForwarder(Service<StoreHosts>().GetHost("default"), services);
+        var store = shared.Cluster.GetService<StoreHosts>(0).GetStore("default");
+        var forwarder = new WriteForwarder(store.Host, store.Services);
         var reply = await forwarder.WriteAsync([0x08, 0x09], id: null, CancellationToken.None);
 
         Assert.Equal(DoozerErrorCode.UnknownVerb, reply.Error);
         Assert.Contains("cannot read this write", reply.Detail, StringComparison.Ordinal);
         await Client.NopAsync();
-
-        T Service<T>()
-            where T : notnull => shared.Cluster.GetService<T>(0);
     }
 }

@@ -17,7 +17,6 @@ public sealed class RollbackTests : IAsyncLifetime
     {
         _host = await GatewayHost.StartAsync();
         Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        Store.Set($"/ctl/node/{SingleNodeStore.SelfId}/format", "5");
         Assert.Equal("total=33554432\n/config days=30 bytes=4194304\n", (await RunAsync("versions", "add", "/config")).Output);
     }
 

@@ -30,7 +30,7 @@ internal sealed class Disk(World world) : IJournal
         }
     }
 
-    public (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store) => throw new NotSupportedException();
+    public (Slot Slot, IEnumerable<byte[]> Chunks)? LoadSnapshot(string store) => (Slot.Zero, world.Log.Genesis);
 
     public Task SaveSnapshotAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken) =>
         throw new NotSupportedException();

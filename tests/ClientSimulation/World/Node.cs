@@ -39,12 +39,10 @@ internal sealed class Node(World world, NodeId id) : IPeers
         identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
         var directories = new Directories(world, machine);
         var services = new StoreHostServices(
-            identity, grains: null!, locator: null!, _disk, new DoozerOptions { InMemory = true },
-            machine, NullLogger.Instance, Metrics,
-            (ulong)world.Random.NextInt64(), exception => world.Fail(nameof(Node), $"{machine.Name} stopped: {exception}"))
+            identity, this, _disk, new DoozerOptions { InMemory = true }, machine, NullLogger.Instance, Metrics,
+            exception => world.Fail(nameof(Node), $"{machine.Name} stopped: {exception}"))
         {
-            Peers = this,
-            Directories = directories,
+            NewSeed = () => (ulong)world.Random.NextInt64(),
         };
         var options = new ReplicaOptions
         {
@@ -53,13 +51,15 @@ internal sealed class Node(World world, NodeId id) : IPeers
             Voters = new() { Count = 0 },
             State = new() { History = world.History },
         };
-        var host = new StoreHost(StoreName, services, options, _disk.Load(StoreName), SnapshotCodec.Decode(world.Log.Genesis));
-        var store = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
-        directories.Start(host.Directories);
-        Process = new(machine, host, store, new(store, machine), directories);
-        host.Start();
-        host.StartClock();
+        var store = new OpenStore(StoreName, services, options, directories, new AuditTrail(NullLoggerFactory.Instance));
+        directories.Start(store.Watches.Directories);
+        Process = new(machine, store.Host, store.Node, new(store.Node, machine), directories);
+
+        // The first activation takes the loaded replica, so it opens synchronously.
+        new ReplicaActivation(store.Host).StartClock();
     }
+
+    IReadOnlyList<NodeId> IPeers.ActiveNodes() => Array.ConvertAll(world.Nodes, node => node.Id);
 
     IPeer? IPeers.Find(string store, NodeId node) =>
         Array.Find(world.Nodes, other => other.Id == node) is { } peer ? new Peer(world.Network, this, peer) : null;
@@ -83,6 +83,15 @@ internal sealed class Node(World world, NodeId id) : IPeers
 
         public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) =>
             Send(host => host.RequestLeasesAsync(request)) ?? new TaskCompletionSource<int[]?>().Task;
+
+        public Task<SnapshotChunk> FetchSnapshotAsync(Envelope envelope, int chunk) =>
+            throw new NotSupportedException();
+
+        public Task<NodeStatus> GetStatusAsync(Envelope envelope) =>
+            throw new NotSupportedException();
+
+        public Task<ProtocolPage> GetProtocolAsync(Envelope envelope, long after, int limit) =>
+            throw new NotSupportedException();
 
         private Task<T>? Send<T>(Func<StoreHost, Task<T>> call) =>
             network.Connects(from, to)

@@ -13,6 +13,7 @@ using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
@@ -38,13 +39,12 @@ public sealed class LeaderFailureDetectorTests : IDisposable
         var machine = new StateMachine(new StateMachineOptions());
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
         var services = new StoreHostServices(
-            _identity, DispatchProxy.Create<IGrainFactory, StoreHostTests.Slow>(),
-            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()), journal, new(), new FakeTimeProvider(), NullLogger.Instance,
-            _metrics, 1, error => Assert.Fail(error.ToString()))
-        { Peers = new Peers(isReached) };
+            _identity, new Peers(isReached), journal, new(), new FakeTimeProvider(), NullLogger.Instance, _metrics,
+            error => Assert.Fail(error.ToString()))
+        { NewSeed = () => 1 };
         await using var host = new StoreHost(
             "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(Slot.Zero), [voters])));
-        host.Start();
+        _ = new ReplicaActivation(host);
         await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), machine.ChainHash, 0));
         await FollowsAsync();
         var connections = new SiloConnections(TimeProvider.System, NullLogger<SiloConnections>.Instance);
@@ -90,6 +90,17 @@ public sealed class LeaderFailureDetectorTests : IDisposable
     private sealed class Peers(bool isReached) : IPeers, IPeer
     {
         public IPeer Find(string store, NodeId node) => this;
+
+        public IReadOnlyList<NodeId> ActiveNodes() => [Leader];
+
+        public Task<SnapshotChunk> FetchSnapshotAsync(Envelope envelope, int chunk) =>
+            throw new NotSupportedException();
+
+        public Task<NodeStatus> GetStatusAsync(Envelope envelope) =>
+            throw new NotSupportedException();
+
+        public Task<ProtocolPage> GetProtocolAsync(Envelope envelope, long after, int limit) =>
+            throw new NotSupportedException();
 
         public Task<Message> SendAsync(Envelope envelope, Message request) => isReached
             ? Task.FromResult<Message>(new HighestAccepted(0, Slot.Zero))

@@ -1,7 +1,5 @@
-using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Consensus;
-using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
@@ -18,29 +16,17 @@ public sealed class ReadRequestsTests
     [InlineData(ReadConsistency.AtLeast, 1, DoozerErrorCode.TooLate)]
     public async Task Get_NodeDoesNotHaveTheRevision_TheWholeStoreDecides(ReadConsistency consistency, int beyond, DoozerErrorCode expected)
     {
-        var node = DispatchProxy.Create<IStoreNode, NodeBehind>();
-        var newest = NodeBehind.Newest.Revision;
+        var node = new SingleNodeStore();
+        var newest = node.Current.Revision.Next;
+
+        // The node has the latest revision only after it has queried its peers.
+        node.OnRead = (read, _) =>
+            read.Consistency == ReadConsistency.Linearizable ? Task.FromResult(node.Nop()) : Task.CompletedTask;
 
         var reading = new ReadRequests(node, _time).GetAsync(new("/x", new(consistency, new(newest.Value + beyond))), CancellationToken.None);
         Assert.False(reading.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(5));
 
         Assert.Equal(expected, (await reading.WaitAsync(TestTimes.Hang)).Status.Error);
-    }
-}
-
-/// <summary>A node that has the latest state only after it has queried its peers.</summary>
-public class NodeBehind : DispatchProxy
-{
-    private bool _isUpToDate;
-
-    public static StoreView Newest { get; } = StateMachine.CreateGenesis(
-        ControlFiles.Genesis("local", NodeId.Parse("ABCDEFGHIJKLMNOP"), "127.0.0.1:8046", "host", "0.1"), new()).Current;
-
-    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
-    {
-        var read = (DoozerRead)args![^2]!;
-        _isUpToDate |= read.Consistency == ReadConsistency.Linearizable;
-        return _isUpToDate ? Task.FromResult(Newest) : new TaskCompletionSource<StoreView>().Task.WaitAsync((CancellationToken)args[^1]!);
     }
 }

@@ -97,7 +97,7 @@ public sealed class SharedHeartbeatTests
 
         // An unknown store or an invalid heartbeat must not fail the call of the others.
         var sender = cluster.GetService<StoreHosts>(0);
-        var grain = cluster.GetService<IGrainFactory>(0).GetGrain<IHeartbeatGrain>(HeartbeatGrain.KeyOf(cluster.Node(1).Id));
+        var grain = cluster.GetService<IGrainFactory>(0).GetGrain<IHeartbeatGrain>(GrainPeers.HeartbeatKeyOf(cluster.Node(1).Id));
         var invalid = new Heartbeat(default, default, default, 0, 0);
         var replies = await grain.Heartbeats(new(sender.ClusterId, sender.Self), ["unknown", "s0"], [invalid, invalid]);
         Assert.Equal(new HeartbeatReply?[2], replies);
@@ -116,7 +116,7 @@ public sealed class SharedHeartbeatTests
         ReplicaClock clock = null!;
         var lastMs = 0L;
         clock = new(_time, Tick, shared);
-        clock.Start();
+        clock.SetNextTick(0);
         return clock;
 
         void Tick()

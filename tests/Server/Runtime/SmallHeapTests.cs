@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -80,17 +81,18 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = Start(journal);
+        using var tree = new DirectoryTree("default", () => host.Machine, Services(journal), new LoneNode());
         var watches = new List<Subscription>();
 
         var refusal = Assert.Throws<DoozerException>(() => watches.AddRange(Enumerable.Range(0, 4_000).Select(_ => Subscribe())));
 
         Assert.Equal(DoozerErrorCode.LimitExceeded, refusal.Code);
         Assert.InRange(watches.Count, 2_900, 3_100);
-        host.Directories.Unsubscribe(watches[0]);
+        tree.Unsubscribe(watches[0]);
         Subscribe();
-        Assert.Equal(watches.Count, host.Directories.Count);
+        Assert.Equal(watches.Count, tree.Count);
 
-        Subscription Subscribe() => host.Directories.Subscribe(host.Directories.CreateSubscriber(new(1)), Glob.Parse("/a/*"), new(1));
+        Subscription Subscribe() => tree.Subscribe(tree.CreateSubscriber(new(1)), Glob.Parse("/a/*"), new(1));
     }
 
     [Fact]
@@ -98,6 +100,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = Start(journal);
+        using var tree = new DirectoryTree("default", () => host.Machine, Services(journal), new LoneNode());
 
         Assert.InRange(Fill(new("batch"), "/a/*"), 2_300, 2_500);
         Assert.InRange(Fill(default, "/a/*"), 500, 700);
@@ -108,9 +111,9 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
 
         int Fill(WatchOwner owner, string glob) => Enumerable.Range(0, 4_000).TakeWhile(_ =>
         {
-            var subscriber = host.Directories.CreateSubscriber(new(1));
+            var subscriber = tree.CreateSubscriber(new(1));
             subscriber.Owner = owner;
-            return Record.Exception(() => host.Directories.Subscribe(subscriber, Glob.Parse(glob), new(1))) is null;
+            return Record.Exception(() => tree.Subscribe(subscriber, Glob.Parse(glob), new(1))) is null;
         }).Count();
     }
 
@@ -132,7 +135,8 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     {
         await using var journal = new MemoryJournal();
         await using var host = Start(journal);
-        var node = new StoreNode(host, Services(journal), new(NullLoggerFactory.Instance));
+        using var watches = new StoreWatches(host, Services(journal), new LoneNode());
+        var node = new StoreNode(host, watches, Services(journal), new(NullLoggerFactory.Instance));
         using var stop = new CancellationTokenSource();
         var reads = Enumerable.Range(0, 384).Select(_ => node.ReadAsync(DoozerRead.At(new(9)), stop.Token)).ToList();
 
@@ -164,12 +168,13 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         await using var journal = new MemoryJournal();
         await using var host = await FollowAsync(journal);
         using var stop = new CancellationTokenSource();
-        var stream = new WatchStream(host, _time, new(1));
+        using var store = new StoreWatches(host, Services(journal), new LoneNode());
+        var stream = new WatchStream(host, store.Directories, _time, new(1));
         stream.TryUpdateSubscriptions(new(Guid.Empty, 1, [new("/a/*", new(1))], []));
         var wait = TimeSpan.FromDays(1);
         Task[] watches =
         [
-            new WatchReader(host, _time).ReadAsync(new("/a/*", new(1), wait, 1), stop.Token),
+            store.Polls.ReadAsync(new("/a/*", new(1), wait, 1), stop.Token),
             stream.FollowAsync(new(Guid.Empty, wait, 1), stop.Token),
         ];
         var state = await Task.Run(() => new WeakReference(host.Machine));
@@ -209,6 +214,17 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     }
 
     IPeer IPeers.Find(string store, NodeId node) => this;
+
+    IReadOnlyList<NodeId> IPeers.ActiveNodes() => [Leader];
+
+    Task<SnapshotChunk> IPeer.FetchSnapshotAsync(Envelope envelope, int chunk) =>
+        throw new NotSupportedException();
+
+    Task<NodeStatus> IPeer.GetStatusAsync(Envelope envelope) =>
+        throw new NotSupportedException();
+
+    Task<ProtocolPage> IPeer.GetProtocolAsync(Envelope envelope, long after, int limit) =>
+        throw new NotSupportedException();
 
     Task<Message[]> IPeer.AcceptAsync(Envelope envelope, Accept[] accepts) => throw new NotSupportedException();
 
@@ -250,15 +266,15 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(new StateMachine(new()).CaptureAt(Slot.Zero), [voters]));
         var host = new StoreHost("default", Services(journal), new(), PersistedState.Empty, snapshot);
-        host.Start();
+        _ = new ReplicaActivation(host);
         return host;
     }
 
     private StoreHostServices Services(IJournal journal) => new(
-        _identity, null!, null!, journal, new() { RequestTimeout = TimeSpan.FromDays(1) }, _time, NullLogger.Instance,
-        _metrics, 1, error => Assert.Fail(error.ToString()))
+        _identity, this, journal, new() { RequestTimeout = TimeSpan.FromDays(1) }, _time, NullLogger.Instance,
+        _metrics, error => Assert.Fail(error.ToString()))
     {
         Memory = _memory,
-        Peers = this,
+        NewSeed = () => 1,
     };
 }

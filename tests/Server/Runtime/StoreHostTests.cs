@@ -1,18 +1,17 @@
-using System.Collections.Immutable;
 using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
@@ -170,9 +169,9 @@ public sealed class StoreHostTests : IDisposable
         var alone = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self]));
         await using var host = new StoreHost(
             "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [alone])));
-        var node = new StoreNode(host, services, new AuditTrail(NullLoggerFactory.Instance));
-        host.Start();
-        host.StartClock();
+        using var watches = new StoreWatches(host, services, new LoneNode());
+        var node = new StoreNode(host, watches, services, new AuditTrail(NullLoggerFactory.Instance));
+        new ReplicaActivation(host).StartClock();
         await LeaderIsAsync(_identity.Self);
         await node.ReadAsync(DoozerRead.Local, default);
         var reading = node.ReadAsync(DoozerRead.AtLeast(new(9)), default);
@@ -191,7 +190,7 @@ public sealed class StoreHostTests : IDisposable
         Assert.Equal(DoozerErrorCode.Unavailable, (await node.WatchAsync(new("/**", new(1), TimeSpan.Zero, 1), default)).Status.Error);
         Assert.Equal(DoozerErrorCode.Unavailable, (await node.RequestLeasesAsync(new([], false))).Status.Error);
         Assert.Equal(DoozerErrorCode.ReadOnly, (await node.WriteAsync(new(node.NewRequestId(), WriteKind.Nop, "/", default, default), default)).Error);
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.Snapshots.ReadChunkAsync(Other, 0));
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.RequiredRunner.Snapshots.ReadChunkAsync(Other, 0));
         await LeaderIsAsync(NodeId.None);
         var status = node.Status;
         Assert.Equal(("two leaders", false, false), (status.Broken, status.CanWrite, status.HasJoined));
@@ -211,8 +210,8 @@ public sealed class StoreHostTests : IDisposable
     {
         var journal = DispatchProxy.Create<IJournal, Slow>();
         var host = Start(journal, null);
-        host.Snapshots.BeginFetch(Other);
-        host.Snapshots.BeginSave(_empty, []);
+        host.RequiredRunner.Snapshots.BeginFetch(Other);
+        host.RequiredRunner.Snapshots.BeginSave(_empty, []);
         var saving = ((Slow)(object)journal).Call!;
         Assert.False(saving.IsCompleted);
 
@@ -253,12 +252,13 @@ public sealed class StoreHostTests : IDisposable
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters]));
         await using var host = new StoreHost("default", Services(journal, new(), time: time), new(), PersistedState.Empty, snapshot);
-        host.WatchStreams.Change(new(stream, 1, [new("/a", new(1))], []));
-        var duringElection = host.WatchStreams.FollowAsync(new(stream, TimeSpan.FromSeconds(1), 1), default);
+        using var watches = new StoreWatches(host, Services(journal, new(), time: time), new LoneNode());
+        watches.Streams.Change(new(stream, 1, [new("/a", new(1))], []));
+        var duringElection = watches.Streams.FollowAsync(new(stream, TimeSpan.FromSeconds(1), 1), default);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(DoozerErrorCode.None, (await duringElection).Status.Error);
 
-        var partitioned = host.WatchStreams.FollowAsync(new(stream, TimeSpan.FromSeconds(4), 1), default);
+        var partitioned = watches.Streams.FollowAsync(new(stream, TimeSpan.FromSeconds(4), 1), default);
         time.Advance(TimeSpan.FromSeconds(4));
 
         Assert.Equal(DoozerErrorCode.Unavailable, (await partitioned).Status.Error);
@@ -268,17 +268,18 @@ public sealed class StoreHostTests : IDisposable
     {
         var services = Services(journal, new() { RequestTimeout = TimeSpan.FromMilliseconds(20) });
         var host = new StoreHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
-        host.Start();
+        _ = new ReplicaActivation(host);
         return host;
     }
 
     private StoreHostServices Services(
         IJournal journal, DoozerOptions options, Action<Exception>? onFault = null, TimeProvider? time = null) => new(
-        _identity, DispatchProxy.Create<IGrainFactory, Slow>(), new NodeLocator(DispatchProxy.Create<IClusterMembershipService, Slow>()), journal, options,
-        time ?? TimeProvider.System, NullLogger.Instance, _metrics, 1, onFault ?? (error => Assert.Fail(error.ToString())));
+        _identity, new LoneNode(), journal, options,
+        time ?? TimeProvider.System, NullLogger.Instance, _metrics, onFault ?? (error => Assert.Fail(error.ToString())))
+        { NewSeed = () => 1 };
 
     /// <summary>
-    /// Fakes an empty membership, a grain factory, a grain or a journal whose calls complete only when cancelled.
+    /// Fakes a journal whose calls complete only when cancelled.
     /// </summary>
     public class Slow : DispatchProxy
     {
@@ -286,9 +287,6 @@ public sealed class StoreHostTests : IDisposable
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
         {
-            "get_CurrentSnapshot" => new ClusterMembershipSnapshot(ImmutableDictionary<SiloAddress, ClusterMember>.Empty, MembershipVersion.MinValue),
-            nameof(IGrainFactory.GetGrain) => Create(targetMethod.GetGenericArguments()[0], typeof(Slow)),
-            nameof(IKeyStoreGrain.FetchSnapshot) => new TaskCompletionSource<SnapshotChunk>().Task,
             nameof(IJournal.OnDamaged) => null,
             nameof(IJournal.SaveSnapshotAsync) => Call = Task.Delay(Timeout.Infinite, (CancellationToken)args![^1]!),
             var other => throw new NotSupportedException(other),

@@ -54,7 +54,7 @@ public sealed class ClusterHealthTests : IDisposable
     public async Task WritableMetric_OtherDisksAreFull_FallsToZeroWithoutAWebUi()
     {
         _nodes.Report("other disks full");
-        _metrics.HealthOf = _ => _nodes.Health;
+        _metrics.AreWritesUnavailable = _ => _nodes.Health.PollWritesUnavailable();
         _metrics.ObserveStores(() => [_nodes.Store.Status]);
         long writable = -1;
         using var listener = new MeterListener();

@@ -36,7 +36,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         _store.Set("/app/x", "old");
         _store.Status = _store.Status with { OldestRevision = new(1) };
         _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store)
-            .AddSingleton<IStoreInspectors>(new SingleNodeInspector(_store))
+            .AddSingleton<IStoreInspectors>(_store)
             .AddSingleton(_metrics)
             .AddOptions().BuildServiceProvider());
         _host = await ViewerHost.StartAsync(_node, new() { Address = new(IPAddress.Loopback, 0) }, time: _time);

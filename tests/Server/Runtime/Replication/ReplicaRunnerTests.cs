@@ -1,12 +1,9 @@
 using System.Collections.Concurrent;
-using System.Reflection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Tests.Replication;
@@ -45,7 +42,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
     public async Task ProposeAsync_OwnVoteBecomesDurable_DoesNotStepOnTheJournalThread()
     {
         await using var host = Start(_identity.Self);
-        host.StartClock();
+        host.RequiredRunner.StartClock();
         while (host.Leader is { Node.IsNone: true } leader)
         {
             await Task.Delay(Timeout.Infinite, leader.Changed)
@@ -63,21 +60,11 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
 
     private StoreHost Start(params NodeId[] voters)
     {
-        var services = new StoreHostServices(
-            _identity,
-            DispatchProxy.Create<IGrainFactory, StoreHostTests.Slow>(),
-            new NodeLocator(DispatchProxy.Create<IClusterMembershipService, StoreHostTests.Slow>()),
-            _journal,
-            new DoozerOptions(),
-            _steps,
-            NullLogger.Instance,
-            DoozerMetrics.CreateUnpublished(),
-            seed: 1,
-            error => Assert.Fail(error.ToString()));
+        var services = LoneNode.CreateServices(_identity.Self, _journal, _steps);
         var state = new StateMachine(new StateMachineOptions()).CaptureAt(Slot.Zero);
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(state, [new(new(1), new VotingConfiguration(voters))]));
         var host = new StoreHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
-        host.Start();
+        _ = new ReplicaActivation(host);
         return host;
     }
 

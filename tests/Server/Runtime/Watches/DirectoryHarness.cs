@@ -1,8 +1,7 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
@@ -15,7 +14,6 @@ internal sealed record GrainCall(string Path, ChangeBatch Batch, TaskCompletionS
 /// </summary>
 internal sealed class DirectoryHarness : IDirectoryGrains, IDisposable
 {
-    private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
     private readonly Queue<IThreadPoolWorkItem> _feeds = [];
     private readonly List<GrainCall> _calls = [];
 
@@ -24,12 +22,13 @@ internal sealed class DirectoryHarness : IDirectoryGrains, IDisposable
         options ??= new();
         Machine = new(new() { History = history });
         Memory = new(options, heap);
-        var services = new StoreHostServices(_identity, null!, null!, null!, options, Time, NullLogger.Instance, null!, 1, null!)
+        var self = NodeId.Parse("SELF");
+        var services = LoneNode.CreateServices(self, new InlineJournal(Machine, self), Time) with
         {
-            Directories = this,
+            Options = options,
             Memory = Memory,
         };
-        Tree = new("default", () => Machine, services);
+        Tree = new("default", () => Machine, services, this);
     }
 
     public bool AreReachable => true;
@@ -63,7 +62,6 @@ internal sealed class DirectoryHarness : IDirectoryGrains, IDisposable
     public void Dispose()
     {
         Tree.Dispose();
-        _identity.Dispose();
     }
 
     void IDirectoryGrains.Schedule(IThreadPoolWorkItem feed, bool preferLocal) => _feeds.Enqueue(feed);
