@@ -4,7 +4,8 @@
 #
 # VERSION and REVISION are optional. Both programs print them with -v.
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
+# The SDK is pinned, because silo/Native/GcWorkaround.targets applies only to a verified runtime.
+FROM mcr.microsoft.com/dotnet/sdk:10.0.401-noble AS build
 # Both programs are compiled ahead of time, which needs a linker and the zlib headers.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends clang zlib1g-dev \

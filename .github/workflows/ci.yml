@@ -12,9 +12,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/sdk
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
 
   # The second tier needs Linux, so the other systems run the first.
@@ -27,7 +25,5 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/sdk
       - run: dotnet test Orleans.Doozer.sln -c Release

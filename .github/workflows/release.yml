@@ -40,9 +40,7 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates clang curl git libicu70 zlib1g-dev
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/sdk
       - run: .ci/release "$GITHUB_REF_NAME" ${{ matrix.steps }}
       - uses: actions/upload-artifact@v6
         with:

@@ -20,9 +20,7 @@ jobs:
         with:
           # The earlier releases are built from the history.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/sdk
       # The Kubernetes drill takes its programs from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:

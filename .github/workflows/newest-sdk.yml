@@ -1,0 +1,20 @@
+# Tries the newest .NET 10 SDK. No other workflow depends on this one, so a failure blocks nothing.
+name: Newest SDK
+on:
+  schedule:
+    - cron: "43 3 * * 3"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  try:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/sdk
+        with:
+          version: 10.0.x
+      - run: dotnet test Orleans.Doozer.sln -c Release
+      - if: ${{ !cancelled() }}
+        run: .ci/gc-workaround/check

@@ -1,0 +1,17 @@
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>The workflows and the images build with one exact SDK.</summary>
+public sealed class SdkVersionTests
+{
+    [Theory]
+    [InlineData("silo/Dockerfile")]
+    public void Dockerfile_BuildStage_UsesTheSdkOfTheWorkflows(string dockerfile)
+    {
+        var version = File.ReadLines(Path.Combine(Programs.Root, ".github/actions/sdk/action.yml"))
+            .Single(line => line.Contains("default:", StringComparison.Ordinal))
+            .Split(' ')[^1];
+
+        Assert.Matches(@"^\d+\.\d+\.\d+$", version);
+        Assert.Contains($"/sdk:{version}-", File.ReadAllText(Path.Combine(Programs.Root, dockerfile)), StringComparison.Ordinal);
+    }
+}
