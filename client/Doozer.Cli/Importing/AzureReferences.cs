@@ -12,7 +12,7 @@ internal static partial class AzureReferences
     private const string KeyVaultWarning = "is a Key Vault reference and is skipped; set it with 'doozer put', or use Key Vault";
     private const string SnapshotEffect = "the snapshot's settings are missing, so nothing is pruned; import the snapshot too";
 
-    /// <summary>Skips a key-value whose content type marks it as a reference.</summary>
+    /// <summary>Skips a key-value whose content type marks it as a reference, or its shape if it has no type.</summary>
     internal static bool TrySkip(AzureItem item, ImportFile file)
     {
         if (item.ContentType.Contains(KeyVaultType, StringComparison.OrdinalIgnoreCase))
@@ -28,7 +28,19 @@ internal static partial class AzureReferences
             return true;
         }
 
-        return false;
+        return item is { ContentType: "", Value: { } text } && TrySkip(item.Line, item.Key, text, file);
+    }
+
+    /// <summary>Skips a text that has the shape of a Key Vault reference.</summary>
+    internal static bool TrySkip(int line, string key, string text, ImportFile file)
+    {
+        if (!SecretAsText().IsMatch(text))
+        {
+            return false;
+        }
+
+        file.Skip(line, key, KeyVaultWarning);
+        return true;
     }
 
     /// <summary>Skips a value that has the shape of a reference. Azure's default export has no content types.</summary>

@@ -73,7 +73,10 @@ internal sealed class EnvParser(TextReader reader, ImportFile file)
         {
             foreach ((string key, string text) in SettingsOf(name, value))
             {
-                file.AddSetting(first, key, text);
+                if (!AzureReferences.TrySkip(first, key, text, file))
+                {
+                    file.AddSetting(first, key, text);
+                }
             }
         }
     }
