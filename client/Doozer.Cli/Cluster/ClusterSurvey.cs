@@ -30,6 +30,11 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
     /// <summary>The addresses that were asked and sent no report, each with the reason.</summary>
     internal IReadOnlyList<NodeAnswer> Unanswered => Answers().FindAll(answer => answer.Report is null);
 
+    /// <summary>Returns the addresses of the nodes that responded, by the stores that they serve.</summary>
+    internal ILookup<string, ServerAddress> GetAddressesByStore() => Answers()
+        .SelectMany(answer => answer.Report?.Stores ?? [], (answer, store) => (Store: store, answer.Address))
+        .ToLookup(served => served.Store, served => served.Address, StringComparer.Ordinal);
+
     /// <summary>Discovers and queries all nodes.</summary>
     /// <exception cref="CommandException">No address of the URI responds, or they belong to different clusters.</exception>
     internal async Task<ClusterState> SurveyAsync(CancellationToken cancellationToken)

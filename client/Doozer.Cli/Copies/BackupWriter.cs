@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Cluster;
 using Doozer.Cli.Verbs;
 using Google.Protobuf;
 using Orleans.Doozer.Operations.Backups;
@@ -31,7 +32,13 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
         using Session session = Open(uri);
         StatusReport report = await session.TryGetReportAsync(cancellationToken) ?? new();
         string selected = report.Store.Length > 0 ? report.Store : BackupArchive.PlainStore;
-        List<string> others = [.. report.Stores.Except([selected])];
+        Dictionary<string, DoozerUri> sources = [];
+        if (allStores)
+        {
+            sources = await FindStoresAsync(cancellationToken);
+        }
+
+        List<string> others = [.. report.Stores.Concat(sources.Keys).Except([selected])];
         Omitted = allStores ? [] : others;
 
         // A plain backup does not name its store, so a restore would put the files of any other store into the default one.
@@ -48,13 +55,35 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
         }
 
         IAsyncEnumerable<ReadOnlyMemory<byte>> ReadStore(string store) =>
-            ReadAsync(store, store == selected ? session : null, cancellationToken);
+            ReadAsync(store, sources.GetValueOrDefault(store, uri), store == selected ? session : null, cancellationToken);
+    }
+
+    /// <summary>Finds the nodes that serve each store. The nodes' lists differ while a new store is rolled out.</summary>
+    private async Task<Dictionary<string, DoozerUri>> FindStoresAsync(CancellationToken cancellationToken)
+    {
+        const string Effect = "a store that only such a node serves is not in this backup";
+        using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
+        try
+        {
+            await survey.SurveyAsync(cancellationToken);
+            if (survey.Unanswered.Count > 0)
+            {
+                string addresses = string.Join(", ", survey.Unanswered.Select(answer => answer.Address));
+                context.Console.WriteWarning($"some nodes did not answer ({ServerError.Printable(addresses)}); {Effect}");
+            }
+        }
+        catch (CommandException exception)
+        {
+            context.Console.WriteWarning($"some nodes were not asked ({exception.Message}); {Effect}");
+        }
+
+        return survey.GetAddressesByStore().ToDictionary(store => store.Key, store => uri with { Addresses = [.. store] });
     }
 
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(
-        string store, Session? connected, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string store, DoozerUri source, Session? connected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using Session? own = connected is null ? Open(uri with { Store = store }) : null;
+        using Session? own = connected is null ? Open(source with { Store = store }) : null;
         var copy = new SnapshotReader(connected ?? own!, "/**", context.Options.Revision) { WithVersions = true };
         long shown = context.Console.Time.GetTimestamp();
         long bytes = 0;

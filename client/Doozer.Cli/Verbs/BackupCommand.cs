@@ -56,7 +56,7 @@ internal sealed class BackupCommand : Verb
           4. Give the restored files the owner of the data directory.
           5. Start the nodes as usual, and run 'doozer status --wait'.
 
-          --all     save every store of embedded silos, one after another, in a ZIP archive.
+          --all     save every store of every node, one after another, in a ZIP archive.
                     Without it, the backup has one store, and the command names the others
           --keep N  <file> is a directory: save doozer-DATE-TIME.backup there, and then delete
                     all but the newest N such backups of the same stores. For a store other
