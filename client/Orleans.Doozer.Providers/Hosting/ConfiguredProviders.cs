@@ -39,18 +39,43 @@ internal sealed class MembershipProvider : IProviderBuilder<ISiloBuilder>
 /// <summary>Configures reminders for <c>Orleans:Reminders:ProviderType=Doozer</c>.</summary>
 internal sealed class ReminderProvider : IProviderBuilder<ISiloBuilder>
 {
-    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseDoozerReminderService(ReadCluster(builder, configurationSection));
+    public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
+    {
+        if (ReadCluster(builder, configurationSection) is { } cluster)
+        {
+            builder.UseDoozerReminderService(cluster);
+        }
+        else
+        {
+            builder.UseDoozerReminderService();
+        }
+
+        if (configurationSection[nameof(DoozerReminderOptions.Store)] is { Length: > 0 } store)
+        {
+            builder.Configure<DoozerReminderOptions>(options => options.Store = store);
+        }
+    }
 
     /// <summary>Reads the cluster's URI from a named connection string, or else from <c>ConnectionString</c>.</summary>
-    public static string ReadCluster(ISiloBuilder builder, IConfigurationSection configurationSection)
+    /// <returns>Null if the section has no such setting, which selects the application's own client.</returns>
+    public static string? ReadCluster(ISiloBuilder builder, IConfigurationSection configurationSection)
     {
         var section = new ClusteringSection(configurationSection);
-        return section.ReadConnectionString(builder.Configuration)
-            ?? (configurationSection["ConnectionString"] is { Length: > 0 } uri ? uri
-                : throw section.CreateError(
-                    "no cluster is configured. Set ConnectionName to the name of its connection string, "
-                        + "or ConnectionString to a URI such as doozer:?ca=host:8046."));
+        var uri = section.ReadConnectionString(builder.Configuration) ?? configurationSection["ConnectionString"];
+        if (!string.IsNullOrEmpty(uri))
+        {
+            return uri;
+        }
+
+        // An empty setting is usually an unset variable of a deployment, which must not send the data to another cluster.
+        if ((uri ?? configurationSection["ConnectionName"] ?? configurationSection["ServiceKey"]) is not null)
+        {
+            throw section.CreateError(
+                "no cluster is configured. Set ConnectionName to the name of its connection string, or ConnectionString to a URI "
+                    + "such as doozer:?ca=host:8046. For an embedded store, remove the empty setting.");
+        }
+
+        return null;
     }
 }
 
@@ -59,7 +84,20 @@ internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        builder.AddDoozerGrainStorage(name!, ReminderProvider.ReadCluster(builder, configurationSection));
+        if (ReminderProvider.ReadCluster(builder, configurationSection) is { } cluster)
+        {
+            builder.AddDoozerGrainStorage(name!, cluster);
+        }
+        else
+        {
+            builder.AddDoozerGrainStorage(name!);
+        }
+
+        if (configurationSection[nameof(DoozerGrainStorageOptions.Store)] is { Length: > 0 } store)
+        {
+            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Store = store);
+        }
+
         if (configurationSection["SerializerKey"] is { Length: > 0 } key)
         {
             builder.Services.AddOptions<DoozerGrainStorageOptions>(name)

@@ -42,7 +42,7 @@ public static class DoozerProviderExtensions
     public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return AddReminderTable(builder, ClientRegistration.RegisterShared(builder.Services, cluster), loadsAtStart: true);
+        return AddReminderTable(builder, ProviderCluster.At(builder.Services, cluster), loadsAtStart: true);
     }
 
     /// <summary>Stores reminders through the application's own <see cref="IDoozer"/>, such as that of an embedded store.
@@ -52,7 +52,8 @@ public static class DoozerProviderExtensions
         ArgumentNullException.ThrowIfNull(builder);
 
         // An embedded store serves only after the silos have started, so their start must not wait for it.
-        return AddReminderTable(builder, provider => OwnClient(provider, nameof(UseDoozerReminderService)), loadsAtStart: false);
+        return AddReminderTable(
+            builder, ProviderCluster.OfApplication(builder.Services, nameof(UseDoozerReminderService)), loadsAtStart: false);
     }
 
     /// <summary>Adds a default grain storage for small state that uses the application's own <see cref="IDoozer"/>, such as
@@ -68,7 +69,7 @@ public static class DoozerProviderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return AddStorage(builder, name, provider => OwnClient(provider, nameof(AddDoozerGrainStorage)), configure);
+        return AddStorage(builder, name, ProviderCluster.OfApplication(builder.Services, nameof(AddDoozerGrainStorage)), configure);
     }
 
     /// <summary>Adds Doozer as the default grain storage, for small state only.</summary>
@@ -84,7 +85,7 @@ public static class DoozerProviderExtensions
     /// <param name="builder">The silo.</param>
     /// <param name="name">The storage name that grains specify.</param>
     /// <param name="cluster">
-    /// One or more nodes of the Doozer cluster. Use a separate cluster for frequently written state.
+    /// One or more nodes of the Doozer cluster. Use a separate store or cluster for frequently written state.
     /// </param>
     /// <param name="configure">Configures the storage.</param>
     public static ISiloBuilder AddDoozerGrainStorage(
@@ -92,21 +93,15 @@ public static class DoozerProviderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return AddStorage(builder, name, ClientRegistration.RegisterShared(builder.Services, cluster), configure);
+        return AddStorage(builder, name, ProviderCluster.At(builder.Services, cluster), configure);
     }
 
-    private static IDoozer OwnClient(IServiceProvider provider, string method)
-    {
-        Prerequisites.RequireClient(provider, method);
-        return provider.GetRequiredService<IDoozer>();
-    }
-
-    private static ISiloBuilder AddReminderTable(ISiloBuilder builder, Func<IServiceProvider, IDoozer> doozer, bool loadsAtStart)
+    private static ISiloBuilder AddReminderTable(ISiloBuilder builder, ProviderCluster cluster, bool loadsAtStart)
     {
         builder.AddReminders().Services
             .RemoveAll<IReminderTable>()
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
-                doozer(provider),
+                cluster.GetClient(provider, provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
                 provider.GetRequiredService<ILogger<DoozerReminderTable>>())
             {
@@ -116,16 +111,22 @@ public static class DoozerProviderExtensions
     }
 
     private static ISiloBuilder AddStorage(
-        ISiloBuilder builder, string name, Func<IServiceProvider, IDoozer> doozer, Action<DoozerGrainStorageOptions>? configure)
+        ISiloBuilder builder, string name, ProviderCluster cluster, Action<DoozerGrainStorageOptions>? configure)
     {
         builder.Services.Configure(name, configure ?? (_ => { }));
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
             IPostConfigureOptions<DoozerGrainStorageOptions>,
             DefaultStorageProviderSerializerOptionsConfigurator<DoozerGrainStorageOptions>>());
-        builder.Services.AddGrainStorage(name, (provider, storage) => new DoozerGrainStorage(
-            doozer(provider), new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
-            provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage).GrainStorageSerializer,
-            provider.GetRequiredService<IActivatorProvider>(), provider.GetService<TimeProvider>() ?? TimeProvider.System));
+        builder.Services.AddGrainStorage(name, (provider, storage) =>
+        {
+            var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
+            return new DoozerGrainStorage(
+                cluster.GetClient(provider, options.Store),
+                new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
+                options.GrainStorageSerializer,
+                provider.GetRequiredService<IActivatorProvider>(),
+                provider.GetService<TimeProvider>() ?? TimeProvider.System);
+        });
         return builder;
     }
 }
