@@ -122,7 +122,7 @@ internal sealed class ExternalSettings
             return [items[0].Text];
         }
 
-        return setting is Setting.Attach or Setting.WebHost && items.TrueForAll(item => item.Place >= 0)
+        return setting is Setting.Attach or Setting.WebHost or Setting.Stores && items.TrueForAll(item => item.Place >= 0)
             ? [.. items.OrderBy(item => item.Place).Select(item => item.Text)]
             : null;
 

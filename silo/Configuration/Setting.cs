@@ -17,6 +17,7 @@ internal enum Setting
     Cluster,
     Data,
     Memory,
+    Stores,
     History,
     Pulse,
     Voters,

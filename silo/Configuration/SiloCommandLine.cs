@@ -30,6 +30,13 @@ internal static class SiloCommandLine
         Description = "Keep no data on disk. When the node stops, its data is lost; it starts as a new node. [DOOZER_MEMORY]",
     };
 
+    private static readonly Option<string[]> Stores = new("--stores")
+    {
+        Description = "Names of the stores, separated by commas. Each has its own log, voters and leader. The list must include "
+            + "'default'. Use the same list on all nodes. [DOOZER_STORES, default: only that store]",
+        HelpName = "names",
+    };
+
     private static readonly Option<string> History = new("--history", "--hist", "-hist")
     {
         Description = "How many past revisions clients can read and watch; they take at most 256 MiB. "
@@ -113,7 +120,7 @@ internal static class SiloCommandLine
         [
             AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
             AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
-            ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
+            Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
             WebCommandLine.Remote, WebCommandLine.Host, Version,
         ];
         foreach (var option in all)
@@ -194,6 +201,7 @@ internal static class SiloCommandLine
             given.Notices)
         {
             Address = address.Address,
+            Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [SiloSettings.DefaultStore]),
             Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
         };
@@ -216,6 +224,17 @@ internal static class SiloCommandLine
         return data is ""
             ? throw new SettingsException("-d: the name of the directory is empty")
             : data ?? $"doozerd-{AddressCommandLine.ReadListenOption(given).Port}";
+    }
+
+    private static string[] ReadStores(IReadOnlyList<string> names)
+    {
+        if (!names.Contains(SiloSettings.DefaultStore))
+        {
+            throw new SettingsException("--stores: the list lacks 'default', which every cluster has; "
+                + "add it, as in --stores default,state");
+        }
+
+        return [.. names.Prepend(SiloSettings.DefaultStore).Distinct()];
     }
 
     private static int ReadHistory(string? text)

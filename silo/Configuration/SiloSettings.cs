@@ -50,6 +50,7 @@ internal sealed record SiloSettings(
     string? ReadOnlySecret,
     IReadOnlyList<string> Notices)
 {
+    public const string DefaultStore = "default";
     public const int SiloOffset = 10_000;
     public const int GatewayOffset = 20_000;
 
@@ -58,6 +59,9 @@ internal sealed record SiloSettings(
 
     /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }
+
+    /// <summary>Gets the names of the stores, beginning with the default store.</summary>
+    public IReadOnlyList<string> Stores { get; init; } = [DefaultStore];
 
     /// <summary>Gets the election timeout, and the intervals that follow from it.</summary>
     public ConsensusTimes Times { get; init; } = new();
@@ -98,6 +102,7 @@ internal sealed record SiloSettings(
         ReadOnlySecret = ReadOnlySecret,
         ClusterName = ClusterName,
         DataDirectory = DataDirectory,
+        Stores = Stores,
     };
 
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
@@ -139,6 +144,11 @@ internal sealed record SiloSettings(
         options.Zone = Zone;
         options.RefuseOtherGrains = true;
         options.HasApplication = false;
+        options.Stores.Clear();
+        foreach (var store in Stores)
+        {
+            options.Stores.Add(store);
+        }
     }
 
     /// <summary>

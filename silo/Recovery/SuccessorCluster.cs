@@ -39,8 +39,6 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
     /// <summary>The record that names the backup from which a cluster was restored.</summary>
     public const string BackupRecord = "backup";
 
-    private const string DefaultStore = "default";
-
     /// <summary>Creates the cluster.</summary>
     /// <param name="stores">The initial files of each store.</param>
     /// <param name="cancellationToken">Cancels the work before the journal is replaced.</param>
@@ -67,7 +65,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
     /// <summary>Describes each store with a sentence, which names the store unless it is doozerd's only one.</summary>
     public static string Describe(IReadOnlyList<SuccessorStore> stores, Func<SuccessorStore, FormattableString> describe) =>
         string.Join("; ", stores.Select(store =>
-            (stores is [{ Name: DefaultStore }] ? "" : $"store {store.Name}: ")
+            (stores is [{ Name: SiloSettings.DefaultStore }] ? "" : $"store {store.Name}: ")
             + describe(store).ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Tells the operator how to start the new cluster, and which stores doozerd would not serve.</summary>
@@ -86,11 +84,15 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
 
         var start = settings.IsOffline ? "this node, and every other node" : "every other node";
         var step = $"Now start {start} with an empty data directory and its usual options{others}";
-        var unserved = stores.Select(store => store.Name).Except([DefaultStore]).ToList();
-        return unserved.Count == 0 ? step
-            : $"{step}. WARNING: doozerd serves and replicates only the store '{DefaultStore}'. The other stores "
-                + $"({string.Join(", ", unserved)}) are kept in this directory alone; "
-                + "for embedded silos, see 'doozerd restore -h'";
+        var unserved = stores.Select(store => store.Name).Except(settings.Stores).ToList();
+        if (unserved.Count == 0)
+        {
+            return step;
+        }
+
+        return $"{step}. WARNING: doozerd serves and replicates only the stores in --stores. The other stores "
+            + $"({string.Join(", ", unserved)}) are kept in this directory alone; start every node with "
+            + $"--stores {string.Join(',', settings.Stores.Concat(unserved))}, or for embedded silos, see 'doozerd restore -h'";
     }
 
     private async Task<IReadOnlyList<SuccessorStore>> WriteAsync(

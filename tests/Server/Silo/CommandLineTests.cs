@@ -35,6 +35,8 @@ public sealed class CommandLineTests
     [InlineData("is not an address", "-w", "no host at all")]
     [InlineData("cannot be resolved", "-w", "no-such-host.invalid:8000")]
     [InlineData("works only with --recover", "--yes", "NODE")]
+    [InlineData("the list lacks 'default'", "--stores", "state")]
+    [InlineData("every store needs a name", "--stores", "default,a/b")]
     public void Read_Mistake_ReportsItInOneLine(string expected, params string[] arguments)
     {
         var message = Assert.Throws<SettingsException>(() => Read(arguments)).Message;
@@ -52,6 +54,16 @@ public sealed class CommandLineTests
         var command = SiloCommandLine.Create();
 
         Assert.Equal(expected, SiloCommand.DescribeSwitch(command, command.Parse(arguments), arguments));
+    }
+
+    [Fact]
+    public void Read_Stores_ListsEachOnceWithTheDefaultFirst()
+    {
+        var options = new DoozerOptions();
+
+        Read("--stores", "state, default", "--stores", "jobs,state").Apply(options);
+
+        Assert.Equal(["default", "state", "jobs"], options.Stores);
     }
 
     [Fact]

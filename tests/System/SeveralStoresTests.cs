@@ -1,0 +1,99 @@
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>Runs doozerd with several stores.</summary>
+public sealed class SeveralStoresTests
+{
+    private static readonly string[] Stores = ["default", "a", "b", "c", "d"];
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task BackupOfAllStores_WhileOnlyAJoinedNodeListsANewStore_IncludesIt()
+    {
+        await using var cluster = await DoozerdCluster.StartAsync();
+        await cluster.Nodes[2].KillAsync();
+        cluster.Replace(2, "--stores", "default,state");
+        await cluster.StartNodesAsync();
+        await PutAsync(cluster.Nodes[2].Uri, "state");
+        var backup = Path.Combine(cluster.Root, "backup");
+
+        await SucceedAsync(cluster.Nodes[0].Uri, "backup", "--all", backup);
+
+        using var archive = await ZipFile.OpenReadAsync(backup);
+        Assert.Equal(["default.backup", "state.backup"], archive.Entries.Select(entry => entry.Name));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task FiveStores_OnFiveNodes_AreSpreadEvenlyAndSurviveRestoreAndRecovery()
+    {
+        var web = TestPorts.Take(1)[0];
+        await using var cluster = new DoozerdCluster(
+            ClusterPlan.OnLoopback(5) with { Options = ["--stores", string.Join(',', Stores)], Web = web });
+        await Task.WhenAll(cluster.Nodes.Select(node => node.StartAsync()));
+        await Task.WhenAll(Stores.Select(store => PutAsync(cluster.Uri, store)));
+        await RequireSpreadAndWholeAsync(cluster);
+        using var http = new HttpClient();
+        Assert.Equal("d", await http.GetStringAsync(new Uri($"http://127.0.0.1:{web}/stores/d/api/raw?path=/name")));
+
+        var backup = Path.Combine(cluster.Root, "backup");
+        await SucceedAsync(cluster.Uri, "backup", "--all", backup);
+        await ReplaceClusterAsync(cluster, lostDisks: [0, 1, 2, 3, 4], "--restore", backup);
+        await RequireSpreadAndWholeAsync(cluster);
+
+        var survivor = (await SucceedAsync(cluster.Nodes[0].Uri, "self")).Trim();
+        await ReplaceClusterAsync(cluster, lostDisks: [1, 2, 3, 4], "--recover", "--yes", survivor);
+        await RequireSpreadAndWholeAsync(cluster);
+    }
+
+    private static async Task ReplaceClusterAsync(DoozerdCluster cluster, int[] lostDisks, params string[] options)
+    {
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        Array.ForEach(lostDisks, cluster.Wipe);
+        cluster.Replace(0, options);
+        await cluster.Nodes[0].StartAsync();
+        await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.StartAsync()));
+    }
+
+    private static async Task RequireSpreadAndWholeAsync(DoozerdCluster cluster)
+    {
+        await Wait.UntilAsync(() => IsSpreadAsync(cluster), "each node has three votes and leads one store");
+        foreach (var node in cluster.Nodes)
+        {
+            Assert.Equal(Stores, await Task.WhenAll(Stores.Select(store => SucceedAsync(node.Uri, "--store", store, "get", "/name"))));
+        }
+    }
+
+    private static async Task<bool> IsSpreadAsync(DoozerdCluster cluster)
+    {
+        var leaders = new HashSet<string>();
+        var votes = new List<string>();
+        foreach (var store in Stores)
+        {
+            var result = await Programs.RunAsync(Programs.Doozer, ["--store", store, "status", "--json"], uri: cluster.Uri);
+            if (result.ExitCode != 0)
+            {
+                return false;
+            }
+
+            var status = JsonNode.Parse(result.Output)!;
+            leaders.Add((string)status["leader"]!);
+            votes.AddRange(status["voters"]!.AsArray().GetValues<string>());
+        }
+
+        return leaders.Count == 5 && votes.Count == 15 && votes.CountBy(voter => voter).All(voter => voter.Value == 3);
+    }
+
+    private static Task<TimeSpan> PutAsync(string uri, string store) => Wait.UntilAsync(
+        async () => (await Programs.RunAsync(Programs.Doozer, ["--store", store, "put", "/name", store], uri: uri)).ExitCode == 0,
+        $"the store {store} accepts a write");
+
+    private static async Task<string> SucceedAsync(string uri, params string[] arguments)
+    {
+        var result = await Programs.RunAsync(Programs.Doozer, arguments, uri: uri);
+        Assert.True(result.ExitCode == 0, result.Error);
+        return result.Output;
+    }
+}
