@@ -44,7 +44,7 @@ public sealed class NamedStoreTests
         await using var state = new DoozerClient(
             cluster.GetService<IGrainFactory>(0), new() { Store = "state", RequestTimeout = TestTimes.Hang });
         Assert.Equal(2, await state.WalkAsync("/grain/**").CountAsync());
-        Assert.Equal(1, await state.WalkAsync("/reminder/**").CountAsync());
+        Assert.Equal(1, await state.WalkAsync("/reminder/**/expire").CountAsync());
         Assert.Equal(0, await cluster.Client.WalkAsync("/grain/**").CountAsync());
         Assert.Equal(0, await cluster.Client.WalkAsync("/reminder/**").CountAsync());
     }

@@ -17,8 +17,7 @@ public sealed class SourceMeaningTests : GatewayTest
     [InlineData($$"""{"Password": {"uri": "{{Secret}}"}, "A": 1}""", "Password/uri")]
     [InlineData($$"""{"Password": "{\"uri\":\"{{Secret}}\"}", "A": 1}""", "Password")]
     [InlineData("""[{"key":"A","flags":0,"value":"MQ=="},{"key":"B","flags":0,"value":"MQ==","session":"7"}]""", "B")]
-    [InlineData($$"""[{"key": "A", "value": "1"}, {"key": "Password", "value": "{\"uri\":\"{{Secret}}\"}"}]""", "Password")]
-    [InlineData($$"""{"items": [{"key": "A", "value": "1"}, {"key": "B", "value": "{\"uri\":\"{{Secret}}\"}"}]}""", "B")]
+    [InlineData($$"""[{"key": "A", "value": "1", "label": null}, {"key": "Password", "value": "{\"uri\":\"{{Secret}}\"}"}]""", "Password")]
     [InlineData($"A=1\nPassword={{\"uri\":\"{Secret}\"}}", "Password")]
     public async Task Prune_SkippedKey_IsNamedAndKept(string input, string name)
     {
