@@ -180,7 +180,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             .AddDoozer(options =>
             {
                 settings.Apply(options);
-                options.Join = join;
+                options.JoinsDefaultStore = join;
                 options.FirstVoters = IdentityRules.InitialVoters(
                     ((ISiloList)register).Count, ClusterIncarnation.Parse(register.ClusterId).IsRecovered);
             })
