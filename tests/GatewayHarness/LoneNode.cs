@@ -3,9 +3,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;

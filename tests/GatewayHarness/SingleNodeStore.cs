@@ -4,10 +4,10 @@ using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Gateway.Tests.Support;
 

@@ -1,7 +1,7 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests;

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Integration.Tests;
 

@@ -3,8 +3,7 @@ using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Connections;

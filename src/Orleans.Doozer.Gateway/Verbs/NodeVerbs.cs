@@ -4,6 +4,7 @@ using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
 

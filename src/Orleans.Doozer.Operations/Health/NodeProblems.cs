@@ -11,8 +11,8 @@ namespace Orleans.Doozer.Operations.Health;
 /// Scripts parse the columns and the last line of <c>doozer status</c>, so their existing wording must stay.
 /// </summary>
 /// <remarks>
-/// To report a new fact, add it to the runtime's <c>Requests/NodeStatus.cs</c> and <c>Requests/StatusReader.cs</c>, and to
-/// <c>Protocol/status.proto</c>; copy it in <c>Diagnostics/StatusReports.cs</c>. Rows then read it from <c>node.Report</c>.
+/// To report a new fact, add it to the runtime's <c>Common/NodeStatus.cs</c> and <c>Requests/StatusReader.cs</c>, and to
+/// <c>Protocol/status.proto</c>; copy it in <c>Node/Diagnostics/StatusReports.cs</c>. Rows then read it from <c>node.Report</c>.
 /// <c>NodeStateBuilder.cs</c> derives facts that compare nodes. A local fact goes into <see cref="ILocalNode"/>.
 /// </remarks>
 internal static class NodeProblems

@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Directories;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Grains;
 

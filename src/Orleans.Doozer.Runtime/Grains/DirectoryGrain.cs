@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;

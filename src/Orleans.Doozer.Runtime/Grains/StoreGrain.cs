@@ -1,9 +1,9 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Grains;
 

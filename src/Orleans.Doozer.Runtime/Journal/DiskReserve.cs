@@ -1,5 +1,3 @@
-using Orleans.Doozer.Runtime.Diagnostics;
-
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>How much disk space the journal has left.</summary>

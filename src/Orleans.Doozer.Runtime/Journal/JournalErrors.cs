@@ -1,5 +1,4 @@
 using Microsoft.Data.Sqlite;
-using Orleans.Doozer.Runtime.Diagnostics;
 
 namespace Orleans.Doozer.Runtime.Journal;
 

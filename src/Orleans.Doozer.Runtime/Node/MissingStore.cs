@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Node;
 

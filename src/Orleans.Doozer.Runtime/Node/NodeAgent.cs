@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Node;

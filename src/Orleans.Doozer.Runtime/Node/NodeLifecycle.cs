@@ -1,7 +1,6 @@
-using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Node;
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Node;
 

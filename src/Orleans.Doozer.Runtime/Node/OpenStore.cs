@@ -1,9 +1,10 @@
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Directories;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Node;
 

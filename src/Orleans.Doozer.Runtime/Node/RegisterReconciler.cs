@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Node;
 

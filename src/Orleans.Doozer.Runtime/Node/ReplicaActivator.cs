@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Node;
 

@@ -4,8 +4,8 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
 
 namespace Orleans.Doozer.Runtime.Node;
 

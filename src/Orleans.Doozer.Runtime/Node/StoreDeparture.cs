@@ -2,7 +2,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Node;

@@ -2,9 +2,9 @@ using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Directories;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
-using Orleans.Doozer.Runtime.Replication;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Node;
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Node;
 

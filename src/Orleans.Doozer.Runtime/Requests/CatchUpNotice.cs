@@ -1,6 +1,6 @@
 using System.Globalization;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
 

@@ -1,6 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 
 namespace Orleans.Doozer.Runtime.Requests;
 

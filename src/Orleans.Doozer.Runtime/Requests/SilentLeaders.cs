@@ -1,6 +1,6 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Grains;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
 

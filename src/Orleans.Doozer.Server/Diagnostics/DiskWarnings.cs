@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Server;
 

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Server;

@@ -1,5 +1,5 @@
 using Orleans.Doozer.Clustering;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Server;
 

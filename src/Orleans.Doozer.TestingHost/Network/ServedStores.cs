@@ -2,8 +2,8 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.TestingHost;
 

@@ -5,7 +5,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.TestingHost;
 

@@ -1,3 +1,4 @@
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.ClientSimulation;

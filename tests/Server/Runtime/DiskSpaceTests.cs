@@ -1,5 +1,3 @@
-using Orleans.Doozer.Runtime.Diagnostics;
-
 namespace Orleans.Doozer.Runtime.Tests;
 
 public sealed class DiskSpaceTests

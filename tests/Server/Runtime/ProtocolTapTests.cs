@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

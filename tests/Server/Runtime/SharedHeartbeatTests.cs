@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Runtime.Tests;

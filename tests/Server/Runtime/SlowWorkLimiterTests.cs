@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

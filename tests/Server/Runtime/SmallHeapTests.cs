@@ -6,12 +6,12 @@ using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

@@ -1,7 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;

@@ -4,7 +4,7 @@ using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Tests.Replication;
 

@@ -1,6 +1,6 @@
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 using Xunit.Sdk;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;

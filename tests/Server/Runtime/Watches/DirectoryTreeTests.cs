@@ -1,4 +1,4 @@
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 

@@ -1,7 +1,6 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Node;
 using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;

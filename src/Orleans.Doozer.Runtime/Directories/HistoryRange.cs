@@ -1,0 +1,81 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Requests;
+
+namespace Orleans.Doozer.Runtime.Directories;
+
+/// <summary>The changes that a watch finds in a range of the history.</summary>
+/// <param name="TooLate">Whether the range begins before the retained history.</param>
+/// <param name="Events">The matching changes.</param>
+/// <param name="Next">The revision to continue from.</param>
+internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
+{
+    /// <summary>A reply ends after the change that exceeds this size.</summary>
+    public const int MaxBytes = 1 << 20;
+    private const int PageRevisions = 128;
+
+    /// <summary>
+    /// Reads a range of revisions, and stops early at the limit of events or bytes. It also stops when
+    /// <paramref name="deadline"/> is canceled, so that a long scan reports its progress.
+    /// </summary>
+    public static async ValueTask<HistoryRange> ReadAsync(
+        StateMachine machine, Revision from, Revision to, int limit, Func<string, bool> matches, TimeProvider time,
+        CancellationToken deadline)
+    {
+        using var work = new SlowWorkLimiter(time);
+        var events = new List<DoozerEvent>();
+        var paths = new List<(Revision Revision, string Path)>();
+        long bytes = 0;
+        var next = from;
+        while (next <= to)
+        {
+            paths.Clear();
+            var revisions = (int)Math.Min(PageRevisions, to.Value - next.Value + 1);
+            if (machine.History.ReadPaths(next, revisions, paths).TooLate)
+            {
+                return new(events.Count == 0, events, next);
+            }
+
+            foreach (var (revision, path) in paths)
+            {
+                if (matches(path))
+                {
+                    if (machine.History.Read(revision, 1).Events is not [var change])
+                    {
+                        return new(events.Count == 0, events, next);
+                    }
+
+                    events.Add(change);
+                    bytes += ChangeBuffer.ValueBytesOf(change);
+                }
+
+                next = revision.Next;
+                var isFull = events.Count >= limit || bytes > MaxBytes;
+                if (isFull || (work.ShouldYield && !await work.TryYieldAsync(deadline).ConfigureAwait(false)))
+                {
+                    return new(false, events, next);
+                }
+            }
+
+            if (paths.Count == 0)
+            {
+                break;
+            }
+        }
+
+        return new(false, events, next);
+    }
+
+    /// <summary>Returns the status of a reply that was read starting at <paramref name="from"/>.</summary>
+    public ReadStatus StatusOf(StateMachine machine, Revision from) =>
+        TooLate ? StatusOf(machine, DoozerErrorCode.TooLate, TooLateDetail(machine, from)) : StatusOf(machine);
+
+    /// <summary>Returns the error message for a revision that is no longer in the history.</summary>
+    public static string TooLateDetail(StateMachine machine, Revision from) =>
+        $"revision {from} is no longer in the history, which starts at revision {machine.History.Oldest}";
+
+    /// <summary>Returns a reply's status, with the store's revision and position and an optional error.</summary>
+    public static ReadStatus StatusOf(
+        StateMachine? machine, DoozerErrorCode error = DoozerErrorCode.None, string? detail = null) =>
+        new(error, detail, machine?.Current.Revision ?? default, machine?.Current.Position.Value ?? 0);
+}

@@ -1,0 +1,107 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Paxos;
+
+namespace Orleans.Doozer.Runtime.Directories;
+
+/// <summary>
+/// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is
+/// kept between replies, so any node can continue the watch without losing or duplicating an event.
+/// </summary>
+internal sealed class WatchReader(StoreHost host, DirectoryTree tree, TimeProvider time)
+{
+    private const int MaxEvents = 1000;
+
+    public Task<WatchReply> ReadAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        ReadAsync(default, request, cancellationToken);
+
+    public async Task<WatchReply> ReadAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
+    {
+        if (!Glob.TryParse(request.Glob, out var glob))
+        {
+            return Reject(DoozerErrorCode.BadPath, $"invalid glob pattern: {request.Glob}");
+        }
+
+        await host.WaitUntilLoadedAsync(cancellationToken);
+        if (host.Machine is null)
+        {
+            return Reject(DoozerErrorCode.Unavailable, host.UnavailableReason);
+        }
+
+        var from = Revision.Max(request.From, new(1));
+        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
+        try
+        {
+            return request.MaxWait > TimeSpan.Zero
+                ? await WaitAsync(owner, glob, from, limit, request.MaxWait, cancellationToken)
+                : await ScanAsync(glob, from, host.RequiredMachine.History.Head, limit, null, cancellationToken);
+        }
+        catch (DoozerException exception)
+        {
+            return Reject(exception.Code, exception.Message);
+        }
+    }
+
+    private async Task<WatchReply> WaitAsync(
+        WatchOwner owner, Glob glob, Revision from, int limit, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var started = time.GetTimestamp();
+        var subscriber = tree.CreateSubscriber(from);
+        subscriber.Owner = owner;
+        var subscription = tree.Subscribe(subscriber, glob, from);
+        try
+        {
+            for (var isLast = false; ;)
+            {
+                var delivery = tree.Take(subscriber, limit);
+                var remaining = TimeSpan.FromTicks(Math.Max(0, (wait - time.GetElapsedTime(started)).Ticks));
+                if (delivery.HistoryFrom is { } first)
+                {
+                    var scanned = await ScanAsync(glob, first, new(delivery.Next.Value - 1), limit, remaining, cancellationToken);
+                    if (isLast || scanned.Next < delivery.Next || scanned.Events.Length > 0)
+                    {
+                        return scanned;
+                    }
+
+                    continue;
+                }
+
+                // A local variable for the state would keep it in memory while the watch waits, even after a snapshot replaced
+                // it.
+                var status = HistoryRange.StatusOf(await host.GetMachineAsync(cancellationToken));
+                if (isLast || delivery.Events.Length > 0)
+                {
+                    return new(status, delivery.Events, delivery.Next);
+                }
+
+                // A linked token source would allocate five more objects per watch, and 100,000 watches may be waiting.
+                var woken = delivery.Woken;
+                await woken.WaitAsync(remaining, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
+                isLast = remaining == TimeSpan.Zero || !woken.IsCompleted;
+            }
+        }
+        finally
+        {
+            tree.Unsubscribe(subscription);
+            subscriber.Close();
+        }
+    }
+
+    /// <summary>
+    /// Reads a range of the history. After <paramref name="wait"/>, the reply reports how far the scan has come.
+    /// </summary>
+    private async Task<WatchReply> ScanAsync(
+        Glob glob, Revision from, Revision through, int limit, TimeSpan? wait, CancellationToken cancellationToken)
+    {
+        using var deadline = new CancellationTokenSource(wait ?? Timeout.InfiniteTimeSpan, time);
+        using var canceled = cancellationToken.UnsafeRegister(
+            static source => ((CancellationTokenSource)source!).Cancel(), deadline);
+        var machine = await host.GetMachineAsync(cancellationToken);
+        var range = await HistoryRange.ReadAsync(machine, from, through, limit, path => glob.IsMatch(path), time, deadline.Token);
+        cancellationToken.ThrowIfCancellationRequested();
+        return new(range.StatusOf(machine, from), [.. range.Events], range.Next);
+    }
+
+    private WatchReply Reject(DoozerErrorCode error, string detail) =>
+        new(HistoryRange.StatusOf(host.Machine, error, detail), [], default);
+}
