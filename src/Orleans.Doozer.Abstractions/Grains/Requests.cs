@@ -141,7 +141,15 @@ public sealed record StatReply([property: Id(0)] ReadStatus Status, [property: I
 /// <summary>A page of names; <paramref name="More"/> when there are others after the last.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ListReply")]
 public sealed record ListReply(
-    [property: Id(0)] ReadStatus Status, [property: Id(1)] string[] Names, [property: Id(2)] bool More);
+    [property: Id(0)] ReadStatus Status, [property: Id(1)] string[] Names, [property: Id(2)] bool More)
+{
+    /// <summary>
+    /// Gets whether the directory contains the name in <see cref="PathRequest.Before"/>. A lock's waiter thus verifies its own
+    /// entry without another read. Older nodes always report false.
+    /// </summary>
+    [Id(3)]
+    internal bool BeforeExists { get; init; }
+}
 
 /// <summary>A walk over the files that match a glob.</summary>
 /// <param name="Glob">The pattern.</param>

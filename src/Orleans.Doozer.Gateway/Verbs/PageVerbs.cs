@@ -70,7 +70,7 @@ internal static class PageVerbs
                 var waitMs = call.WaitMs > 0 && request.TryMarkWaiting(1) ? call.WaitMs : 0;
                 var names = await session.Reads.ListAsync(
                     new(session.Principal.Token), path with { WaitMs = waitMs }, session.Aborted);
-                return Answer(request, names.Status, new() { Names = { names.Names }, More = names.More });
+                return Answer(request, names.Status, ToAnswer(names));
             case ReadKind.Files:
                 var walk = new WalkRequest(call.Path, read, path.After, call.Limit);
                 var files = owner is null
@@ -112,6 +112,17 @@ internal static class PageVerbs
     public static FileState ToState(DoozerEntry file) =>
         new FileState { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value), Rev = file.Revision.Value }
             .With(file.Time, file.Author);
+
+    private static ReadAnswer ToAnswer(ListReply list)
+    {
+        var answer = new ReadAnswer { Names = { list.Names }, More = list.More };
+        if (list.BeforeExists)
+        {
+            answer.BeforeExists = true;
+        }
+
+        return answer;
+    }
 
     private static ReadAnswer ToAnswer(DoozerEntry[] files, bool more)
     {
