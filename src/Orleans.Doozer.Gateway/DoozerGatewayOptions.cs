@@ -1,3 +1,5 @@
+using System.Security.Cryptography.X509Certificates;
+
 namespace Orleans.Doozer.Gateway;
 
 /// <summary>Options for serving the Doozer TCP protocol. Limits apply per connection unless stated otherwise.</summary>
@@ -26,6 +28,9 @@ public sealed class DoozerGatewayOptions
 
     /// <summary>Returns what the node waits for before it can serve, or null once it serves, for STATUS.</summary>
     internal Func<string?>? WaitReason { get; set; }
+
+    /// <summary>Determines whether Orleans' ports also accept a client certificate that the listener has accepted.</summary>
+    internal Func<X509Certificate2, bool> IsOrleansPeer { get; set; } = static _ => false;
 
     /// <summary>Gets or sets the secret that grants full access when sent with ACCESS. If it is null or empty, every client has
     /// full access.</summary>

@@ -37,6 +37,9 @@ internal sealed class Credentials
         return true;
     }
 
+    /// <summary>Grants full access. No password can restrict a client that could use Orleans' ports instead.</summary>
+    public void UseClusterIdentity() => Principal = Principal.OfSecret(new(CanRead: true, CanWrite: true));
+
     /// <summary>Replaces all permissions with those of an access token.</summary>
     public void UseToken(StoredToken token) => Principal = token.Principal;
 }

@@ -115,6 +115,11 @@ internal sealed class GatewayConnection
         var identity = _context.Features.Get<ConnectionIdentity>();
         if (name is null)
         {
+            if (_options.IsOrleansPeer(certificate))
+            {
+                _session.Credentials.UseClusterIdentity();
+            }
+
             _session.ConnectionLimitError = identity?.Authenticate(ClusterMemberKey);
             return true;
         }

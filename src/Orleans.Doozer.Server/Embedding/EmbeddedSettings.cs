@@ -24,6 +24,7 @@ internal static class EmbeddedSettings
         var settings = new NodeSettings(published, listen)
         {
             Identity = hasPort ? ReadIdentity(options, clustering) : null,
+            OrleansIdentity = clustering,
             Web = ReadWeb(options, published.Host),
             ReadWriteSecret = options.ReadWriteSecret,
             ReadOnlySecret = options.ReadOnlySecret,

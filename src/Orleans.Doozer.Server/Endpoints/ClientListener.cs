@@ -75,6 +75,7 @@ internal sealed class ClientListener(NodeSettings settings, Action<ILoggingBuild
 
             gateway.ReadWriteSecret = settings.ReadWriteSecret;
             gateway.ReadOnlySecret = settings.ReadOnlySecret;
+            gateway.IsOrleansPeer = settings.IsOrleansPeer;
             gateway.WaitReason = () => startup.Stores is null ? startup.WaitReason : null;
             gateway.Notices = () => _hooks?.Notices() ?? NodeNotices.Of(settings, store: null);
             gateway.MembershipKeepers = () => _hooks?.RegisterAcceptors() ?? [];

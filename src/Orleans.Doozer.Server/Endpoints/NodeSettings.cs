@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
@@ -13,6 +15,9 @@ internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
 {
     /// <summary>Gets the node's certificate and its rules for accepting clients, or null without TLS.</summary>
     public ClusterIdentity? Identity { get; init; }
+
+    /// <summary>Gets the identity that protects Orleans' ports, or null. In an embedded silo, it can be another one.</summary>
+    public ClusterIdentity? OrleansIdentity { get; init; }
 
     /// <summary>Gets the web UI's settings, or null if it is disabled.</summary>
     public WebSettings? Web { get; init; }
@@ -35,4 +40,16 @@ internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
     /// <summary>Determines whether other machines could connect without authentication, which the operator must allow.</summary>
     public static bool IsExposed(ClusterIdentity? identity, IPEndPoint listen) =>
         identity is not { AsksOthers: true } && !IPAddress.IsLoopback(listen.Address);
+
+    /// <summary>Determines whether Orleans' ports also accept a certificate that <see cref="Identity"/> has accepted.</summary>
+    public bool IsOrleansPeer(X509Certificate2 certificate)
+    {
+        if (OrleansIdentity is not { AsksOthers: true } orleans)
+        {
+            return false;
+        }
+
+        return orleans == Identity
+            || orleans.ForServer().RemoteCertificateValidationCallback!(this, certificate, null, SslPolicyErrors.None);
+    }
 }
