@@ -8,6 +8,7 @@ namespace Orleans.Doozer;
 internal sealed class SettingFiles(string directory, Action<string> report)
 {
     private readonly Dictionary<string, string> _paths = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string> _keys = new(StringComparer.Ordinal);
     private readonly HashSet<string> _ambiguous = new(StringComparer.OrdinalIgnoreCase);
     private Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
 
@@ -22,6 +23,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
             _settings = new(_settings, _settings.Comparer);
         }
 
+        var hasNewKey = false;
         foreach (var change in state.Changes)
         {
             var key = SettingFormat.KeyOf(directory, change.Path);
@@ -32,13 +34,20 @@ internal sealed class SettingFiles(string directory, Action<string> report)
 
             if (state.Files.TryGetValue(change.Path, out var file))
             {
+                hasNewKey |= !_settings.ContainsKey(key);
                 Add(file);
             }
             else
             {
                 _settings.Remove(key);
                 _paths.Remove(key);
+                _keys.Remove(change.Path);
             }
+        }
+
+        if (hasNewKey)
+        {
+            OrderBy(state.Files.Keys);
         }
 
         return _settings;
@@ -49,6 +58,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
     {
         _settings = new(_settings.Comparer);
         _paths.Clear();
+        _keys.Clear();
         _ambiguous.Clear();
         foreach (var file in files)
         {
@@ -56,6 +66,19 @@ internal sealed class SettingFiles(string directory, Action<string> report)
         }
 
         return _settings;
+    }
+
+    /// <summary>Restores the order of a full read, because .NET takes a section's spelling from the order of its keys.</summary>
+    private void OrderBy(IEnumerable<string> paths)
+    {
+        var ordered = new Dictionary<string, string?>(_settings.Count, _settings.Comparer);
+        foreach (var path in paths)
+        {
+            var key = _keys[path];
+            ordered[key] = _settings[key];
+        }
+
+        _settings = ordered;
     }
 
     private void Add(DoozerEntry file)
@@ -94,6 +117,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
 
         _settings[key] = text;
         _paths[key] = file.Path;
+        _keys[file.Path] = key;
     }
 
     /// <summary>Returns whether the text looks like a JSON object. Templates ({Timestamp}) and GUIDs in braces do not.</summary>
