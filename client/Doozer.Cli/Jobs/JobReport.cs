@@ -53,7 +53,7 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
 
     internal JobState State => state;
 
-    private bool IsPending => state.Turn is { } turn && (!state.IsPaused || turn.Attempt == 0);
+    private bool IsPending => state.Turn is not null && !JobRules.IsStoppedByPause(state);
 
     private TimeSpan? ExceededLimit => owner is null ? null : JobRules.FindExceededLimit(state, now);
 

@@ -42,6 +42,11 @@ internal sealed class JobStore(IDoozer doozer)
             try
             {
                 JobState? changed = change(job, state, now);
+                if (changed == state)
+                {
+                    return;
+                }
+
                 TransactionBuilder transaction = Save(name, job.Revision, changed);
                 if (job.Owner is not null && state.Turn is not null && changed?.Turn is null)
                 {

@@ -95,14 +95,21 @@ internal sealed class JobsCommand : Verb
     {
         string action = context.Arguments[0];
         string name = context.Arguments[1];
+        JobRetry? replaced = null;
         await jobs.ChangeAsync(DirectoryOf(name), (job, state, now) => action switch
         {
-            "run" => JobRules.RequestRun(state, now) ?? throw Busy(name, job),
+            "run" => Request(job, state, now),
             "cancel" => Cancel(name, state, now, completes: job.Owner is null || context.Get(Force)),
             "pause" => JobRules.Pause(state),
             "resume" => JobRules.Resume(state, job.Owner is not null),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
+        if (replaced is not null)
+        {
+            context.Console.WriteError(
+                $"doozer: this run of {name} replaces the retry that was planned for {JobText.Format(replaced.At)}");
+        }
+
         if (action == "run" && !await WaitAsync(state => state.Turn is not { Attempt: 0 }))
         {
             context.Console.WriteError(
@@ -113,6 +120,18 @@ internal sealed class JobsCommand : Verb
         {
             context.Console.WriteError($"doozer: the run of {name} has not stopped yet; the cancellation stays requested. If it "
                 + "hangs, restart its process, or add --force, which lets the next run overlap with it");
+        }
+
+        JobState Request(JobEntry job, JobState state, DateTimeOffset now)
+        {
+            // This includes a retry that waits for the job to be resumed.
+            replaced = JobRules.FindRetry(state with { IsPaused = false });
+            if (job.Owner is null)
+            {
+                state = JobRules.CompleteAbandoned(state, now) ?? state;
+            }
+
+            return JobRules.RequestRun(state, now) ?? throw Busy(name, job);
         }
 
         async Task<bool> WaitAsync(Predicate<JobState> hasEffect)

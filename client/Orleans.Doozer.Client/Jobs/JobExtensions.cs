@@ -46,6 +46,12 @@ public static class JobExtensions
                 now = now.AddTicks(1);
             }
 
+            // Instances of earlier releases leave such a run pending. A later claim changes the state, and fails the write.
+            if (JobRules.IsStoppedByPause(state) && !await IsClaimedAsync().ConfigureAwait(false))
+            {
+                state = JobRules.CompleteAbandoned(state, now)!;
+            }
+
             if (JobRules.RequestRun(state, now) is not { } requested)
             {
                 await doozer.WaitUntilAsync(path, IsIdleAsync, cancellationToken).ConfigureAwait(false);
@@ -59,6 +65,10 @@ public static class JobExtensions
                 return requested.Turn!;
             }
         }
+
+        async Task<bool> IsClaimedAsync() =>
+            (await doozer.StatAsync(JobFiles.ClaimOf(DoozerPath.Escape(name)), cancellationToken: cancellationToken)
+                .ConfigureAwait(false)).Exists;
 
         async Task<bool> IsIdleAsync() =>
             (await ReadAsync(doozer, name, cancellationToken).ConfigureAwait(false)).State.Turn is null;

@@ -6,6 +6,8 @@ namespace Orleans.Doozer;
 /// </summary>
 internal static class JobRules
 {
+    private const string InterruptionCause = "its process stopped, crashed or lost the cluster";
+
     // The store's time never moves back by less than this; it pauses instead.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
@@ -54,7 +56,7 @@ internal static class JobRules
     {
         var start = state switch
         {
-            { Turn: { } turn } when !state.IsPaused || turn.Attempt == 0 => now,
+            { Turn: not null } when !IsStoppedByPause(state) => now,
             { IsPaused: true } or { Next: null } => null,
             { Next: { } next } when next > now => next,
             _ => FindDue(state, schedule, now) is null ? schedule.After(now) : now,
@@ -89,8 +91,7 @@ internal static class JobRules
 
         if (state.Started is { } earlier && turn.IsSameRun(earlier.Turn))
         {
-            const string Cause = "its process stopped, crashed or lost the cluster";
-            var attempt = new JobAttempt(earlier.Turn, earlier.Began, now, earlier.Owner, Cause);
+            var attempt = new JobAttempt(earlier.Turn, earlier.Began, now, earlier.Owner, InterruptionCause);
             state = JobHistory.Add(state, attempt with { Outcome = JobAttempt.Interrupted });
         }
 
@@ -141,7 +142,8 @@ internal static class JobRules
             return state with { Cancel = new(turn, by) };
         }
 
-        return FindRetry(state) is null ? null : state with { Retry = null };
+        // A retry that waits for the job to be resumed can be dropped too.
+        return FindRetry(state with { IsPaused = false }) is null ? null : state with { Retry = null };
     }
 
     /// <summary>Completes an unclaimed job's canceled run, so that it is not repeated. Returns null if there is none.</summary>
@@ -160,16 +162,52 @@ internal static class JobRules
             : Complete(state, canceled with { Error = $"{canceled.Error}; its process did not confirm that it stopped" });
     }
 
+    /// <summary>Determines whether a pause forbids repeating the pending run. A manual run is always repeated.</summary>
+    public static bool IsStoppedByPause(JobState state) => state is { IsPaused: true, Turn: { Count: > 0, Attempt: > 0 } };
+
+    /// <summary>
+    /// Completes an unclaimed job's pending run if it must not start again, because it would block all requests. Returns null
+    /// if there is no such run.
+    /// </summary>
+    public static JobState? CompleteAbandoned(JobState state, DateTimeOffset now)
+    {
+        if (CompleteCanceled(state, now) is { } canceled)
+        {
+            return canceled;
+        }
+
+        if (!IsStoppedByPause(state))
+        {
+            return null;
+        }
+
+        var started = FindStarted(state);
+        var error = $"{InterruptionCause}, and the job was paused";
+        var attempt = new JobAttempt(state.Turn!, started?.Began ?? now, now, started?.Owner ?? "", error);
+        return Complete(state, attempt with { Outcome = JobAttempt.Interrupted });
+    }
+
     /// <summary>Pauses the job, so that it runs only on request.</summary>
     public static JobState Pause(JobState state) => state with { IsPaused = true };
 
     /// <summary>
-    /// Resumes the schedule from the next due time, which one of the job's processes computes. Runs that were due or interrupted
-    /// during the pause are skipped.
+    /// Resumes the schedule from the next due time, which one of the job's processes computes. Scheduled runs that were due or
+    /// interrupted during the pause are skipped. A requested run and a waiting retry remain.
     /// </summary>
-    public static JobState Resume(JobState state, bool isRunning) => isRunning
-        ? state with { IsPaused = false, Next = null }
-        : state with { IsPaused = false, Next = null, Turn = null, Retry = null };
+    public static JobState Resume(JobState state, bool isRunning)
+    {
+        if (!state.IsPaused)
+        {
+            return state;
+        }
+
+        if (!isRunning && IsStoppedByPause(state))
+        {
+            state = state with { Turn = null, Retry = null };
+        }
+
+        return state with { IsPaused = false, Next = null };
+    }
 
     /// <summary>Requests a manual run. Returns null if a run is already pending or in progress.</summary>
     public static JobState? RequestRun(JobState state, DateTimeOffset now) =>
@@ -196,8 +234,9 @@ internal static class JobRules
             return null;
         }
 
-        // The next scheduled run would supersede a later retry.
+        // The next scheduled run would supersede a later retry, unless it has missed its start deadline.
         var at = end.Ended + retries.DelayBefore(used + 1);
-        return !state.IsPaused && state.Next <= at ? null : new(end.Turn, at, used + 1);
+        var isSkipped = state.IsPaused || end.Ended - state.Next > state.Plan.StartWithin;
+        return !isSkipped && state.Next <= at ? null : new(end.Turn, at, used + 1);
     }
 }

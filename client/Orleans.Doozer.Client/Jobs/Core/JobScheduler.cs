@@ -132,9 +132,9 @@ internal sealed class JobScheduler(
                     return rewind;
                 }
 
-                if (job is { IsClaimed: false, State: not null } && JobRules.CompleteCanceled(job.State, now) is { } canceled)
+                if (job is { IsClaimed: false, State: not null } && JobRules.CompleteAbandoned(job.State, now) is { } ended)
                 {
-                    return new JobStep.Save(job.Name, job.Revision, canceled, null);
+                    return new JobStep.Save(job.Name, job.Revision, ended, null);
                 }
 
                 job.IsDirty = false;

@@ -62,7 +62,8 @@ export const pause = ({ state }) => ({ .../** @type {JobState} */ (state), isPau
 /** Runs it again from its next due time on, which a process finds out. @param {Job} job @returns {JobState} */
 export function resume({ state, claim }) {
     const { next, turn, retry, ...rest } = /** @type {JobState} */ (state);
-    return { ...rest, isPaused: false, ...(claim !== null && turn ? { turn, retry } : {}) };
+    const isSkipped = claim === null && turn && turn.count > 0 && turn.attempt > 0;
+    return { ...rest, isPaused: false, ...(isSkipped || !turn ? {} : { turn }), ...(isSkipped || !retry ? {} : { retry }) };
 }
 
 /** What applications call it; whoever made the directory by hand may have called it anything. @param {string} directory */

@@ -104,7 +104,7 @@ function chooseBadge(state, { attempts, running, retryAt, isCanceling }, isOverr
  * @param {JobState} state
  * @returns {boolean}
  */
-const isPending = ({ turn, isPaused }) => Boolean(turn) && (!isPaused || turn?.attempt === 0);
+const isPending = ({ turn, isPaused }) => Boolean(turn) && (!isPaused || turn?.attempt === 0 || turn?.count === 0);
 
 /**
  * Compares times as values, because JavaScript and .NET format them differently.
