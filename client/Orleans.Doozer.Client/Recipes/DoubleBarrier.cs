@@ -17,14 +17,26 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     /// <param name="lease">This process's lease, from <see cref="IDoozer.TakeLeaseAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait. The process's entry remains until the lease expires.</param>
     /// <returns>The entry to pass to <see cref="LeaveAsync"/>.</returns>
+    /// <exception cref="DoozerException">
+    /// The lease has ended (<see cref="DoozerErrorCode.LeaseEnded"/>). Enter again with a new one.
+    /// </exception>
     public async Task<Revision> EnterAsync(IDoozerLease lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        var entered = await doozer.Transaction().Append(Members, default, lease.Id)
-            .CommitAsync(cancellationToken).ConfigureAwait(false);
-        await doozer.WaitUntilAsync(Ready, () => TryPassAsync(entered.Revision, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
-        return entered.Revision;
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
+        try
+        {
+            var entered = await doozer.Transaction().Append(Members, default, lease.Id)
+                .CommitAsync(wait.Token).ConfigureAwait(false);
+            await doozer.WaitUntilAsync(Ready, () => TryPassAsync(entered.Revision, wait.Token), wait.Token)
+                .ConfigureAwait(false);
+            return entered.Revision;
+        }
+        catch (OperationCanceledException) when (wait.IsCancellationRequested)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw CreateLeaseEnded();
+        }
     }
 
     /// <summary>Waits until all processes of this round have left.</summary>
@@ -36,6 +48,10 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             .ConfigureAwait(false);
     }
 
+    private DoozerException CreateLeaseEnded() => new(
+        DoozerErrorCode.LeaseEnded,
+        $"cannot enter the barrier {directory}: this process's entry has ended with its lease; enter again with a new lease");
+
     /// <summary>Returns the revision of the latest opening, which admitted all entries below it.</summary>
     private async Task<Revision> ReadOpeningAsync(CancellationToken cancellationToken) =>
         (await doozer.StatAsync(Ready, cancellationToken: cancellationToken).ConfigureAwait(false)).Revision;
@@ -43,9 +59,12 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     /// <summary>Returns whether an entry is admitted, and opens the barrier if the group is complete.</summary>
     private async Task<bool> TryPassAsync(Revision place, CancellationToken cancellationToken)
     {
+        var entry = DoozerWrite.AppendedPath(Members, place);
         if (await ReadOpeningAsync(cancellationToken).ConfigureAwait(false) > place)
         {
-            return true;
+            // The group neither counts a deleted entry nor waits for it to leave.
+            var own = await doozer.StatAsync(entry, cancellationToken: cancellationToken).ConfigureAwait(false);
+            return own.Exists ? true : throw CreateLeaseEnded();
         }
 
         var members = await doozer.StatAsync(Members, cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -55,9 +74,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         }
 
         // The condition prevents a delayed write from opening the next round.
-        var entry = DoozerWrite.AppendedPath(Members, place);
         var opened = await doozer.If(entry).Exists().Set(Ready, default).CommitAsync(cancellationToken).ConfigureAwait(false);
-        return opened.Succeeded;
+        return opened.Succeeded ? true : throw CreateLeaseEnded();
     }
 
     /// <summary>Returns whether no admitted entry remains. A faster process may have entered the next round already.</summary>

@@ -12,11 +12,13 @@ public static class LockSetExtensions
         ArgumentNullException.ThrowIfNull(doozer);
         time ??= TimeProvider.System;
         var started = time.GetTimestamp();
+        string[] ordered = [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         var held = new List<IDoozerLock>();
         try
         {
-            foreach (var name in names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+            while (held.Count < ordered.Length)
             {
+                var name = ordered[held.Count];
                 var left = timeout == Timeout.InfiniteTimeSpan ? timeout : timeout - time.GetElapsedTime(started);
                 left = left < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan ? TimeSpan.Zero : left;
                 if (await doozer.TryAcquireLockAsync(name, left, cancellationToken).ConfigureAwait(false) is not { } next)
@@ -26,6 +28,16 @@ public static class LockSetExtensions
                 }
 
                 held.Add(next);
+                if (held.Exists(each => each.Lost.IsCancellationRequested))
+                {
+                    // A lock was lost during the wait. Acquiring only that one again would violate the order.
+                    await ReleaseAsync(held).ConfigureAwait(false);
+                    held.Clear();
+                    if (left == TimeSpan.Zero)
+                    {
+                        return null;
+                    }
+                }
             }
 
             return held;
