@@ -78,7 +78,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         var retryPolicy = new RetryPolicy(_options, connection, _time);
         _caller = new StoreCaller(transport, _options, connection, retryPolicy, _starts, _storeState, _time);
         _watches = new Watches(_options, retryPolicy, new NodePicker(transport, _caller, retryPolicy));
-        _releaseTimeout = new(_time) { Limit = _options.LockReleaseTimeout };
+        _releaseTimeout = new(_time);
         _lease = new SharedLease(TakeSharedLeaseAsync, _releaseTimeout);
         if (connection.ClientPorts is { } ports)
         {
@@ -408,16 +408,15 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         new($"the cluster did not report whether the lock '{target.Name}' is free: {UnavailableReason}");
 
     /// <inheritdoc/>
-    async Task<(IReadOnlyList<string> Names, Revision Revision)> ILockStore.ListBeforeAsync(
+    async Task<ListReply> ILockStore.ListBeforeAsync(
         string path, string name, int limit, Revision from, bool mayWait, CancellationToken cancellationToken)
     {
         // The wait ends before the client would probe a silent node.
         var waitMs = (int)Math.Min(MaxListWaitMs, _options.RequestTimeout.TotalMilliseconds / 4);
         var request = new PathRequest(path, DoozerRead.AtLeast(from), null, limit, name) { WaitMs = mayWait ? waitMs : 0 };
-        var reply = await _caller.ReadAsync(
+        return await _caller.ReadAsync(
             request, request.Read, static (channel, page, token) => channel.List(page, token), static page => page.Status,
             cancellationToken, prefersLeader: true).ConfigureAwait(false);
-        return (reply.Names, reply.Status.Revision);
     }
 
     /// <summary>Acquires a lock. Non-blocking attempts are limited by the request timeout; others only by their own.</summary>

@@ -80,9 +80,6 @@ public sealed class DoozerClientOptions
     /// <summary>Gets or sets the timeout for learning whether a lock is free.</summary>
     internal TimeSpan LockResponseTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Gets or sets how long the release of a lock waits for the cluster.</summary>
-    internal TimeSpan LockReleaseTimeout { get; set; } = ReleaseTimeout.Duration;
-
     internal string? Describe() => this switch
     {
         _ when string.IsNullOrEmpty(Store) || Store.AsSpan().ContainsAny('#', '/') =>

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
@@ -7,22 +9,26 @@ namespace Orleans.Doozer;
 /// Owns an activation's background work. It cancels and awaits that work after <c>OnDeactivateAsync</c>, and before Orleans
 /// unregisters or migrates the activation, so the next activation finds its locks free.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and is canceled when the activation ends.")]
 internal sealed partial class ActivationScope
 {
     private readonly Lock _lock = new();
     private readonly HashSet<ActivationWork> _running = [];
     private readonly IGrainContext _context;
     private readonly ILogger _logger;
+    private readonly CancellationTokenSource _abandoned = new();
+    private readonly CancellationToken _siloStopping;
     private bool _isClosed;
 
     public ActivationScope(IGrainContext context)
     {
         _context = context;
         _logger = context.ActivationServices.GetRequiredService<ILogger<GrainDoozer>>();
+        _siloStopping = context.ActivationServices.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         try
         {
             context.ObservableLifecycle.Subscribe(
-                nameof(GrainDoozer), GrainLifecycleStage.First, _ => Task.CompletedTask, _ => CloseAsync());
+                nameof(GrainDoozer), GrainLifecycleStage.First, _ => Task.CompletedTask, CloseAsync);
         }
         catch (InvalidOperationException exception)
         {
@@ -50,6 +56,23 @@ internal sealed partial class ActivationScope
     /// <summary>Deactivates the grain after its current call.</summary>
     public void Deactivate(string reason, Exception? cause = null) =>
         _context.Deactivate(new(DeactivationReasonCode.ApplicationError, cause, reason));
+
+    /// <summary>
+    /// Cancels a lock's token, releases the lock, and waits until it is free. A stopping silo waits only for the release
+    /// timeout, because the cluster may be stopping too.
+    /// </summary>
+    public async Task ReleaseAsync(IRevocableLock held, Func<ValueTask> release)
+    {
+        try
+        {
+            await RevocableLock.RevokeAndReleaseAsync(held, release).ConfigureAwait(false);
+        }
+        finally
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(_abandoned.Token, _siloStopping);
+            await held.ConfirmReleaseAsync(limit.Token).ConfigureAwait(false);
+        }
+    }
 
     private async Task RunAsync(ActivationWork work, string description, Func<CancellationToken, Task> run)
     {
@@ -80,11 +103,12 @@ internal sealed partial class ActivationScope
     private async Task CloseWhenDeactivatedAsync()
     {
         await _context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await CloseAsync().ConfigureAwait(false);
+        await CloseAsync(new(canceled: true)).ConfigureAwait(false);
     }
 
-    private Task CloseAsync()
+    private async Task CloseAsync(CancellationToken cancellationToken)
     {
+        using var abandoning = cancellationToken.Register(_abandoned.Cancel);
         ActivationWork[] running;
         lock (_lock)
         {
@@ -93,7 +117,7 @@ internal sealed partial class ActivationScope
         }
 
         Array.ForEach(running, work => work.Dispose());
-        return Task.WhenAll(running.Select(work => work.Completion));
+        await Task.WhenAll(running.Select(work => work.Completion)).ConfigureAwait(false);
     }
 
     [LoggerMessage(1, LogLevel.Error, "The {Work} of grain {Grain} failed, so the grain is deactivated.")]

@@ -4,7 +4,8 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Provides locks, elections and watches that belong to a grain's activation. Inject it into the grain's constructor. They are
-/// released after <c>OnDeactivateAsync</c>, before the next activation starts.
+/// released after <c>OnDeactivateAsync</c>, before the next activation starts, unless the cluster is unreachable.
+/// <see cref="IDoozerLock.Lost"/> is canceled before that release.
 /// </summary>
 /// <remarks>
 /// Callbacks run like those of <c>RegisterGrainTimer</c>: as turns of the grain, after <c>OnActivateAsync</c>, without a
@@ -59,15 +60,18 @@ public sealed class GrainDoozer
         ArgumentNullException.ThrowIfNull(target);
 
         // The monitor starts first, so that a deactivation cancels the wait and releases a lock that is granted meanwhile.
-        var granted = new TaskCompletionSource<IDoozerLock?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        IDoozerLock? held = null;
-        var release = new Lazy<Task>(() => held!.DisposeAsync().AsTask());
-        var monitor = _scope.Start($"lock '{target.Name}'", stopping => MonitorAsync(granted.Task, release, onLost, stopping));
+        var granted = new TaskCompletionSource<ActivationLock?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ActivationLock? held = null;
+        var monitor = _scope.Start($"lock '{target.Name}'", stopping => MonitorAsync(granted.Task, onLost, stopping));
         try
         {
             using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, monitor.Stopping);
-            held = await Client.TryAcquireLockAsync(target, timeout, wait.Token).ConfigureAwait(false);
-            return held is null ? null : new ActivationLock(held, monitor, release);
+            if (await Client.TryAcquireLockAsync(target, timeout, wait.Token).ConfigureAwait(false) is { } acquired)
+            {
+                held = new(RevocableLock.From(acquired), monitor);
+            }
+
+            return held;
         }
         finally
         {
@@ -78,7 +82,9 @@ public sealed class GrainDoozer
     /// <summary>Campaigns in the background, and again after each lost term, until the grain deactivates.</summary>
     /// <param name="election">The election's name, which can be any text.</param>
     /// <param name="value">The value to publish, such as the grain's key.</param>
-    /// <param name="onElected">Runs when a term begins. The grain remains the leader after it returns.</param>
+    /// <param name="onElected">
+    /// Runs when a term begins, with a token that is canceled when it ends. The grain remains the leader after it returns.
+    /// </param>
     /// <param name="onLost">Runs when a term is lost, before the next campaign.</param>
     /// <returns>A registration. Dispose it to resign and stop campaigning.</returns>
     public IDisposable Campaign(
@@ -93,10 +99,7 @@ public sealed class GrainDoozer
             while (true)
             {
                 var leadership = await WinAsync(election, value, stopping).ConfigureAwait(false);
-                await using var resigning = leadership.ConfigureAwait(false);
-                await _turns.RunAsync(token => onElected(leadership, token), stopping).ConfigureAwait(false);
-                await WaitForLossAsync(leadership.Lock, stopping).ConfigureAwait(false);
-                await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
+                await LeadAsync(leadership, onElected, onLost, stopping).ConfigureAwait(false);
             }
         });
     }
@@ -160,15 +163,40 @@ public sealed class GrainDoozer
         });
     }
 
-    private static async Task WaitForLossAsync(IDoozerLock held, CancellationToken stopping)
+    private static async Task WaitForLossAsync(CancellationToken lost, CancellationToken stopping)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(lost, stopping);
         await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
     }
 
-    private async Task MonitorAsync(
-        Task<IDoozerLock?> granted, Lazy<Task> release, Func<Task>? onLost, CancellationToken stopping)
+    private async Task LeadAsync(
+        Leadership leadership, Func<Leadership, CancellationToken, Task> onElected, Func<Task> onLost,
+        CancellationToken stopping)
+    {
+        var held = leadership.MakeRevocable();
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        try
+        {
+            try
+            {
+                await _turns.RunAsync(_ => onElected(leadership, term.Token), stopping).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (held.Lost.IsCancellationRequested)
+            {
+                // The callback has stopped with its term, which is not a failure of the grain.
+            }
+
+            await WaitForLossAsync(term.Token, stopping).ConfigureAwait(false);
+            await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
+        }
+        finally
+        {
+            await _scope.ReleaseAsync(held, leadership.DisposeAsync).ConfigureAwait(false);
+        }
+    }
+
+    private async Task MonitorAsync(Task<ActivationLock?> granted, Func<Task>? onLost, CancellationToken stopping)
     {
         if (await granted.ConfigureAwait(false) is not { } held)
         {
@@ -177,7 +205,7 @@ public sealed class GrainDoozer
 
         try
         {
-            await WaitForLossAsync(held, stopping).ConfigureAwait(false);
+            await WaitForLossAsync(held.Lost, stopping).ConfigureAwait(false);
             if (onLost is null)
             {
                 _scope.Deactivate($"The lock '{held.Name}' was lost.");
@@ -185,12 +213,12 @@ public sealed class GrainDoozer
             }
 
             // The callback may wait for the same lock, so the old queue entry must not outlast it.
-            _ = release.Value;
+            _ = held.ReleaseAsync();
             await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
         }
         finally
         {
-            await release.Value.ConfigureAwait(false);
+            await _scope.ReleaseAsync(held, () => new(held.ReleaseAsync())).ConfigureAwait(false);
         }
     }
 

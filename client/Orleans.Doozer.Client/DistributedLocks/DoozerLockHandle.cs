@@ -11,7 +11,7 @@ public sealed class DoozerLockHandle : IDistributedSynchronizationHandle
     internal DoozerLockHandle(IDoozerLock held) => _held = held;
 
     /// <summary>Releases the lock of an abandoned handle, as DistributedLock specifies.</summary>
-    ~DoozerLockHandle() => _ = _held.DisposeAsync().AsTask();
+    ~DoozerLockHandle() => _ = RevocableLock.RevokeAndReleaseAsync(RevocableLock.From(_held), _held.DisposeAsync);
 
     /// <summary>Gets the underlying lock, which provides the fencing token and writes conditional on holding the lock.</summary>
     public IDoozerLock Lock => _held;

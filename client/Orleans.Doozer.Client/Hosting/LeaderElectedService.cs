@@ -78,9 +78,7 @@ internal sealed partial class LeaderElectedService<
             {
                 if (await TryCampaignAsync(shutdown.Token).ConfigureAwait(false) is { } leadership)
                 {
-                    await using var resigning = leadership.ConfigureAwait(false);
-                    shutdown.Token.ThrowIfCancellationRequested();
-                    await RunAsync(leadership, stoppingToken).ConfigureAwait(false);
+                    await LeadAsync(leadership, shutdown.Token, stoppingToken).ConfigureAwait(false);
                 }
             }
             catch (OperationCanceledException) when (shutdown.IsCancellationRequested)
@@ -121,10 +119,28 @@ internal sealed partial class LeaderElectedService<
         }
     }
 
-    private async Task RunAsync(Leadership leadership, CancellationToken stopping)
+    private async Task LeadAsync(Leadership leadership, CancellationToken shutdown, CancellationToken stopping)
     {
-        LogLeads(election);
-        using var term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stopping);
+        var held = leadership.MakeRevocable();
+        using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        try
+        {
+            shutdown.ThrowIfCancellationRequested();
+            LogLeads(election);
+            await RunAsync(leadership, term.Token).ConfigureAwait(false);
+            if (!stopping.IsCancellationRequested)
+            {
+                LogLost(election);
+            }
+        }
+        finally
+        {
+            await RevocableLock.RevokeAndReleaseAsync(held, leadership.DisposeAsync).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RunAsync(Leadership leadership, CancellationToken term)
+    {
         var scope = services.CreateAsyncScope();
         await using var closing = scope.ConfigureAwait(false);
         scope.ServiceProvider.GetRequiredService<CurrentLeadership>().Value = leadership;
@@ -134,10 +150,10 @@ internal sealed partial class LeaderElectedService<
         {
             // A BackgroundService links its stopping token to this one, so it is canceled as soon as leadership is lost,
             // without waiting for StopAsync.
-            await (lifecycle?.StartingAsync(term.Token) ?? Task.CompletedTask).ConfigureAwait(false);
-            await service.StartAsync(term.Token).ConfigureAwait(false);
-            await (lifecycle?.StartedAsync(term.Token) ?? Task.CompletedTask).ConfigureAwait(false);
-            var termEnded = Task.Delay(Timeout.Infinite, term.Token);
+            await (lifecycle?.StartingAsync(term) ?? Task.CompletedTask).ConfigureAwait(false);
+            await service.StartAsync(term).ConfigureAwait(false);
+            await (lifecycle?.StartedAsync(term) ?? Task.CompletedTask).ConfigureAwait(false);
+            var termEnded = Task.Delay(Timeout.Infinite, term);
             var running = (service as BackgroundService)?.ExecuteTask ?? termEnded;
             if (await Task.WhenAny(running, termEnded).ConfigureAwait(false) == running && !term.IsCancellationRequested)
             {
@@ -158,11 +174,6 @@ internal sealed partial class LeaderElectedService<
             {
                 await DisposeAsync(service).ConfigureAwait(false);
             }
-        }
-
-        if (!stopping.IsCancellationRequested)
-        {
-            LogLost(election);
         }
     }
 

@@ -79,7 +79,8 @@ internal sealed partial class JobRun(
     /// <summary>Waits for the job even beyond its time limit, because runs must not overlap.</summary>
     private async Task<(Exception? Exception, bool IsOverdue)> SuperviseAsync(CancellationToken stopping)
     {
-        using var limit = new CancellationTokenSource(job.TimeLimit ?? Timeout.InfiniteTimeSpan, DedicatedTimers.For(time));
+        using var limit = new CancellationTokenSource(
+            job.TimeLimit ?? Timeout.InfiniteTimeSpan, DedicatedTimers.Callbacks.Replace(time));
 
         // Disposing unlinks the token, so that deleting the claim does not cancel work that the job left running.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, claim.Canceled, stopping, limit.Token);

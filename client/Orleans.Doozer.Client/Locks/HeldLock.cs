@@ -1,21 +1,22 @@
 namespace Orleans.Doozer;
 
 /// <summary>The handle of a held lock, whose file is at the head of the lock's queue and is bound to a lease.</summary>
-internal sealed class HeldLock : IDoozerLock
+internal sealed class HeldLock : IRevocableLock
 {
     private readonly LockOwnership _ownership;
     private readonly string _path;
-    private readonly Func<Task> _release;
+    private readonly QueueEntries _entries;
     private int _isReleased;
+    private volatile bool _isRevoked;
 
-    public HeldLock(QueueEntry entry, LockOwnership ownership, Revision token, Func<Task> release, Action<string> onLost)
+    public HeldLock(QueueEntry entry, LockOwnership ownership, Revision token, QueueEntries entries, Action<string> onLost)
     {
-        (Entry, _ownership, _path, Token, _release) = (entry, ownership, entry.PathAt(token), token, release);
+        (Entry, _ownership, _path, Token, _entries) = (entry, ownership, entry.PathAt(token), token, entries);
         ownership.Lost.UnsafeRegister(
             _ =>
             {
-                // Releasing the lock cancels the token too.
-                if (Volatile.Read(ref _isReleased) == 0)
+                // A release is not a loss, even if it cancels the token.
+                if (Volatile.Read(ref _isReleased) == 0 && !_isRevoked)
                 {
                     onLost(Name);
                 }
@@ -37,6 +38,15 @@ internal sealed class HeldLock : IDoozerLock
     public TransactionBuilder Transaction() =>
         new TransactionCondition(new(_ownership.CommitAsync), _path).IsBoundTo(Lease);
 
+    public Task RevokeAsync()
+    {
+        _isRevoked = true;
+        return Volatile.Read(ref _isReleased) == 0 ? _ownership.RevokeAsync() : Task.CompletedTask;
+    }
+
+    public Task ConfirmReleaseAsync(CancellationToken cancellationToken) =>
+        _entries.ConfirmReleaseAsync(Entry, Token, cancellationToken);
+
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isReleased, 1) == 0)
@@ -49,7 +59,7 @@ internal sealed class HeldLock : IDoozerLock
             finally
             {
                 // The lock is released even if a callback registered on Lost has thrown.
-                await _release().ConfigureAwait(false);
+                await _entries.ReleaseAsync(Entry).ConfigureAwait(false);
             }
         }
     }

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Grains;
+
 namespace Orleans.Doozer;
 
 /// <summary>Extends <see cref="IDoozer"/> with the members that a lock queue needs.</summary>
@@ -22,7 +24,7 @@ internal interface ILockStore : IDoozer
     /// Lists the names that precede a name in a directory, nearest first, and returns the revision that was read, which is
     /// <paramref name="from"/> or later. With <paramref name="mayWait"/>, the node waits briefly for a list below the limit.
     /// </summary>
-    Task<(IReadOnlyList<string> Names, Revision Revision)> ListBeforeAsync(
+    Task<ListReply> ListBeforeAsync(
         string path, string name, int limit, Revision from, bool mayWait, CancellationToken cancellationToken);
 
     /// <summary>Creates the exception for a store that did not report in time whether a lock is free.</summary>

@@ -22,7 +22,8 @@ internal sealed class Lease : IDoozerLease
     /// <summary>
     /// Starts renewing a granted lease. <paramref name="granted"/> is the revision of its file, and <paramref name="sent"/> is
     /// the timestamp at which it was requested. A lease that protects no exclusive work can do without
-    /// <paramref name="expiresLocally"/>; it is then lost only when the store reports so.
+    /// <paramref name="expiresLocally"/>; it is then lost only when the store reports so. Such a lease proves that the process
+    /// serves, so it is not renewed while the thread pool is starved.
     /// </summary>
     public Lease(
         IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time, bool expiresLocally = true)
@@ -32,7 +33,7 @@ internal sealed class Lease : IDoozerLease
         _heartbeat = new Heartbeat.Renewal(id, Validity, RenewalInterval);
 
         // The keeper's timestamps mean nothing to another clock.
-        Keeper = time == TimeProvider.System ? (doozer as ILockStore)?.Keeper : null;
+        Keeper = expiresLocally && time == TimeProvider.System ? (doozer as ILockStore)?.Keeper : null;
         Keeper?.Add(_heartbeat);
         _renewing = EmptyContext.Run(() => RenewAsync(sent));
     }
@@ -48,6 +49,9 @@ internal sealed class Lease : IDoozerLease
 
     /// <summary>Gets the renewal interval, which allows three attempts before the lease is lost.</summary>
     public TimeSpan RenewalInterval => _ttl / 4;
+
+    /// <summary>Gets the part of the TTL that is left since the latest confirmed renewal.</summary>
+    public TimeSpan Remaining => _ttl - Validity.Age;
 
     /// <summary>Requests a lease. If the wait is canceled, a lease that is granted later is revoked immediately.</summary>
     public static async Task<Lease> AcquireAsync(
@@ -185,6 +189,8 @@ internal sealed class Lease : IDoozerLease
             }
         }
 
+        // The tokens of some locks may still wait for a thread, and the revocation must not overtake them.
+        _ = Validity.LoseAsync();
         _ = DeleteAsync(_doozer, Id, _granted, _time);
         return true;
     }

@@ -60,7 +60,10 @@ internal sealed class LockOwnership : IAsyncDisposable
         return result;
     }
 
-    /// <summary>Stops monitoring before the lock is released.</summary>
+    /// <summary>Cancels <see cref="Lost"/>, and waits for its callbacks.</summary>
+    public Task RevokeAsync() => _validity.LoseAsync();
+
+    /// <summary>Stops monitoring before the lock is released, without canceling <see cref="Lost"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         _lease.Keeper?.Remove(_heartbeat);

@@ -2,7 +2,7 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Acquires locks. Each contender appends a file, bound to its client's lease, to the lock's directory, and the first file holds
-/// the lock. Each waiter watches only its predecessor, so a release wakes one waiter.
+/// the lock. Each waiter waits only for its predecessor, so a release wakes one waiter.
 /// </summary>
 internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time)
 {
@@ -67,17 +67,14 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             try
             {
                 var position = await joining.WaitAsync(joinCancellation.Token).ConfigureAwait(false);
-                if (position.Revision != Revision.Missing
-                    && (position.IsFree || await WaitForTurnAsync(target, position, mayWait, waitCancellation.Token).ConfigureAwait(false)))
+                var turn = await WaitForTurnAsync(entry, position, mayWait, waitCancellation.Token).ConfigureAwait(false);
+                if (turn != QueueTurn.Blocked)
                 {
-                    var path = DoozerWrite.AppendedPath(target.Directory, position.Revision);
-                    var ownership = await HoldAsync(path, position, lease, position.IsFree ? joinCancellation.Token : waitCancellation.Token)
-                        .ConfigureAwait(false);
+                    var cancellation = position.IsFree ? joinCancellation : waitCancellation;
+                    var ownership = await HoldAsync(entry, position, turn, cancellation.Token).ConfigureAwait(false);
                     entry.WasHolder = true;
                     entry.IsContended = !position.IsFree;
-                    return new HeldLock(
-                        entry, ownership, position.Revision,
-                        () => doozer.ReleaseTimeout.WaitAsync(_entries.RemoveAsync(entry)), Lost);
+                    return new HeldLock(entry, ownership, position.Revision, _entries, Lost);
                 }
 
                 await _entries.RemoveAsync(entry).ConfigureAwait(false);
@@ -175,40 +172,22 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         return new(joined.Revision, sent, isFree, blocking);
     }
 
-    /// <summary>Waits until no earlier entry blocks this one. Files are appended, so no new entry can get ahead of it.</summary>
-    private async Task<bool> WaitForTurnAsync(
-        LockTarget target, QueuePosition position, bool mayWait, CancellationToken cancellationToken)
+    private async Task<QueueTurn> WaitForTurnAsync(
+        QueueEntry entry, QueuePosition position, bool mayWait, CancellationToken cancellationToken)
     {
-        using var warning = !mayWait ? null
-            : time.CreateTimer(_ => WarnIfSelfHeld(target), null, DeadlockWarningDelay, Timeout.InfiniteTimeSpan);
-        var name = DoozerWrite.AppendedPath(target.Directory, position.Revision)[(target.Directory.Length + 1)..];
-        var from = position.Revision;
-        foreach (var directory in position.BlockingDirectories)
+        if (position.Revision == Revision.Missing)
         {
-            var isFree = false;
-            while (!isFree)
-            {
-                var (before, read) = await doozer
-                    .ListBeforeAsync(directory, name, target.MaxHolders, from, mayWait, cancellationToken).ConfigureAwait(false);
-                isFree = before.Count < target.MaxHolders;
-                if (!isFree && !mayWait)
-                {
-                    return false;
-                }
-
-                if (!isFree)
-                {
-                    // A lock waits only for its predecessor, and if that was the holder, no other entry is ahead. A semaphore
-                    // waits for any entry.
-                    var isQueue = target.MaxHolders == 1;
-                    var glob = DoozerPath.Combine(directory, isQueue ? before[0] : "*");
-                    (from, var wasHolder) = await WaitForRemovalAsync(glob, read.Next, cancellationToken).ConfigureAwait(false);
-                    isFree = isQueue && wasHolder && directory == target.Path;
-                }
-            }
+            return QueueTurn.Blocked;
         }
 
-        return true;
+        if (position.IsFree)
+        {
+            return QueueTurn.Granted;
+        }
+
+        using var warning = !mayWait ? null
+            : time.CreateTimer(_ => WarnIfSelfHeld(entry.Target), null, DeadlockWarningDelay, Timeout.InfiniteTimeSpan);
+        return await new QueueWait(doozer, entry, position, time).RunAsync(mayWait, cancellationToken).ConfigureAwait(false);
     }
 
     private void WarnIfSelfHeld(LockTarget target)
@@ -221,13 +200,14 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
     }
 
     /// <summary>
-    /// Takes ownership of the lock. After a long wait, it first verifies that the entry has not been deleted manually.
+    /// Takes ownership of the lock. It first reads the entry if the wait did not verify it, or was long.
     /// </summary>
     private async Task<LockOwnership> HoldAsync(
-        string path, QueuePosition position, Lease lease, CancellationToken cancellationToken)
+        QueueEntry entry, QueuePosition position, QueueTurn turn, CancellationToken cancellationToken)
     {
+        var path = entry.PathAt(position.Revision);
         var seen = position.Sent;
-        if (time.GetElapsedTime(seen) > LockOwnership.PollIntervalOf(lease))
+        if (turn == QueueTurn.Unverified || time.GetElapsedTime(seen) > LockOwnership.PollIntervalOf(entry.Lease))
         {
             seen = time.GetTimestamp();
             var file = await doozer.GetAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -238,23 +218,7 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
             }
         }
 
-        return new LockOwnership(doozer, path, position.Revision, lease, seen, time);
-    }
-
-    private async Task<(Revision Revision, bool WasHolder)> WaitForRemovalAsync(
-        string path, Revision from, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var change = await doozer.WaitAsync(path, from, cancellationToken).ConfigureAwait(false);
-            var wasHolder = change.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
-            if (wasHolder || change.Kind == DoozerEventKind.Delete)
-            {
-                return (change.Revision, wasHolder);
-            }
-
-            from = change.Revision.Next;
-        }
+        return new LockOwnership(doozer, path, position.Revision, entry.Lease, seen, time);
     }
 
     private async Task LeaveAsync(QueueEntry entry, Task joining)
@@ -264,11 +228,4 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         // The caller no longer waits for it, and its failure must not surface as an unobserved exception.
         await joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
-
-    /// <summary>An entry's position in the queue when it was appended.</summary>
-    /// <param name="Revision">The file's revision; missing if the append required a free lock and the lock was held.</param>
-    /// <param name="Sent">The timestamp of the request. The entry cannot have been deleted before then.</param>
-    /// <param name="IsFree">Whether no other entry blocks this one.</param>
-    /// <param name="BlockingDirectories">The directories that may contain blocking entries.</param>
-    private sealed record QueuePosition(Revision Revision, long Sent, bool IsFree, string[] BlockingDirectories);
 }

@@ -46,6 +46,24 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         return RemoveAsync(entry);
     }
 
+    /// <summary>Removes a holder's entry, and waits no longer than the client's release timeout.</summary>
+    public Task ReleaseAsync(QueueEntry entry) => doozer.ReleaseTimeout.WaitAsync(RemoveAsync(entry));
+
+    /// <summary>Continues a release until the entry is deleted, its lease has expired, or the token is canceled.</summary>
+    public async Task ConfirmReleaseAsync(QueueEntry entry, Revision revision, CancellationToken cancellationToken)
+    {
+        // The lease's token cannot end this wait, because a slow release revokes the lease, which is just as slow.
+        while (!entry.IsDeleted && !cancellationToken.IsCancellationRequested && entry.Lease.Remaining is { Ticks: > 0 } left)
+        {
+            using var timeout = new CancellationTokenSource(left, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+            if (!await TryDeleteAsync(entry, revision, either.Token).ConfigureAwait(false))
+            {
+                await Task.Delay(RetryDelay, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
     /// <summary>Removes an entry. If that does not succeed promptly, it continues in the background.</summary>
     public async Task RemoveAsync(QueueEntry entry)
     {
@@ -55,7 +73,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         var isGone = appended == Revision.Missing;
         if (appended is { IsFile: true } revision && !lease.Lost.IsCancellationRequested)
         {
-            using var timeout = new CancellationTokenSource(doozer.ReleaseTimeout.Limit, time);
+            using var timeout = new CancellationTokenSource(ReleaseTimeout.Duration, time);
             isGone = await DeleteAsync(entry, revision, timeout.Token).ConfigureAwait(false);
             if (!isGone && timeout.IsCancellationRequested)
             {
@@ -160,6 +178,7 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
 
+            entry.IsDeleted = true;
             return true;
         }
         catch (DoozerException exception) when (exception is not (DoozerUnavailableException or DoozerOutcomeUnknownException))

@@ -19,6 +19,9 @@ internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
 
     public bool WasHolder { get; set; }
 
+    /// <summary>Gets or sets whether the store has confirmed that the file no longer exists.</summary>
+    public bool IsDeleted { get; set; }
+
     /// <summary>
     /// Gets or sets whether waiters are likely, because this entry had to wait or was held for long. Only then is its release
     /// marked. An unmarked release is as safe, and costs a waiter that watches the entry one more read.

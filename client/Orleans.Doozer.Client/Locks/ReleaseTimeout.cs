@@ -7,13 +7,10 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class ReleaseTimeout(TimeProvider time)
 {
-    /// <summary>The default of <see cref="Limit"/>.</summary>
+    /// <summary>The maximum wait for a release.</summary>
     public static readonly TimeSpan Duration = TimeSpan.FromSeconds(2);
 
     private long _failedAt; // 0 until a wait times out.
-
-    /// <summary>Gets the maximum wait for a release.</summary>
-    public TimeSpan Limit { get; init; } = Duration;
 
     /// <summary>Gets whether a wait timed out within the last <see cref="Duration"/>.</summary>
     public bool HasTimedOut
@@ -32,7 +29,7 @@ internal sealed class ReleaseTimeout(TimeProvider time)
     public async Task WaitAsync(Task release)
     {
         var hasFailed = HasTimedOut;
-        await release.WaitAsync(hasFailed ? TimeSpan.Zero : Limit, time)
+        await release.WaitAsync(hasFailed ? TimeSpan.Zero : Duration, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (release.IsCompleted)
         {

@@ -9,11 +9,12 @@ namespace Orleans.Doozer;
 [SuppressMessage("Design", "CA1001", Justification = "Applications use the token after a release. Stop clears the only timer.")]
 internal sealed class Validity
 {
+    private static readonly TimeSpan MaxThreadWait = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _lost = new();
-    private readonly CancellationTokenSource _expired = new();
+    private readonly HashSet<Validity> _children = [];
     private readonly CancellationTokenRegistration _lostWithParent;
-    private readonly CancellationTokenRegistration _expiredWithParent;
+    private readonly Validity? _parent;
     private readonly TimeProvider _time;
     private readonly TimeSpan? _duration;
     private readonly ITimer _timer;
@@ -28,12 +29,18 @@ internal sealed class Validity
     {
         _duration = duration;
         _time = time;
-        _timer = DedicatedTimers.For(time).CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _parent = parent;
+        _timer = DedicatedTimers.Deadlines.Replace(time)
+            .CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Confirm(sent);
         if (parent is not null)
         {
+            lock (parent._lock)
+            {
+                parent._children.Add(this);
+            }
+
             _lostWithParent = parent.Lost.UnsafeRegister(_ => _lost.Cancel(), null);
-            _expiredWithParent = parent._expired.Token.UnsafeRegister(_ => Expire(), null);
         }
     }
 
@@ -74,11 +81,11 @@ internal sealed class Validity
         _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Cancels <see cref="Lost"/>, and waits for its callbacks.</summary>
+    /// <summary>Cancels <see cref="Lost"/> and the tokens of all children immediately, and waits for their callbacks.</summary>
     public Task LoseAsync()
     {
         _timer.Dispose();
-        return _lost.CancelAsync();
+        return Task.WhenAll([_lost.CancelAsync(), .. ListChildren().Select(child => child.LoseAsync())]);
     }
 
     /// <summary>Stops tracking, without canceling <see cref="Lost"/>.</summary>
@@ -86,13 +93,37 @@ internal sealed class Validity
     {
         _timer.Dispose();
         _lostWithParent.Unregister();
-        _expiredWithParent.Unregister();
+        if (_parent is not null)
+        {
+            lock (_parent._lock)
+            {
+                _parent._children.Remove(this);
+            }
+        }
+    }
+
+    private Validity[] ListChildren()
+    {
+        lock (_lock)
+        {
+            return [.. _children];
+        }
     }
 
     private void OnTimer()
     {
         // Each lock expires through its own timer, so that a callback that blocks does not delay the other locks.
-        _expired.Cancel();
-        _lost.Cancel();
+        Array.ForEach(ListChildren(), child => child.Expire());
+        if (_time != TimeProvider.System)
+        {
+            _lost.Cancel();
+            return;
+        }
+
+        // If callbacks occupy all threads, the token is still canceled within half of the lease's unused time. Its own
+        // callbacks then run on the thread pool.
+        var wait = TimeSpan.FromTicks(Math.Min((_duration ?? TimeSpan.MaxValue).Ticks / 8, MaxThreadWait.Ticks));
+        DedicatedTimers.Deadlines.RunAfter(wait, () => _ = _lost.CancelAsync());
+        DedicatedTimers.Callbacks.RunAfter(TimeSpan.Zero, _lost.Cancel);
     }
 }

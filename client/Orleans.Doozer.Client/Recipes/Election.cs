@@ -89,8 +89,8 @@ public static class ElectionExtensions
 public sealed class Leadership : IAsyncDisposable
 {
     private readonly IDoozer _doozer;
-    private readonly IDoozerLock _held;
     private readonly string _path;
+    private IDoozerLock _held;
     private Revision _published;
 
     internal Leadership(IDoozer doozer, IDoozerLock held, string path) => (_doozer, _held, _path) = (doozer, held, path);
@@ -117,6 +117,14 @@ public sealed class Leadership : IAsyncDisposable
 
     /// <summary>Resigns.</summary>
     public ValueTask DisposeAsync() => new(ILockStore.ReleaseTimeoutOf(_doozer, TimeProvider.System).WaitAsync(ResignAsync()));
+
+    /// <summary>Prepares a term that the library ends for the application, before the application receives it.</summary>
+    internal IRevocableLock MakeRevocable()
+    {
+        var revocable = RevocableLock.From(_held);
+        _held = revocable;
+        return revocable;
+    }
 
     private async Task ResignAsync()
     {

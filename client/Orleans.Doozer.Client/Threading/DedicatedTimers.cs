@@ -1,12 +1,13 @@
 namespace Orleans.Doozer;
 
-/// <summary>The system clock, with one-shot timers that do not use the thread pool. Their callbacks may block.</summary>
+/// <summary>The system clock, with one-shot timers that do not use the thread pool.</summary>
 /// <remarks>
 /// A thread that takes a due timer first ensures that another thread waits for the next one. There are thus at most two more
-/// threads than running callbacks.
+/// threads than running callbacks. At <paramref name="maxThreads"/>, due timers wait for a callback to return.
 /// </remarks>
-internal sealed class DedicatedTimers : TimeProvider
+internal sealed class DedicatedTimers(int maxThreads) : TimeProvider
 {
+    public const int MaxCallbackThreads = 32;
     private const int MaxWaitingThreads = 2;
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
     private readonly object _gate = new();
@@ -14,13 +15,23 @@ internal sealed class DedicatedTimers : TimeProvider
     private TimeSpan _wakeAt;
     private long _sequence;
     private int _waitingThreads;
+    private int _threads;
 
-    public static DedicatedTimers Instance { get; } = new();
+    /// <summary>Gets the timers for renewals and their timeouts. Each client has at most one of each, which bounds them.</summary>
+    public static DedicatedTimers Instance { get; } = new(int.MaxValue);
+
+    /// <summary>Gets the timers whose callbacks never block, and run no code of the application.</summary>
+    public static DedicatedTimers Deadlines { get; } = new(1);
+
+    /// <summary>Gets the timers that run the application's cancellation callbacks, which may block.</summary>
+    public static DedicatedTimers Callbacks { get; } = new(MaxCallbackThreads);
 
     private TimeSpan Now => GetElapsedTime(0);
 
     /// <summary>Replaces the system clock. Any other clock keeps its timers, because only it knows when they are due.</summary>
-    public static TimeProvider For(TimeProvider time) => time == System ? Instance : time;
+    public TimeProvider Replace(TimeProvider time) => time == System ? this : time;
+
+    public void RunAfter(TimeSpan delay, Action action) => CreateTimer(_ => action(), null, delay, Timeout.InfiniteTimeSpan);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -50,10 +61,20 @@ internal sealed class DedicatedTimers : TimeProvider
 
     private void EnsureWaitingThread()
     {
-        if (_waitingThreads == 0)
+        if (_waitingThreads > 0 || _threads == maxThreads)
+        {
+            return;
+        }
+
+        try
         {
             new Thread(Run) { IsBackground = true, Name = "Doozer timer" }.UnsafeStart();
+            _threads++;
             _waitingThreads++;
+        }
+        catch (Exception exception) when (_threads > 0 && exception is OutOfMemoryException or ThreadStartException)
+        {
+            // The process has reached its thread limit. The timer stays queued for a running thread.
         }
     }
 
@@ -66,6 +87,7 @@ internal sealed class DedicatedTimers : TimeProvider
             {
                 if (_waitingThreads == MaxWaitingThreads)
                 {
+                    _threads--;
                     return;
                 }
 
@@ -118,9 +140,10 @@ internal sealed class DedicatedTimers : TimeProvider
             {
                 callback(state);
             }
-            catch (AggregateException exception)
+            catch (Exception exception) when (exception is AggregateException or OutOfMemoryException or ThreadStartException)
             {
-                // An application's cancellation callback has thrown. It is reported through UnobservedTaskException.
+                // An application's cancellation callback has thrown, or no thread could start for it.
+                // The failure is reported through UnobservedTaskException.
                 _ = Task.FromException(exception);
             }
         }

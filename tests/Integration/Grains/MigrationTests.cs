@@ -15,7 +15,6 @@ public sealed class MigrationTests
         var holders = new ConcurrentDictionary<long, HolderGrain>();
         await using var cluster = await TestCluster.StartAsync(3, options => options.ConfigureSilo = silo =>
             silo.Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts)
-                .Configure<DoozerClientOptions>(client => client.LockReleaseTimeout = TestTimes.Hang)
                 .Services.AddSingleton(holders));
         var limit = new ParallelOptions { MaxDegreeOfParallelism = 50 };
 

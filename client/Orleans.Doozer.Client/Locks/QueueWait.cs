@@ -1,0 +1,138 @@
+namespace Orleans.Doozer;
+
+/// <summary>The result of a wait in a lock's queue.</summary>
+internal enum QueueTurn
+{
+    /// <summary>An earlier entry still blocks this one.</summary>
+    Blocked,
+
+    /// <summary>No earlier entry blocks this one, but it may have been deleted with them.</summary>
+    Unverified,
+
+    /// <summary>The entry holds the lock.</summary>
+    Granted,
+}
+
+/// <summary>An entry's position in the queue when it was appended.</summary>
+/// <param name="Revision">The file's revision; missing if the append required a free lock and the lock was held.</param>
+/// <param name="Sent">The timestamp of the request. The entry cannot have been deleted before then.</param>
+/// <param name="IsFree">Whether no other entry blocks this one.</param>
+/// <param name="BlockingDirectories">The directories that may contain blocking entries.</param>
+internal sealed record QueuePosition(Revision Revision, long Sent, bool IsFree, string[] BlockingDirectories);
+
+/// <summary>Waits until no earlier entry blocks one entry. Files are appended, so no new entry can get ahead of it.</summary>
+internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePosition position, TimeProvider time)
+{
+    private readonly LockTarget _target = entry.Target;
+    private readonly string _path = entry.PathAt(position.Revision);
+    private Revision _from = position.Revision;
+    private Revision _entrySeen = position.Revision;
+
+    public async Task<QueueTurn> RunAsync(bool mayWait, CancellationToken cancellationToken)
+    {
+        // Only the last directory's result counts, because the entry can be deleted during any of the waits.
+        var turn = QueueTurn.Unverified;
+        foreach (var directory in position.BlockingDirectories)
+        {
+            turn = await WaitInAsync(directory, mayWait, cancellationToken).ConfigureAwait(false);
+            if (turn == QueueTurn.Blocked)
+            {
+                break;
+            }
+        }
+
+        return turn;
+    }
+
+    private async Task<QueueTurn> WaitInAsync(string directory, bool mayWait, CancellationToken cancellationToken)
+    {
+        var name = _path[(_target.Directory.Length + 1)..];
+        while (true)
+        {
+            var list = await doozer.ListBeforeAsync(directory, name, _target.MaxHolders, _from, mayWait, cancellationToken)
+                .ConfigureAwait(false);
+            _from = list.Status.Revision;
+            if (list.Names.Length < _target.MaxHolders)
+            {
+                return list.BeforeExists ? QueueTurn.Granted : QueueTurn.Unverified;
+            }
+
+            if (!mayWait)
+            {
+                return QueueTurn.Blocked;
+            }
+
+            if (list.BeforeExists)
+            {
+                _entrySeen = _from;
+            }
+
+            var turn = await WaitBehindAsync(directory, list.Names[0], cancellationToken).ConfigureAwait(false);
+            if (turn != QueueTurn.Blocked)
+            {
+                return turn;
+            }
+        }
+    }
+
+    /// <summary>Waits for the removal of a lock's predecessor, or of any entry of a semaphore.</summary>
+    private async Task<QueueTurn> WaitBehindAsync(string directory, string predecessor, CancellationToken cancellationToken)
+    {
+        var glob = DoozerPath.Combine(directory, _target.MaxHolders == 1 ? predecessor : "*");
+        if (_target.MaxHolders > 1 || directory != _target.Path)
+        {
+            await WaitForRemovalAsync(glob, cancellationToken).ConfigureAwait(false);
+            return QueueTurn.Blocked;
+        }
+
+        // A holder's release marker proves that no other entry is ahead, and a watch replaces the read of this entry.
+        using var stop = new CancellationTokenSource();
+        var removal = WaitForRemovalAsync(glob, cancellationToken);
+        var ownChange = WatchOwnEntryAsync(stop.Token);
+        try
+        {
+            if (!await removal.ConfigureAwait(false))
+            {
+                return QueueTurn.Blocked;
+            }
+
+            return ownChange.IsCompleted ? QueueTurn.Unverified : QueueTurn.Granted;
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Completes when the entry may have changed, or when the wait is so long that the entry is read anyway.</summary>
+    private async Task WatchOwnEntryAsync(CancellationToken stop)
+    {
+        var remaining = LockOwnership.PollIntervalOf(entry.Lease) - time.GetElapsedTime(position.Sent);
+        if (_target.IsShared || remaining <= TimeSpan.Zero)
+        {
+            return;
+        }
+
+        using var timeout = new CancellationTokenSource(remaining, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+
+        // A failed watch has the same effect as a change: the entry is read before the grant.
+        Task changed = doozer.WaitAsync(_path, _entrySeen.Next, either.Token);
+        await changed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Waits until a matching entry is removed, and returns whether it had a release marker.</summary>
+    private async Task<bool> WaitForRemovalAsync(string glob, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var change = await doozer.WaitAsync(glob, _from.Next, cancellationToken).ConfigureAwait(false);
+            _from = change.Revision;
+            var wasHolder = change.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
+            if (wasHolder || change.Kind == DoozerEventKind.Delete)
+            {
+                return wasHolder;
+            }
+        }
+    }
+}
