@@ -22,6 +22,8 @@ internal sealed class BugInjector(InjectedBug bug)
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
         InjectedBug.RetryNotDelayed or InjectedBug.RetryNotStored or InjectedBug.CancellationIgnored => ScenarioName.JobRetry,
         InjectedBug.ItemTakenUnconditionally or InjectedBug.AdditionRepeated => ScenarioName.Recipes,
+        InjectedBug.OwnEntryNotVerified or InjectedBug.BarrierIgnoresLostLease or InjectedBug.PausedRunNotRepeated =>
+            ScenarioName.Operator,
         _ => ScenarioName.Mixed,
     };
 
@@ -79,8 +81,17 @@ internal sealed class BugInjector(InjectedBug bug)
             when item.Path.StartsWith(RecipeCheck.Backlog, StringComparison.Ordinal) =>
             request with { Transaction = transaction with { If = [] } },
         (InjectedBug.AdditionRepeated, { Then: [{ Kind: WriteKind.Add }] }) => request with { Id = default },
+
+        // The claim then requires that the state is missing, so it always fails.
+        (InjectedBug.PausedRunNotRepeated, { Then: [_, _, var state] } transaction)
+            when JobState.Parse(state.Value.Span) is { IsPaused: true, Turn.Attempt: > 1 } =>
+            request with { Transaction = transaction with { If = [transaction.If[1] with { Path = state.Path }] } },
         _ => request,
     };
+
+    public ListReply Apply(ListReply reply) => bug == InjectedBug.OwnEntryNotVerified ? reply with { BeforeExists = true } : reply;
+
+    public IDoozerLease Apply(IDoozerLease lease) => bug == InjectedBug.BarrierIgnoresLostLease ? new SilentLease(lease) : lease;
 
     public LeaseRequest Apply(LeaseRequest request) =>
         bug == InjectedBug.ClaimNotRenewed ? request with { Prolong = false } : request;
@@ -127,6 +138,15 @@ internal sealed class BugInjector(InjectedBug bug)
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_time")]
     private static extern ref TimeProvider ClockOf(DoozerClient client);
+
+    private sealed class SilentLease(IDoozerLease lease) : IDoozerLease
+    {
+        public LeaseId Id => lease.Id;
+
+        public CancellationToken Lost => CancellationToken.None;
+
+        public ValueTask DisposeAsync() => lease.DisposeAsync();
+    }
 
     /// <summary>Multiplies the elapsed times that a clock measures. Its timers are unchanged.</summary>
     private sealed class ScaledClock(TimeProvider clock, double factor) : TimeProvider

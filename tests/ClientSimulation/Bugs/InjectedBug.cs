@@ -67,4 +67,13 @@ internal enum InjectedBug
 
     /// <summary>The end of each page of a watch counts as the end of a transaction.</summary>
     PageEndsTransaction,
+
+    /// <summary>A lock's waiter assumes that its own entry still exists.</summary>
+    OwnEntryNotVerified,
+
+    /// <summary>A double barrier does not learn that its lease has ended.</summary>
+    BarrierIgnoresLostLease,
+
+    /// <summary>A paused job does not repeat an interrupted manual run.</summary>
+    PausedRunNotRepeated,
 }

@@ -54,9 +54,14 @@ internal sealed class DecidedLog
             {
                 _world.Note($"  {change.Revision} {change.Kind} {change.Path} {change.Text}");
                 Changes.Add(change);
-                _world.Jobs.Changed(change);
-                _world.Claims.Changed(change);
-                _world.Retries.Changed(change);
+                _world.Turns.Changed(change);
+                if (JobFiles.Find(change.Path) is var (job, _) && !_world.Turns.Covers(job))
+                {
+                    _world.Jobs.Changed(change);
+                    _world.Claims.Changed(change);
+                    _world.Retries.Changed(change);
+                }
+
                 _world.Locks.Changed(change);
             }
         }

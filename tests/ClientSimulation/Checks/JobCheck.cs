@@ -24,6 +24,8 @@ internal sealed class JobCheck(World world)
 
     public void Completed(ScheduledRun run) => _completed.Add((run.Job, new(run.FirstDue, run.Due, run.Count, run.Attempt)));
 
+    public bool HasCompleted(string job, JobTurn turn) => _completed.Contains((job, turn));
+
     public void Changed(DoozerEvent change)
     {
         if (JobFiles.Find(change.Path) is not (var name, IsState: true))
@@ -74,7 +76,7 @@ internal sealed class JobCheck(World world)
     {
         world.Count("job runs");
         var isCanceled = end?.Error is not null && world.Retries.IsCanceled(job.Name);
-        if (!(isCanceled || _completed.Contains((job.Name, turn))) || end?.Turn != turn)
+        if (!(isCanceled || HasCompleted(job.Name, turn)) || end?.Turn != turn)
         {
             Fail(job, $"the run due at {turn.Due:s} was recorded as ended, but its work is not complete");
         }

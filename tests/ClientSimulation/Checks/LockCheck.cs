@@ -24,12 +24,17 @@ internal sealed class LockCheck(World world)
     private static readonly Glob[] Entries = [Glob.Parse("/lock/**"), Glob.Parse("/semaphore/**"), Glob.Parse("/leader/**")];
     private readonly List<Holder> _holders = [];
     private readonly HashSet<string> _broken = [];
+    private readonly HashSet<string> _endedLeases = [];
+    private readonly GrantCheck _grants = new(world);
     private readonly Dictionary<string, TimeSpan> _deletedAt = [];
 
     /// <summary>
     /// An operator deletes an entry. Its holder may then rely on the lock for as long as on an unrenewed lease.
     /// </summary>
     public void Breaks(string entry) => _broken.Add(entry);
+
+    /// <summary>An operator deletes a lease's file, which breaks all of its entries.</summary>
+    public void EndsLease(string path) => _endedLeases.Add(path);
 
     public void Changed(DoozerEvent change)
     {
@@ -48,6 +53,11 @@ internal sealed class LockCheck(World world)
     {
         world.Note($"acquired: {holder}");
         world.Count("locks");
+        if (_deletedAt.TryGetValue(holder.Entry, out var deletedAt))
+        {
+            _grants.GrantedAfterDeletion(holder, deletedAt);
+        }
+
         _holders.Add(holder);
         Audit();
     }
@@ -85,11 +95,13 @@ internal sealed class LockCheck(World world)
 
     private void Fail(string violation) => world.Fail(nameof(LockCheck), violation);
 
-    private bool Counts(Holder holder) => holder.IsLive && !WasRecentlyBroken(holder.Entry);
+    private bool Counts(Holder holder) => holder.IsLive && !WasRecentlyBroken(holder);
 
-    private bool WasRecentlyBroken(string entry)
+    private bool WasRecentlyBroken(Holder holder)
     {
-        if (!_broken.Contains(entry) || world.Log.State.Stat(entry).IsFile)
+        var entry = holder.Entry;
+        var isBroken = _broken.Contains(entry) || _endedLeases.Contains(holder.Lock.Lease.Path);
+        if (!isBroken || world.Log.State.Stat(entry).IsFile)
         {
             return false;
         }

@@ -14,6 +14,7 @@ internal enum ScenarioName
     JobBurst,
     JobRetry,
     Recipes,
+    Operator,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -51,6 +52,7 @@ internal abstract class Scenario
         ScenarioName.JobBurst => new JobBurstScenario(world),
         ScenarioName.JobRetry => new JobRetryScenario(world),
         ScenarioName.Recipes => new RecipeScenario(world),
+        ScenarioName.Operator => new OperatorScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 

@@ -20,7 +20,11 @@ internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> wo
 
     public void Start((string Name, Schedule Schedule)[] jobs)
     {
-        Array.ForEach(jobs, job => world.Jobs.Register(job.Name, job.Schedule));
+        foreach (var (name, schedule) in jobs.Where(job => !world.Turns.Covers(job.Name)))
+        {
+            world.Jobs.Register(name, schedule);
+        }
+
         process.Host(new JobService(
             process.Client,
             Scopes,
@@ -38,7 +42,11 @@ internal sealed class JobUser(World world, AppProcess process, Func<TimeSpan> wo
     {
         world.Note($"{process.Machine.Name} runs job {run.Job} due at {run.Due:s}, attempt {run.Attempt}");
         await process.SleepAsync(work(), stopping);
-        world.Retries.Stopped(run, process, stopping.IsCancellationRequested);
+        if (!world.Turns.Covers(run.Job))
+        {
+            world.Retries.Stopped(run, process, stopping.IsCancellationRequested);
+        }
+
         if (stopping.IsCancellationRequested)
         {
             // Many libraries report a cancellation with an exception type of their own.

@@ -23,6 +23,7 @@ internal sealed class World
         Nodes = [.. ((string[])["A", "B", "C"]).Select(name => new Node(this, NodeId.Parse(name)))];
         (Locks, Watches, Jobs, Claims) = (new(this), new(this), new(this), new(this));
         Retries = new(this);
+        Turns = new(this);
         States = new(this);
         Log = new(this);
     }
@@ -63,6 +64,8 @@ internal sealed class World
     public ClaimCheck Claims { get; }
 
     public RetryCheck Retries { get; }
+
+    public TurnCheck Turns { get; }
 
     /// <summary>The wall clock time at which the faults ended, or null while they continue.</summary>
     public DateTimeOffset? HealedAt { get; private set; }
@@ -167,6 +170,7 @@ internal sealed class World
     {
         (string Source, Func<string?> FindPending)[] conditions =
         [
+            (nameof(TurnCheck), Turns.FindPending),
             (nameof(Scenario), _scenario.FindPending),
             (nameof(LockCheck), Locks.FindPending),
             (nameof(WatchCheck), Watches.FindPending),
