@@ -50,7 +50,11 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         var limit = request.Limit <= 0 ? NamesPerPage : Math.Min(request.Limit, NamesPerPage);
         if (request.Before is { } name)
         {
-            var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
+            var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false)
+            {
+                // The name is not validated, so it is compared instead of being used in a path.
+                BeforeExists = view.ListBefore(request.Path, name + '\0', 1) is [var last] && last == name,
+            };
             return request.WaitMs > 0 && request.Read.Consistency == ReadConsistency.AtLeast
                 ? await WaitForFewerAsync(owner, request with { Limit = limit }, before, cancellationToken).ConfigureAwait(false)
                 : before;
