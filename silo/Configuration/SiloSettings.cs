@@ -97,6 +97,7 @@ internal sealed record SiloSettings(
     public NodeSettings Node => new(Name, Listen)
     {
         Identity = Identity,
+        OrleansIdentity = ClusterIdentity,
         Web = Web,
         ReadWriteSecret = ReadWriteSecret,
         ReadOnlySecret = ReadOnlySecret,

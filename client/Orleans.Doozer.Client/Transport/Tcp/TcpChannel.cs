@@ -140,7 +140,7 @@ internal sealed class TcpChannel(
         // Nodes before store format 6 reject the wait as an unknown field. Without it, the caller uses a watch.
         var call = TcpMessages.ToCall(ReadKind.Names, route.SupportsAdd ? request : request with { WaitMs = 0 });
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, [.. answer.Names], answer.More);
+        return new(status, [.. answer.Names], answer.More) { BeforeExists = answer.BeforeExists };
     }
 
     public async Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken)
