@@ -8,7 +8,7 @@ public sealed class ClientSimulationTests
         "PartitionedHolder LostProbe LostQuorum JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator";
 
     [Fact]
-    public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection {FaultScenarios} --seeds 2");
+    public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection Handover {FaultScenarios} --seeds 2");
 
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]

@@ -28,8 +28,10 @@ public abstract class ApplicationTests(SharedCluster shared)
         using var second = Start(services => services.AddSingleton(runs).AddLeaderElectedService<Job>(_name));
         await second.StartAsync();
 
+        var lost = runs.Lost;
         await first.StopAsync();
 
+        Assert.True(lost.IsCancellationRequested);
         await runs.NextAsync();
         Assert.Equal(1, runs.MaxConcurrent);
         await second.StopAsync();
@@ -243,6 +245,8 @@ public abstract class ApplicationTests(SharedCluster shared)
 
         public int Now => Volatile.Read(ref _now);
 
+        public CancellationToken Lost { get; set; }
+
         public int MaxConcurrent { get; private set; }
 
         public async Task NextAsync() => Assert.True(await _started.WaitAsync(TestTimes.Hang), "the service did not start");
@@ -261,6 +265,7 @@ public abstract class ApplicationTests(SharedCluster shared)
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             Assert.True((await leadership.Lock.Transaction().CommitAsync(stoppingToken)).Succeeded);
+            runs.Lost = leadership.Lost;
             runs.Begin();
             await Task.Delay(Timeout.Infinite, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             runs.End();

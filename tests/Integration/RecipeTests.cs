@@ -42,6 +42,20 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task DoubleBarrier_ItsLeaseEndsDuringTheWait_Fails()
+    {
+        var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var from = await _second.RevisionAsync();
+        var entering = new DoubleBarrier(_first, _name, 2).EnterAsync(lease);
+        await _second.WaitAsync(_name + "/member/*", from.Next);
+
+        await lease.DisposeAsync();
+
+        var error = await Assert.ThrowsAsync<DoozerException>(() => entering.WaitAsync(TestTimes.Hang));
+        Assert.Equal(DoozerErrorCode.LeaseEnded, error.Code);
+    }
+
+    [Fact]
     public async Task Election_ItsLockIsBroken_RemovesOnlyItsOwnValue()
     {
         var path = "/leader/" + DoozerPath.Escape(_name);

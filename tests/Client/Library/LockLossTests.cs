@@ -55,6 +55,65 @@ public sealed class LockLossTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task LockSet_TheLeaseIsLostBetweenItsLocks_AcquiresAllAgain()
+    {
+        await using var other = (HeldLock)await _client.AcquireLockAsync("other");
+        var answer = _store.OnWrite;
+        _store.OnWrite = async number =>
+        {
+            if (_store.Writes.ElementAt(number).Transaction.Then is [{ Path: "/lock/b" }])
+            {
+                _ = other.Entry.Lease.Validity.LoseAsync();
+            }
+
+            return await answer(number);
+        };
+
+        var locks = await _client.TryAcquireLocksAsync(["a", "b"], Timeout.InfiniteTimeSpan).WaitAsync(TestTimes.Hang);
+
+        Assert.True(other.Lost.IsCancellationRequested);
+        Assert.Equal([false, false], locks!.Select(held => held.Lost.IsCancellationRequested));
+    }
+
+    [Fact]
+    public async Task Acquire_TheQueueIsEmptyBecauseItsEntryWasDeleted_QueuesAgain()
+    {
+        string? deleted = null;
+        _isFree = false;
+        _store.OnGet = _ => new GetReply(Status, null);
+        _store.OnList = request =>
+        {
+            // With a higher limit, a node would wake this waiter for every release.
+            Assert.Equal(1, request.Limit);
+            deleted = request.Before;
+            _isFree = true;
+            return new ListReply(Status, [], false);
+        };
+
+        await using var held = await _client.AcquireLockAsync("x").WaitAsync(TestTimes.Hang);
+
+        Assert.NotNull(deleted);
+        Assert.True(held.Token.Value > Convert.ToInt64(deleted, 10));
+    }
+
+    [Fact]
+    public async Task ConfirmRelease_ClusterIsUnreachable_EndsWithTheLease()
+    {
+        var held = (IRevocableLock)await NewClient(_time, Day).AcquireLockAsync("x");
+        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
+        _store.OnLeases = _ => new TaskCompletionSource<LeaseReply>().Task;
+        var releasing = held.DisposeAsync().AsTask();
+        await _time.PassAsync(ReleaseTimeout.Duration, 2);
+        await releasing.WaitAsync(TestTimes.Hang);
+
+        var confirming = held.ConfirmReleaseAsync(default);
+
+        Assert.False(confirming.IsCompleted);
+        _time.Advance(Day);
+        await confirming.WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
     public async Task Lost_AGuardedWriteIsRefused_IsCancelledBeforeTheAnswer()
     {
         var held = await _client.AcquireLockAsync("x");

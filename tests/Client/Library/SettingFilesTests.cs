@@ -36,7 +36,9 @@ public sealed class SettingFilesTests : IDisposable
             state = state.Apply([.. random.GetItems(paths, random.Next(1, 4)).Select(path => new DoozerEvent(
                 (DoozerEventKind)random.Next(1, 3), path, Encoding.UTF8.GetBytes($"{path} {step}"), new(step), null))]);
 
-            Assert.Equal(new SettingFiles("/c", _ => { }).Read(state.Files.Values), incremental.Apply(state));
+            // The order matters, because it decides a section's spelling.
+            var fresh = new SettingFiles("/c", _ => { }).Read(state.Files.Values);
+            Assert.Equal(fresh.ToList(), incremental.Apply(state).ToList());
         }
     }
 

@@ -22,6 +22,43 @@ public sealed class ValidityTests
     }
 
     [Fact]
+    public void Lose_TheCallbackOfALockBlocks_CancelsAllLocksBeforeItReturns()
+    {
+        var time = new FakeTimeProvider();
+        var lease = new Validity(TimeSpan.FromDays(1), time.GetTimestamp(), time);
+        var locks = Enumerable.Range(0, 3).Select(_ => lease.CreateChild(time.GetTimestamp())).ToList();
+        var gate = new TaskCompletionSource();
+        locks[1].Lost.Register(() => SpinWait.SpinUntil(() => gate.Task.IsCompleted, TestTimes.Hang));
+
+        _ = lease.LoseAsync();
+
+        var canceled = locks.Count(each => each.Lost.IsCancellationRequested);
+        gate.SetResult();
+        Assert.Equal(locks.Count, canceled);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Expire_CallbacksOccupyAllThreads_CancelsTheOtherLocksWithoutMoreThreads()
+    {
+        var now = TimeProvider.System.GetTimestamp();
+        var lease = new Validity(TimeSpan.FromDays(1), now, TimeProvider.System);
+        var calls = Enumerable.Range(0, 500).Select(_ => new TaskCompletionSource<bool>()).ToList();
+        var all = Task.WhenAll(calls.Select(call => call.Task));
+        calls.ForEach(call => lease.CreateChild(now).Lost.Register(() =>
+        {
+            var isDedicated = !Thread.CurrentThread.IsThreadPoolThread;
+            call.SetResult(isDedicated);
+            SpinWait.SpinUntil(() => !isDedicated || all.IsCompleted, TestTimes.Hang);
+        }));
+
+        lease.Expire();
+
+        var dedicated = (await all.WaitAsync(TestTimes.Hang)).Count(isDedicated => isDedicated);
+        Assert.InRange(dedicated, 1, DedicatedTimers.MaxCallbackThreads);
+    }
+
+    [Fact]
     public async Task Expire_TheCallbackOfEachLockBlocks_CancelsAllLocksOutsideThePool()
     {
         var now = TimeProvider.System.GetTimestamp();

@@ -15,6 +15,7 @@ internal enum ScenarioName
     JobRetry,
     Recipes,
     Operator,
+    Handover,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -53,6 +54,7 @@ internal abstract class Scenario
         ScenarioName.JobRetry => new JobRetryScenario(world),
         ScenarioName.Recipes => new RecipeScenario(world),
         ScenarioName.Operator => new OperatorScenario(world),
+        ScenarioName.Handover => new HandoverScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 

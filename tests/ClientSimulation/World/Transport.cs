@@ -51,7 +51,11 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
             Call(to => to.Reads.StatAsync(request, default));
 
         public Task<ListReply> List(PathRequest request, CancellationToken cancellationToken) =>
-            Call(to => to.Reads.ListAsync(request, default));
+            Call(async to =>
+            {
+                var reply = await to.Reads.ListAsync(request, default);
+                return bugs.Apply(IsReleased ? reply with { BeforeExists = false } : reply);
+            });
 
         public Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Reads.WalkAsync(request, default));

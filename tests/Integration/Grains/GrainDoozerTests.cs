@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests.Grains;
@@ -34,6 +35,87 @@ public sealed class GrainDoozerTests(GrainDoozerTests.Silo silo) : IClassFixture
         });
 
         await ExpectAsync("returned", "0 True 0");
+    }
+
+    [Fact]
+    public async Task Deactivation_WithLocks_CancelsLostBeforeTheReleaseUnlessTheGrainDisposedIt()
+    {
+        IDoozerLock disposed = null!;
+        var holder = await _cluster.InGrainAsync(async grain =>
+        {
+            disposed = await grain.Doozer.AcquireLockAsync(_path + "/other");
+            var held = await grain.Doozer.AcquireLockAsync(_path);
+            held.Lost.Register(() => _events.Writer.TryWrite($"lost while taken {IsTaken()}"));
+            held.Lost.Register(() => throw new InvalidOperationException("The callback fails."));
+            grain.Deactivating = async () =>
+            {
+                await disposed.DisposeAsync();
+                await RecordAsync($"lost {held.Lost.IsCancellationRequested}");
+            };
+        });
+
+        await holder.DeactivateAsync();
+
+        await ExpectAsync("lost False", "lost while taken True");
+        Assert.False(IsTaken());
+        Assert.False(disposed.Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Deactivation_TheReleaseTimesOut_StillWaitsUntilTheLockIsFree()
+    {
+        var entry = LockFile.PathOf(_path);
+        var deletions = 0;
+        var repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var holder = await _cluster.InGrainAsync(grain => (Task)grain.Doozer.AcquireLockAsync(_path));
+
+        // The first deletion is delayed until the client repeats it.
+        silo.BeforeWrite = async request =>
+        {
+            if (request.Transaction.Then.Any(write => write.Path.StartsWith(entry, StringComparison.Ordinal)))
+            {
+                if (Interlocked.Increment(ref deletions) == 2)
+                {
+                    repeated.SetResult();
+                }
+
+                await repeated.Task;
+            }
+        };
+
+        // After a recent timeout, an ordinary release does not wait at all.
+        ((ILockStore)holder.Doozer.Client).ReleaseTimeout.RecordTimeout();
+        await holder.DeactivateAsync();
+
+        Assert.False(IsTaken());
+    }
+
+    [Fact]
+    public async Task Campaign_CallbackWorksUntilItsTokenIsCanceled_StopsWithEachTerm()
+    {
+        List<(Leadership Leadership, CancellationToken Token)> terms = [];
+        var leader = await _cluster.InGrainAsync(grain => grain.Doozer.Campaign(
+            _path,
+            default,
+            async (leadership, token) =>
+            {
+                terms.Add((leadership, token));
+                await RecordAsync("leads");
+                if (terms.Count == 1)
+                {
+                    await Task.Delay(Timeout.Infinite, token);
+                }
+            },
+            () => RecordAsync("lost")));
+        await ExpectAsync("leads");
+
+        await BreakAsync(terms[0].Leadership.Lock);
+        await ExpectAsync("lost", "leads");
+        Assert.False(terms[1].Token.IsCancellationRequested);
+        await leader.DeactivateAsync();
+
+        Assert.True(terms[1].Token.IsCancellationRequested);
+        Assert.True(terms[1].Leadership.Lost.IsCancellationRequested);
     }
 
     [Fact]
@@ -150,6 +232,8 @@ public sealed class GrainDoozerTests(GrainDoozerTests.Silo silo) : IClassFixture
         Assert.False((await held.Transaction().CommitAsync()).Succeeded);
     }
 
+    private bool IsTaken() => _cluster.Nodes[0].Store.Current.Stat(LockFile.PathOf(_path)).Exists;
+
     private Task RecordAsync(string text) => _events.Writer.WriteAsync(text).AsTask();
 
     private async Task ExpectAsync(params string[] expected) =>
@@ -161,10 +245,21 @@ public sealed class GrainDoozerTests(GrainDoozerTests.Silo silo) : IClassFixture
     {
         public DoozerTestCluster Cluster { get; private set; } = null!;
 
+        public Func<WriteRequest, Task> BeforeWrite { get; set; } = _ => Task.CompletedTask;
+
         public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(1, options =>
         {
             options.ConfigureNode = (_, node) => node.History = History;
-            options.ConfigureSilo = silo => silo.Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts);
+            options.ConfigureSilo = silo => silo.Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts)
+                .AddOutgoingGrainCallFilter(async call =>
+                {
+                    if (call.Request.GetArgumentCount() > 0 && call.Request.GetArgument(0) is WriteRequest request)
+                    {
+                        await BeforeWrite(request);
+                    }
+
+                    await call.Invoke();
+                });
         });
 
         public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();

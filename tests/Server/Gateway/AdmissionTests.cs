@@ -39,6 +39,26 @@ public sealed class AdmissionTests
         Same(Answer(rev: revision + 1), await client.CallAsync(Set("/config/a", "w")));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Secret_NodeHasPasswords_GrantsFullAccessOnlyIfItProtectsOrleans(bool protectsOrleans)
+    {
+        await using var host = await GatewayHost.StartAsync(
+            options =>
+            {
+                options.ReadWriteSecret = "rw";
+                options.ReadOnlySecret = "ro";
+                options.IsOrleansPeer = _ => protectsOrleans;
+            },
+            listen: options => options.UseTls(_cluster));
+        await using var member = await ConnectAsync(host, _cluster);
+        await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop")));
+
+        Assert.Equal(protectsOrleans, !(await member.CallAsync(Set("/a", "v"))).HasErrCode);
+        Assert.StartsWith("permission denied", (await shop.CallAsync(Set("/b", "v"))).ErrDetail, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Token_RevokedWhenTheNodeCatchesUp_ClosesTheConnectionBeforeItSeesMore()
     {

@@ -18,6 +18,20 @@ public sealed class EmbeddedSettingsTests
     }
 
     [Fact]
+    public void IsOrleansPeer_ClientPortHasItsOwnIdentity_RequiresTheSecretOfTheClustering()
+    {
+        var certificate = Secret.Open()!.ForServer().ServerCertificateContext!.TargetCertificate;
+
+        Assert.True(IsPeer(null, Secret.Open()));
+        Assert.True(IsPeer(Secret, Secret.Open()));
+        Assert.False(IsPeer(Secret, ClusterIdentity.FromSecret(ClusterSecret.Create())));
+        Assert.False(IsPeer(Secret, null));
+
+        bool IsPeer(IdentitySettings? port, ClusterIdentity? clustering) => EmbeddedSettings
+            .Read(new() { Listen = "127.0.0.1:8046", Identity = port }, new(), clustering).IsOrleansPeer(certificate);
+    }
+
+    [Fact]
     public void Read_PortIsOpenToOtherMachines_RequiresASecretOrInsecure()
     {
         var options = new DoozerEndpointOptions { Listen = "0.0.0.0:8046" };

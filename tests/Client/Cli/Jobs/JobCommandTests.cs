@@ -10,6 +10,7 @@ namespace Doozer.Cli.Tests.Jobs;
 public sealed class JobCommandTests : IAsyncLifetime
 {
     private const string Never = "0 0 1 1 *";
+    private const string Turn = """{"first":"2026-01-01T00:00:00Z","due":"2026-01-01T00:00:00Z","count":1,"attempt":1}""";
     private static readonly string Program = Programs.Doozer;
     private readonly CancellationTokenSource _stop = new();
     private GatewayHost _host = null!;
@@ -49,6 +50,30 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    public async Task Jobs_ARetryIsWaiting_ResumeWritesNothingAndRunWarns()
+    {
+        long revision = _host.Store.Set("/job/x/state", $$"""
+            {"plan":{"cron":"{{Never}}","zone":"UTC"},"last":{"turn":{{Turn}},"owner":"a","error":"no"},
+            "retry":{"turn":{{Turn}},"at":"2026-06-01T13:00:00Z","number":1} }
+            """);
+
+        Assert.Equal(0, (await RunAsync("jobs", "resume", "x")).ExitCode);
+
+        Assert.Equal(revision, _host.Store.Current.Stat("/job/x/state").Revision.Value);
+        Assert.Contains("replaces the retry", (await RunAsync("jobs", "run", "x")).Error, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task Run_PausedJobHasAnInterruptedScheduledRun_SupersedesIt()
+    {
+        _host.Store.Set("/job/x/state", $$"""{"plan":{"cron":"{{Never}}","zone":"UTC"},"turn":{{Turn}},"isPaused":true}""");
+
+        Assert.Equal(0, (await RunAsync("jobs", "run", "x")).ExitCode);
+
+        Assert.Contains("begins", (await RunAsync("jobs")).Output, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Job_InterruptedWhileItsCommandRuns_LeavesTheRunToOthers()
     {
@@ -68,6 +93,8 @@ public sealed class JobCommandTests : IAsyncLifetime
         await WaitAsync("begins");
         Assert.Equal(0, _host.Store.Current.Stat("/ctl/lease").Length);
         await RunAsync("jobs", "pause", "a report");
+        await WaitAsync("begins");
+        await RunAsync("jobs", "cancel", "a report");
         await WaitAsync("paused");
         Assert.Equal(0, (await RunAsync("jobs", "forget", "a report")).ExitCode);
         Assert.Equal((3, "Error: there is no job a report; 'doozer jobs' lists them\n"), ((await RunAsync("jobs", "resume", "a report")).ExitCode, (await RunAsync("jobs", "resume", "a report")).Error));

@@ -27,6 +27,32 @@ public sealed class JobRetryTests
     }
 
     [Fact]
+    public void Retry_TheNextDueTimeWasSkipped_IsPlanned()
+    {
+        var now = Two.AddHours(1);
+        var skipped = Due with { Plan = Due.Plan with { StartWithin = TimeSpan.FromMinutes(5) } };
+
+        var failed = Fail(Begin(JobRules.RequestRun(skipped, now)!, now), now);
+
+        Assert.Equal(now.AddMinutes(10), JobRules.FindStart(failed, Nightly, now));
+    }
+
+    [Fact]
+    public void Resume_JobIsNotPaused_ChangesNothing() => Assert.All(
+        [Due, Begin(Due, Two), Fail(Begin(Due, Two), Two)], state => Assert.Same(state, JobRules.Resume(state, isRunning: false)));
+
+    [Fact]
+    public void Resume_WithARequestOrARetry_KeepsItUnlessItWasCanceled()
+    {
+        var requested = JobRules.RequestRun(JobRules.Pause(Due), Two)!;
+        var failed = JobRules.Pause(Fail(Begin(Due, Two), Two));
+
+        Assert.Equal(requested.Turn, JobRules.Resume(requested, isRunning: false).Turn);
+        Assert.NotNull(JobRules.FindRetry(JobRules.Resume(failed, isRunning: false)));
+        Assert.Null(JobRules.FindRetry(JobRules.Resume(JobRules.RequestCancellation(failed, "ann")!, isRunning: false)));
+    }
+
+    [Fact]
     public void Retry_JobIsPaused_AppliesOnlyToAManualRun()
     {
         var scheduled = JobRules.Pause(Fail(Begin(Due, Two), Two));

@@ -17,6 +17,27 @@ public sealed class JobSchedulerTests
         Assert.InRange(Assert.IsType<JobStep.Wait>(board.Next(Ten, true)).Until!.Value, Ten.AddHours(16), Ten.AddHours(16) + JobScheduler.MaxJitter);
     }
 
+    [Fact]
+    public void Pause_ManualRunWasInterrupted_RepeatsIt()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, JobRules.Pause(state) with { Turn = new(Ten, Ten, 0, 1) });
+
+        Assert.Equal(new(Ten, Ten, 0, 2), FindRun(board, Ten).State.Turn);
+    }
+
+    [Fact]
+    public void Pause_ScheduledRunWasInterrupted_CompletesItSoThatARequestSucceeds()
+    {
+        var (board, state) = Start(AtTwo);
+        See(board, JobRules.Pause(state) with { Turn = new(Ten, Ten, 1, 1) });
+
+        var saved = Assert.IsType<JobStep.Save>(board.Next(Ten, true)).State;
+
+        Assert.Equal(JobAttempt.Interrupted, Assert.Single(JobHistory.Of(saved)).Outcome);
+        Assert.NotNull(JobRules.RequestRun(saved, Ten));
+    }
+
     /// <summary>A job that looks new may be an existing one whose state has not arrived yet.</summary>
     [Fact]
     public void Start_FilesNotYetReceived_WritesNothing()
@@ -218,6 +239,7 @@ public sealed class JobSchedulerTests
     {
         var (board, state) = Start(AtTwo);
         var due = state.Next!.Value;
+        state = JobRules.Pause(state);
         See(board, JobRules.Resume(state with { Last = new(new(due, due, 1, 1), due, due, "other", null) }, isRunning: false));
 
         var saved = Assert.IsType<JobStep.Save>(board.Next(due.AddSeconds(-1), true)).State;
