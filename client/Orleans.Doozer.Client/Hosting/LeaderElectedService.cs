@@ -123,11 +123,15 @@ internal sealed partial class LeaderElectedService<
     {
         var held = leadership.MakeRevocable();
         using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        AsyncServiceScope? scope = null;
         try
         {
             shutdown.ThrowIfCancellationRequested();
             LogLeads(election);
-            await RunAsync(leadership, term.Token).ConfigureAwait(false);
+            scope = services.CreateAsyncScope();
+            var provider = scope.Value.ServiceProvider;
+            provider.GetRequiredService<CurrentLeadership>().Value = leadership;
+            await RunAsync(ActivatorUtilities.CreateInstance<T>(provider), term.Token).ConfigureAwait(false);
             if (!stopping.IsCancellationRequested)
             {
                 LogLost(election);
@@ -135,16 +139,19 @@ internal sealed partial class LeaderElectedService<
         }
         finally
         {
-            await RevocableLock.RevokeAndReleaseAsync(held, leadership.DisposeAsync).ConfigureAwait(false);
+            await RevocableLock.RevokeAndReleaseAsync(held, ResignAsync).ConfigureAwait(false);
+        }
+
+        async ValueTask ResignAsync()
+        {
+            // A scope that has injected the leadership disposes it, so closing the scope is part of the release.
+            await using var resigning = leadership.ConfigureAwait(false);
+            await (scope?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         }
     }
 
-    private async Task RunAsync(Leadership leadership, CancellationToken term)
+    private static async Task RunAsync(T service, CancellationToken term)
     {
-        var scope = services.CreateAsyncScope();
-        await using var closing = scope.ConfigureAwait(false);
-        scope.ServiceProvider.GetRequiredService<CurrentLeadership>().Value = leadership;
-        var service = ActivatorUtilities.CreateInstance<T>(scope.ServiceProvider);
         var lifecycle = service as IHostedLifecycleService;
         try
         {

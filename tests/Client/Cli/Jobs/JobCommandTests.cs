@@ -70,7 +70,7 @@ public sealed class JobCommandTests : IAsyncLifetime
 
         Assert.Equal(0, (await RunAsync("jobs", "run", "x")).ExitCode);
 
-        Assert.Contains("begins", (await RunAsync("jobs")).Output, StringComparison.Ordinal);
+        Assert.Contains("\"pending\"", (await RunAsync("jobs", "--json")).Output, StringComparison.Ordinal);
     }
 
     [SkippableFact]
@@ -93,8 +93,6 @@ public sealed class JobCommandTests : IAsyncLifetime
         await WaitAsync("begins");
         Assert.Equal(0, _host.Store.Current.Stat("/ctl/lease").Length);
         await RunAsync("jobs", "pause", "a report");
-        await WaitAsync("begins");
-        await RunAsync("jobs", "cancel", "a report");
         await WaitAsync("paused");
         Assert.Equal(0, (await RunAsync("jobs", "forget", "a report")).ExitCode);
         Assert.Equal((3, "Error: there is no job a report; 'doozer jobs' lists them\n"), ((await RunAsync("jobs", "resume", "a report")).ExitCode, (await RunAsync("jobs", "resume", "a report")).Error));

@@ -9,15 +9,20 @@ namespace Doozer.Cli.Tests;
 public sealed class ClientPortLockTests
 {
     [Fact]
-    public async Task Handover_WhileTheListWaits_NeedsNoReadOfTheEntry()
+    public async Task Handover_TheListConfirmsTheEntry_NeedsNoFurtherRead()
     {
         await using var host = await GatewayHost.StartAsync();
         await using var client = Connect(host, new FakeTimeProvider());
         var holder = DoozerWrite.AppendedPath("/lock/a", new(1));
         host.Store.Set(holder, "");
         var reads = 0;
-        host.Store.OnWatch = _ =>
+        host.Store.OnWatch = watch =>
         {
+            if (watch.Glob != holder)
+            {
+                return Task.CompletedTask;
+            }
+
             host.Store.OnRead = (read, _) =>
             {
                 if (read.Consistency == ReadConsistency.Linearizable)
@@ -51,6 +56,7 @@ public sealed class ClientPortLockTests
     }
 
     private static DoozerClient Connect(GatewayHost host, TimeProvider time) => DoozerClient.Connect(
-        $"doozer:?ca={host.Address}", new() { SinglePort = true, Identity = new(), RequestTimeout = TestTimes.Hang },
+        $"doozer:?ca={host.Address}",
+        new() { SinglePort = true, UsesWatchStream = false, Identity = new(), RequestTimeout = TestTimes.Hang },
         NullLoggerFactory.Instance, time);
 }
