@@ -6,8 +6,11 @@ namespace Orleans.Doozer;
 /// <param name="reply">Completes with the reply or the call's exception.</param>
 internal class Attempt<TReply>(Task<TReply> reply)
 {
-    /// <summary>Gets or sets the channel's index, which is <see cref="ChannelPool.None"/> until the request is sent.</summary>
-    public int Channel { get; set; } = ChannelPool.None;
+    /// <summary>Gets or sets the channel, which is null until the request is sent.</summary>
+    public ChannelState? Channel { get; set; }
+
+    /// <summary>Gets or sets the timestamp at which the attempt started.</summary>
+    public long StartedAt { get; set; }
 
     public Task<TReply> Reply => reply;
 }
@@ -18,7 +21,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
 {
     private readonly ChannelPool _channels;
     private readonly ClusterConnection _connection;
-    private readonly Func<int> _selectChannel;
+    private readonly Func<ChannelState> _selectChannel;
     private readonly Func<IStoreChannel, TRequest, Task<TReply>> _sendOne;
     private readonly Func<IStoreChannel, TRequest[], Task<TReply?[]>> _sendBatch;
     private readonly RequestBatcher<Call> _batcher;
@@ -34,7 +37,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
         ChannelPool channels,
         ClusterConnection connection,
         TimeProvider time,
-        Func<int> selectChannel,
+        Func<ChannelState> selectChannel,
         Func<IStoreChannel, TRequest, Task<TReply>> sendOne,
         Func<IStoreChannel, TRequest[], Task<TReply?[]>> sendBatch,
         Func<TRequest, int> sizeOf)
@@ -96,6 +99,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
             return;
         }
 
+        _channels.RecordReply(channel);
         _batcher.Complete(replies.Count(reply => reply is not null));
         for (var i = 0; i < calls.Count; i++)
         {

@@ -13,20 +13,35 @@ internal sealed partial class StoreCaller
     {
         private readonly ClusterConnection _connection = caller._connection;
         private Attempt<TReply> _sent = null!;
-        private List<Attempt<TReply>>? _overdue;
+
+        // Completes with the first attempt that settles the call after it has timed out. It is null until one times out.
+        private TaskCompletionSource<Attempt<TReply>>? _late;
+        private bool _wasSilent;
+        private bool _hasMoved;
         private string? _failure;
 
-        /// <summary>Gets or sets whether the call waits for a revision. It is then silent, so its channel is probed.</summary>
-        public bool Waits { get; set; }
+        /// <summary>Gets the request of a read.</summary>
+        public object? Request { get; init; }
+
+        /// <summary>Gets whether the call waits for a revision. It is then silent, so its channel is probed.</summary>
+        public bool Waits { get; init; }
 
         /// <summary>Gets the callback for each reply, with its channel.</summary>
-        public Action<StoreCaller, TReply, int>? Replied { get; init; }
+        public Action<StoreCaller, TReply, ChannelState>? Replied { get; init; }
+
+        private bool HasLateReply => _late is { Task.IsCompleted: true };
 
         protected override async ValueTask PrepareAsync(int attempt)
         {
             if (attempt > 0)
             {
-                await BackOffAsync(attempt - 1).ConfigureAwait(false);
+                var pauses = attempt - 1;
+                do
+                {
+                    await BackOffAsync(pauses++).ConfigureAwait(false);
+                }
+                while (!HasLateReply && !TryAdmitResend());
+
                 return;
             }
 
@@ -51,19 +66,34 @@ internal sealed partial class StoreCaller
         /// <summary>Makes one attempt, and extends its timeout while its channel has a large transfer in flight.</summary>
         protected override async Task<TReply> SendAsync(int attempt)
         {
-            // If every reply takes longer than an attempt, retries alone would never succeed, and would only add to the load.
-            _sent = _overdue?.Find(HasSettled) ?? send();
+            if (HasLateReply)
+            {
+                return await TakeLateReplyAsync().ConfigureAwait(false);
+            }
+
+            var started = caller._time.GetTimestamp();
+            _sent = send();
+            _sent.StartedAt = started;
             var timeout = Waits && caller._options.AttemptTimeout < RevisionWait ? RevisionWait : caller._options.AttemptTimeout;
             while (true)
             {
                 try
                 {
-                    return await WaitForReplyAsync(attempt, Min(timeout, deadline.Remaining)).ConfigureAwait(false);
+                    var reply = WaitForReplyAsync(_sent, attempt, started, Min(timeout, deadline.Remaining));
+                    if (_late is null || await Task.WhenAny(_late.Task, reply).ConfigureAwait(false) == reply)
+                    {
+                        return await reply.ConfigureAwait(false);
+                    }
+
+                    RetryPolicy.Abandon(reply);
+                    RetryPolicy.Abandon(_sent.Reply);
+                    return await TakeLateReplyAsync().ConfigureAwait(false);
                 }
                 catch (TimeoutException) when (
                     !_sent.Reply.IsCompleted && !deadline.IsExpired && caller._channels.HasLargeTransfer(_sent.Channel))
                 {
                     // The reply is only delayed. It cannot be lost unless the connection closes.
+                    started = caller._time.GetTimestamp();
                 }
             }
         }
@@ -72,9 +102,19 @@ internal sealed partial class StoreCaller
 
         protected override bool OnReply(TReply reply, bool settles)
         {
-            caller._channels.RecordReply(_sent.Channel);
-            Replied?.Invoke(caller, reply, _sent.Channel);
-            _failure = settles ? null : statusOf(reply).Detail;
+            var channel = _sent.Channel!;
+            if (settles)
+            {
+                caller._channels.RecordSuccess(channel, _sent.StartedAt);
+                caller._budget.RecordSuccess();
+            }
+            else
+            {
+                caller._channels.RecordFailure(channel, _sent.StartedAt);
+                _failure = statusOf(reply).Detail;
+            }
+
+            Replied?.Invoke(caller, reply, channel);
             return settles;
         }
 
@@ -85,14 +125,16 @@ internal sealed partial class StoreCaller
                 return false;
             }
 
-            caller._channels.RecordFailure(_sent.Channel);
+            caller._channels.RecordFailure(_sent.Channel, _sent.StartedAt);
             _failure = loss.Message;
             if (loss is TimeoutException)
             {
                 // A node without a majority accepts requests but can answer only some of them.
                 _failure = "a node did not answer in time, possibly because it cannot reach a majority";
                 caller._transport.OnSilent();
-                RememberOverdue();
+                _wasSilent = _sent.Channel is { } channel && caller._channels.IsSilent(channel);
+                _late ??= new();
+                _ = ObserveLateReplyAsync(_sent, _late);
             }
 
             // Silos may differ, so every channel is tried. If the store was seen before, retries continue until the deadline.
@@ -112,20 +154,55 @@ internal sealed partial class StoreCaller
 
         private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-        private bool HasSettled(Attempt<TReply> attempt) =>
-            attempt.Reply.IsCompletedSuccessfully && Settles(ErrorOf(attempt.Reply.Result));
-
-        /// <summary>Keeps the attempt that has timed out. The oldest ones are the most likely to be answered first.</summary>
-        private void RememberOverdue()
+        /// <summary>Keeps waiting for an attempt that has timed out, as a slow store answers the oldest one first.</summary>
+        private async Task ObserveLateReplyAsync(Attempt<TReply> attempt, TaskCompletionSource<Attempt<TReply>> late)
         {
-            const int MaxOverdue = 16;
-            _overdue ??= [];
-            _overdue.RemoveAll(attempt => attempt.Reply.IsCompleted && !HasSettled(attempt));
-            if (_overdue.Count < MaxOverdue)
+            await ((Task)attempt.Reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.Reply.IsCompletedSuccessfully && Settles(ErrorOf(await attempt.Reply.ConfigureAwait(false))))
             {
-                _overdue.Add(_sent);
+                late.TrySetResult(attempt);
             }
         }
+
+        private async Task<TReply> TakeLateReplyAsync()
+        {
+            _sent = await _late!.Task.ConfigureAwait(false);
+            return await _sent.Reply.ConfigureAwait(false);
+        }
+
+        /// <summary>Decides whether the request may be sent again now, and charges the budget unless that is free.</summary>
+        private bool TryAdmitResend()
+        {
+            // An attempt that was rejected, or whose connection has closed, no longer adds to any load.
+            if (_sent.Reply.IsCompleted || Request == RouteQuery || UrgentRequests.Includes(Request))
+            {
+                return true;
+            }
+
+            return TryMove() || caller._budget.TrySpend(caller._time.GetTimestamp());
+        }
+
+        /// <summary>Uses the call's one free move from a silent node to one that has answered since.</summary>
+        private bool TryMove()
+        {
+            if (_hasMoved || _sent.Channel is not { } channel)
+            {
+                return false;
+            }
+
+            if (!_wasSilent && caller._channels.IsSilent(channel))
+            {
+                // The node was only slow when the attempt timed out, and its replies may have ended its exclusion.
+                _wasSilent = true;
+                caller._channels.RecordFailure(channel, _sent.StartedAt);
+            }
+
+            _hasMoved = _wasSilent && caller._channels.IsOvertaken(channel, _sent.StartedAt);
+            return _hasMoved;
+        }
+
+        /// <summary>Returns a task that also completes when a late reply settles the call.</summary>
+        private Task OrLateReply(Task wait) => _late is null ? wait : Task.WhenAny(_late.Task, wait).Unwrap();
 
         private async Task BackOffAsync(int attempt)
         {
@@ -137,31 +214,32 @@ internal sealed partial class StoreCaller
 
             if (!_connection.Refused.IsCompleted)
             {
-                await caller._retryPolicy.BackOffAsync(attempt, cancellationToken, deadline.Remaining).ConfigureAwait(false);
+                var pause = caller._retryPolicy.BackOffAsync(attempt, cancellationToken, deadline.Remaining);
+                await OrLateReply(pause).ConfigureAwait(false);
                 var reconnecting = _connection.IsClosed ? Task.CompletedTask : caller._transport.ReconnectAsync();
-                await caller.WaitAsync(reconnecting, deadline, cancellationToken).ConfigureAwait(false);
+                await caller.WaitAsync(OrLateReply(reconnecting), deadline, cancellationToken).ConfigureAwait(false);
             }
 
-            if (deadline.IsExpired || _connection.Refused.IsCompleted)
+            if (!HasLateReply && (deadline.IsExpired || _connection.Refused.IsCompleted))
             {
                 throw caller.CreateFailure(deadline, _failure);
             }
         }
 
         /// <summary>Times out early if the channel answers nothing, because its gateway is paused or partitioned.</summary>
-        private async Task<TReply> WaitForReplyAsync(int attempt, TimeSpan timeout)
+        private async Task<TReply> WaitForReplyAsync(Attempt<TReply> sent, int attempt, long started, TimeSpan timeout)
         {
-            var (reply, policy, pool) = (_sent.Reply, caller._retryPolicy, caller._channels);
-            var (silence, started) = (policy.GetSilenceTimeout(attempt), caller._time.GetTimestamp());
+            var (reply, policy, pool) = (sent.Reply, caller._retryPolicy, caller._channels);
+            var silence = policy.GetSilenceTimeout(attempt);
             try
             {
                 var waiting = Waits
-                    ? policy.WaitAsync(reply, _ => pool.IsAliveAsync(_sent.Channel, silence), silence, timeout, cancellationToken)
+                    ? policy.WaitAsync(reply, _ => pool.IsAliveAsync(sent.Channel!, silence), silence, timeout, cancellationToken)
                     : reply.WaitAsync(Min(silence, timeout), caller._time, cancellationToken);
                 return await waiting.ConfigureAwait(false);
             }
             catch (TimeoutException) when (!Waits
-                && (reply.IsCompletedSuccessfully || (silence < timeout && pool.HasAnsweredSince(_sent.Channel, started))))
+                && (reply.IsCompletedSuccessfully || (silence < timeout && pool.HasAnsweredSince(sent.Channel, started))))
             {
                 // The silence timeout exceeds the attempt's timeout after several retries and near the call's deadline.
                 return await policy.WaitAsync(reply, timeout - Min(silence, timeout), cancellationToken).ConfigureAwait(false);

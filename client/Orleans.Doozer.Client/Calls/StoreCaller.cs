@@ -12,6 +12,9 @@ internal sealed partial class StoreCaller
 {
     // A node waits 5 s for a revision that it does not have yet.
     private static readonly TimeSpan RevisionWait = TimeSpan.FromSeconds(6);
+
+    // Stands for the argument of a route query, which has none.
+    private static readonly object RouteQuery = new();
     private readonly IStoreTransport _transport;
     private readonly DoozerClientOptions _options;
     private readonly TimeProvider _time;
@@ -20,6 +23,7 @@ internal sealed partial class StoreCaller
     private readonly KnownStore _storeState;
     private readonly RetryPolicy _retryPolicy;
     private readonly ChannelPool _channels;
+    private readonly RetryBudget _budget;
     private readonly BatchedCalls<WriteRequest, WriteReply> _writes;
     private readonly BatchedCalls<PathRequest, GetReply> _gets;
     private string? _lastError;       // The latest attempt's error, reported to callers that shared its request.
@@ -31,6 +35,7 @@ internal sealed partial class StoreCaller
         (_transport, _options, _connection, _retryPolicy) = (transport, options, connection, retryPolicy);
         (_starts, _storeState, _time) = (starts, storeState, time);
         _channels = new ChannelPool(transport, options, time, connection.Retry.Random);
+        _budget = new(options.AttemptTimeout, time);
         _writes = new(
             _channels,
             connection,
@@ -88,7 +93,7 @@ internal sealed partial class StoreCaller
             request, request.Read, static (channel, each, token) => channel.Get(each, token), static reply => reply.Status,
             cancellationToken)
         : MeasureAsync(nameof(GetAsync), () => ReadAsync(
-            request.Path, request.Read, () => _gets.Send(request), static reply => reply.Status, null, CreateDeadline(),
+            request, request.Read, () => _gets.Send(request), static reply => reply.Status, null, CreateDeadline(),
             cancellationToken));
 
     /// <summary>
@@ -108,7 +113,7 @@ internal sealed partial class StoreCaller
         [CallerMemberName] string operation = "")
     {
         return MeasureAsync(operation, () => ReadAsync(
-            (request as PathRequest)?.Path, read, Send, statusOf, before, deadline ?? CreateDeadline(), cancellationToken));
+            request, read, Send, statusOf, before, deadline ?? CreateDeadline(), cancellationToken));
 
         Attempt<TReply> Send()
         {
@@ -116,10 +121,12 @@ internal sealed partial class StoreCaller
             return new Attempt<TReply>(CallAsync(channel)) { Channel = channel };
         }
 
-        async Task<TReply> CallAsync(int channel)
+        async Task<TReply> CallAsync(ChannelState channel)
         {
             var token = MayWait(read) ? cancellationToken : CancellationToken.None;
-            return await _connection.WaitAsync(call(_channels[channel], request, token)).ConfigureAwait(false);
+            var reply = await _connection.WaitAsync(call(_channels[channel], request, token)).ConfigureAwait(false);
+            _channels.RecordReply(channel);
+            return reply;
         }
     }
 
@@ -127,7 +134,7 @@ internal sealed partial class StoreCaller
     public async Task<RouteReply> RouteAsync(CancellationToken cancellationToken, CallDeadline? deadline = null)
     {
         var route = await ReadAsync(
-            0, DoozerRead.Local, static (channel, _, _) => channel.Route(), static reply => reply.Status,
+            RouteQuery, DoozerRead.Local, static (channel, _, _) => channel.Route(), static reply => reply.Status,
             cancellationToken, deadline: deadline).ConfigureAwait(false);
         _storeState.Update(route);
         return route;
@@ -158,17 +165,20 @@ internal sealed partial class StoreCaller
     private static bool MayWait(DoozerRead read) => read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast;
 
     private async Task<TReply> ReadAsync<TReply>(
-        string? path, DoozerRead read, Func<Attempt<TReply>> send, Func<TReply, ReadStatus> statusOf, Task? before,
+        object? request, DoozerRead read, Func<Attempt<TReply>> send, Func<TReply, ReadStatus> statusOf, Task? before,
         CallDeadline deadline, CancellationToken cancellationToken)
     {
         before ??= read.Consistency == ReadConsistency.Local ? _connection.Opened : _starts.Latest;
-        var call = new Call<TReply>(this, isWrite: false, send, statusOf, before, deadline, cancellationToken);
-        call.Waits = MayWait(read);
+        var call = new Call<TReply>(this, isWrite: false, send, statusOf, before, deadline, cancellationToken)
+        {
+            Request = request,
+            Waits = MayWait(read),
+        };
         var reply = await call.RunAsync().ConfigureAwait(false);
         var status = statusOf(reply);
         if (status.Error != DoozerErrorCode.None)
         {
-            throw ErrorMessages.CreateException(status.Error, status.Detail, path);
+            throw ErrorMessages.CreateException(status.Error, status.Detail, (request as PathRequest)?.Path);
         }
 
         _storeState.Update(status);
@@ -206,7 +216,7 @@ internal sealed partial class StoreCaller
         }
     }
 
-    private void RecordWrite(WriteReply reply, int channel)
+    private void RecordWrite(WriteReply reply, ChannelState channel)
     {
         _storeState.Update(reply.Revision, reply.Position);
         if (reply.Error is DoozerErrorCode.None or DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown)

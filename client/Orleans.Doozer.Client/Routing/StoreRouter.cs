@@ -30,7 +30,8 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     {
         var key = grain.Key.ToString() ?? "";
         var silos = ListStorageSilos();
-        if (grain.Type != SiloRoles.Store && GrainOwner.Of(grain) is { } node)
+        var node = grain.Type == SiloRoles.Store ? RelayKeys.NodeOf(grain) : GrainOwner.Of(grain);
+        if (node is not null)
         {
             return silos.Where(silo => silo.Node == node).MaxBy(silo => silo.Address.Generation)?.Address
                 ?? throw GrainOwner.NotActive(grain, node);

@@ -11,6 +11,9 @@ internal interface IStoreTransport
     /// <exception cref="NotSentException">No channel is available now.</exception>
     IStoreChannel this[int index] { get; }
 
+    /// <summary>Gets further routes, or null if the transport itself spreads its channels over the nodes.</summary>
+    IPinnedRoutes? PinnedRoutes => null;
+
     /// <summary>Captures the context that a call made now would carry, or returns null if it would carry none.</summary>
     CallContext? CaptureContext() => null;
 
@@ -34,6 +37,24 @@ internal interface IStoreTransport
     void OnSilent()
     {
     }
+}
+
+/// <summary>The further routes of a transport whose channels stay with their first node or gateway until it fails.</summary>
+internal interface IPinnedRoutes
+{
+    /// <summary>Gets the number of spare keys.</summary>
+    int SpareKeys { get; }
+
+    /// <summary>Opens the channel of a zero-based spare key. Its first call pins it to any live node.</summary>
+    /// <exception cref="NotSentException">No channel is available now.</exception>
+    IStoreChannel OpenSpare(int key);
+
+    /// <summary>Opens a channel that leads to a node, possibly through another silo.</summary>
+    /// <exception cref="NotSentException">No channel is available now.</exception>
+    IStoreChannel OpenRelay(string node);
+
+    /// <summary>Returns a node's watches through the store channel that last reached it, or null if there is none.</summary>
+    IWatchChannel? FindDirectWatches(string node);
 }
 
 /// <summary>

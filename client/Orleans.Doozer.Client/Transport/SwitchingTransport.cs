@@ -5,6 +5,8 @@ internal sealed class SwitchingTransport(Func<IStoreTransport> current) : IStore
 {
     public IStoreChannel this[int index] => current()[index];
 
+    public IPinnedRoutes? PinnedRoutes => current().PinnedRoutes;
+
     public CallContext? CaptureContext() => current().CaptureContext();
 
     public IWatchChannel GetWatchChannel(string node) => current().GetWatchChannel(node);

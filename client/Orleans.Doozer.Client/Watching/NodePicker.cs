@@ -42,6 +42,12 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
             _known = new(route.Status.Cluster, route.Nodes);
             string[] others = [.. Others(_known, cluster)];
             var isUsable = route.Node != failed && !refused.Contains(route.Node);
+            if (failed is not null && isUsable
+                && await FindDirectAsync(route.Node, silence, cancellationToken).ConfigureAwait(false) is { } direct)
+            {
+                return direct;
+            }
+
             return CreateNode(isUsable || others.Length == 0 ? route.Node : others[Random.Shared.Next(others.Length)], silence);
         }
         catch (DoozerUnavailableException)
@@ -58,6 +64,29 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
 
     private WatchNode CreateNode(string node, TimeSpan silence) =>
         new(node, () => transport.GetWatchChannel(node), retryPolicy, silence);
+
+    /// <summary>
+    /// Tries the channel that has just reached a node. Each watch grain has only one key, and Orleans may have pinned all of
+    /// them to the gateway that has failed.
+    /// </summary>
+    private async Task<WatchNode?> FindDirectAsync(string id, TimeSpan silence, CancellationToken cancellationToken)
+    {
+        if (transport.PinnedRoutes?.FindDirectWatches(id) is not { } watches)
+        {
+            return null;
+        }
+
+        try
+        {
+            var node = new WatchNode(id, () => watches, retryPolicy, silence);
+            return await node.IsAliveAsync(cancellationToken).ConfigureAwait(false) ? node : null;
+        }
+        catch (Exception exception) when (exception is DoozerException or ArgumentException)
+        {
+            // The application's call filter rejects the internal interface, so the watch waits for a watch grain.
+            return null;
+        }
+    }
 
     /// <summary>
     /// Probes nodes in parallel and returns the first that answers. A paused gateway may block the store's channels, as well as

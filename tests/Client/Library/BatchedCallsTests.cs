@@ -21,7 +21,7 @@ public sealed class BatchedCallsTests
             new ChannelPool(new OrleansTransport(() => FakeStore.Create().Grains, options), options, _time, new Random(1)),
             new ClusterConnection(),
             _time,
-            static () => 0,
+            static () => new(ChannelKind.Initial, 0),
             async (_, request) => (await Leave(request))[0]!,
             (_, requests) => Leave(requests),
             static request => request.Length);
@@ -32,11 +32,11 @@ public sealed class BatchedCallsTests
     {
         await SendUnansweredAsync();
         var held = _calls.Send("a");
-        Assert.Equal(ChannelPool.None, held.Channel);
+        Assert.Null(held.Channel);
 
         _ = _calls.Send("b");
         Assert.Equal(["a", "b"], (await NextAsync()).Requests);
-        Assert.NotEqual(ChannelPool.None, held.Channel);
+        Assert.NotNull(held.Channel);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class BatchedCallsTests
         await SendUnansweredAsync();
         var held = _calls.Send("a");
         _time.Advance(RequestBatcher<string>.MaxWait - TimeSpan.FromTicks(1));
-        Assert.Equal(ChannelPool.None, held.Channel);
+        Assert.Null(held.Channel);
 
         _time.Advance(TimeSpan.FromTicks(1));
         Assert.Equal(["a"], (await NextAsync()).Requests);
@@ -72,7 +72,7 @@ public sealed class BatchedCallsTests
         // The timer of the first hold must not release the second.
         var held = _calls.Send("c");
         _time.Advance(RequestBatcher<string>.MaxWait / 2);
-        Assert.Equal(ChannelPool.None, held.Channel);
+        Assert.Null(held.Channel);
         _time.Advance(RequestBatcher<string>.MaxWait / 2);
         Assert.Equal(["c"], (await NextAsync()).Requests);
     }
@@ -86,7 +86,7 @@ public sealed class BatchedCallsTests
         Assert.Equal([large], (await NextAsync()).Requests);
 
         // Requests that were already sent do not count toward the next batch.
-        Assert.Equal(ChannelPool.None, _calls.Send("b").Channel);
+        Assert.Null(_calls.Send("b").Channel);
     }
 
     [Fact]
@@ -106,11 +106,11 @@ public sealed class BatchedCallsTests
         }
 
         var held = Enumerable.Range(1, StoreBatches.MaxRequests - 1).Select(_ => _calls.Send("")).ToList();
-        Assert.All(held, call => Assert.Equal(ChannelPool.None, call.Channel));
+        Assert.All(held, call => Assert.Null(call.Channel));
 
         _ = _calls.Send("the last that it may have");
         Assert.Equal(StoreBatches.MaxRequests, (await NextAsync()).Requests.Length);
-        Assert.All(held, call => Assert.NotEqual(ChannelPool.None, call.Channel));
+        Assert.All(held, call => Assert.NotNull(call.Channel));
     }
 
     /// <summary>Sends enough unanswered requests that the next one is held.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
@@ -12,45 +13,88 @@ namespace Orleans.Doozer;
 /// application's own cluster, call filters may need it.
 /// </param>
 internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientOptions options, bool clearsContext = false)
-    : IStoreTransport
+    : IStoreTransport, IPinnedRoutes
 {
     private readonly StoreChannel?[] _channels = new StoreChannel?[options.FrontDoors];
+    private readonly ConcurrentDictionary<string, StoreWatchChannel> _directWatches = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Type, GrainType> _grainTypes = new();
 
     /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
     public Func<string?> GetShutdownReason { get; init; } = () => null;
 
-    public IStoreChannel this[int index] => _channels[index] ??= CreateChannel(index);
+    public IPinnedRoutes PinnedRoutes => this;
+
+    // An Orleans client pins its gateways in 8,192 buckets, so many more keys would not yield more routes.
+    public int SpareKeys => 4096;
+
+    public IStoreChannel this[int index] => _channels[index] ??= Open(index);
 
     public CallContext? CaptureContext() => clearsContext ? null : CallContext.Capture();
 
+    public IStoreChannel OpenSpare(int key) => Open(_channels.Length + key);
+
+    public IStoreChannel OpenRelay(string node) =>
+        new StoreChannel(Resolve<IStoreGrain>(RelayKeys.Create(options.Store, node)), this, isDirect: false);
+
+    public IWatchChannel? FindDirectWatches(string node) => _directWatches.GetValueOrDefault(node);
+
     public IWatchChannel GetWatchChannel(string node)
     {
-        foreach (var channel in _channels)
+        // The call filters of an application's own cluster may admit only the public grain interfaces.
+        if (clearsContext && FindDirectWatches(node) is { } direct)
         {
-            // The call filters of an application's own cluster may admit only the public grain interfaces.
-            if (clearsContext && channel?.Watches is { } direct && direct.Node == node)
-            {
-                return direct;
-            }
+            return direct;
         }
 
-        return new WatchChannel(grains().GetGrain<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
+        return new WatchChannel(Resolve<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
     }
 
     public bool HasReceivedSince(int index, long timestamp) => false;
 
     public bool HasLargeTransfer(int index) => false;
 
-    private StoreChannel CreateChannel(int index)
+    private StoreChannel Open(int index) =>
+        new(Resolve<IStoreGrain>(StoreGrainKeys.Create(options.Store, index)), this, isDirect: true);
+
+    /// <summary>Remembers the grain that has reached a node, and forgets the routes that the reply shows to be gone.</summary>
+    private void RecordRoute(IStoreGrain grain, RouteReply route)
+    {
+        foreach (var (node, watches) in _directWatches)
+        {
+            var isGone = node == route.Node ? !route.ServesWatches : watches.Uses(grain) || !route.Nodes.Contains(node);
+            if (isGone)
+            {
+                _directWatches.TryRemove(node, out _);
+            }
+        }
+
+        if (route.ServesWatches)
+        {
+            _directWatches[route.Node] = new(grain, route.Node, this);
+        }
+    }
+
+    /// <summary>Resolves a grain by its interface. Orleans knows only the grain types of the silos that are active.</summary>
+    private TGrain Resolve<TGrain>(string key)
+        where TGrain : IGrainWithStringKey
     {
         try
         {
-            var key = StoreGrainKeys.Create(options.Store, index);
-            return new(TranslateDisposed(() => grains().GetGrain<IStoreGrain>(key)), this);
+            var grain = TranslateDisposed(() => grains().GetGrain<TGrain>(key));
+            if (grain is GrainReference reference)
+            {
+                _grainTypes[typeof(TGrain)] = reference.GrainId.Type;
+            }
+
+            return grain;
+        }
+        catch (ArgumentException) when (_grainTypes.TryGetValue(typeof(TGrain), out var type))
+        {
+            // An Orleans client learns of a storage silo's return up to a minute late.
+            return TranslateDisposed(() => grains().GetGrain<TGrain>(GrainId.Create(type, key)));
         }
         catch (ArgumentException exception)
         {
-            // Orleans knows only the grain types of the silos that it is connected to, and a storage silo may still be starting.
             throw new NotSentException(
                 "no known silo hosts the store; wait until the application's host has started, "
                     + $"or {StoreMissingException.Remedy}",
@@ -103,11 +147,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         }
     }
 
-    private sealed class StoreChannel(IStoreGrain grain, OrleansTransport transport) : IStoreChannel
+    private sealed class StoreChannel(IStoreGrain grain, OrleansTransport transport, bool isDirect) : IStoreChannel
     {
-        /// <summary>Gets the watches of the node that this channel last led to, or null.</summary>
-        public StoreWatchChannel? Watches { get; private set; }
-
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             TranslateDisposed(() => transport.Send(() => grain.Write(request, cancellationToken)));
 
@@ -136,16 +177,20 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         public async Task<RouteReply> Route()
         {
             var route = await transport.Send(() => grain.Route()).ConfigureAwait(false);
-            Watches = route.ServesWatches ? new(grain, route.Node, transport) : null;
+            if (isDirect)
+            {
+                transport.RecordRoute(grain, route);
+            }
+
             return route;
         }
     }
 
     private sealed class StoreWatchChannel(IStoreGrain grain, string node, OrleansTransport transport) : IWatchChannel
     {
-        public string Node => node;
-
         private IStoreWatchGrain Grain => field ??= grain.AsReference<IStoreWatchGrain>();
+
+        public bool Uses(IStoreGrain other) => ReferenceEquals(grain, other);
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>
             transport.Send(() => Grain.Wait(node, request, cancellationToken));

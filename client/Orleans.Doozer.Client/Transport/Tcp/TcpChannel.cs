@@ -18,8 +18,6 @@ internal sealed class TcpChannel(
 {
     // The delay before a request that a lock depends on is hedged on a second connection.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(100);
-    private static readonly string[] LockDirectories =
-        [LockFile.Locks + "/", LockFile.Semaphores + "/", JobFiles.Directory + "/"];
 
     // The overhead of a frame: the verb, the tag, two lengths, and an author of 100 characters.
     private const int FrameOverheadBytes = 350;
@@ -253,9 +251,7 @@ internal sealed class TcpChannel(
     private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
     {
         var isLockRead = call.Consistency == (int)ReadConsistency.Linearizable
-            && (call.Kind == ReadKind.Position
-                || (call.Kind == ReadKind.File
-                    && Array.Exists(LockDirectories, directory => call.Path.StartsWith(directory, StringComparison.Ordinal))));
+            && (call.Kind == ReadKind.Position || (call.Kind == ReadKind.File && UrgentRequests.IsLockFile(call.Path)));
         var sending = isLockRead
             ? CallHedgedAsync(DoozerVerb.Read, call, cancellationToken)
             : CallAsync(DoozerVerb.Read, call, cancellationToken);
