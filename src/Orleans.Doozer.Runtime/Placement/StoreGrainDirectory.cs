@@ -6,10 +6,10 @@ using Orleans.Runtime.GrainDirectory;
 namespace Orleans.Doozer.Runtime.Placement;
 
 /// <summary>
-/// An empty directory for the store grain. Orleans looks up even a stateless worker, and in its own directory that lookup may
+/// A stateless directory for the store grain. Orleans looks up even a stateless worker, and in its own directory that lookup may
 /// wait for a routing silo that was killed. An attribute would also apply to older silos, which lack this directory.
 /// </summary>
-internal sealed class StoreGrainDirectory : IGrainDirectoryResolver, IGrainDirectory
+internal sealed class StoreGrainDirectory(NodeLocator nodes) : IGrainDirectoryResolver, IGrainDirectory
 {
     public bool TryResolveGrainDirectory(GrainType grainType, GrainProperties? properties, out IGrainDirectory grainDirectory)
     {
@@ -17,7 +17,17 @@ internal sealed class StoreGrainDirectory : IGrainDirectoryResolver, IGrainDirec
         return grainType == SiloRoles.Store;
     }
 
-    public Task<GrainAddress?> Lookup(GrainId grainId) => Task.FromResult<GrainAddress?>(null);
+    /// <summary>Locates a key that names a node. A silo whose own replica cannot serve reaches the others that way.</summary>
+    public Task<GrainAddress?> Lookup(GrainId grainId)
+    {
+        if (RelayKeys.NodeOf(grainId) is not { } node)
+        {
+            return Task.FromResult<GrainAddress?>(null);
+        }
+
+        var silo = nodes.Find(node) ?? throw GrainOwner.NotActive(grainId, node);
+        return Task.FromResult<GrainAddress?>(new() { GrainId = grainId, SiloAddress = silo });
+    }
 
     public Task<GrainAddress?> Register(GrainAddress address) => Task.FromResult<GrainAddress?>(address);
 
