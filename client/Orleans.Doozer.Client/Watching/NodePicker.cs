@@ -42,13 +42,18 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
             _known = new(route.Status.Cluster, route.Nodes);
             string[] others = [.. Others(_known, cluster)];
             var isUsable = route.Node != failed && !refused.Contains(route.Node);
-            if (failed is not null && isUsable
+            if (!isUsable && others.Length > 0)
+            {
+                return CreateNode(others[Random.Shared.Next(others.Length)], silence);
+            }
+
+            if (failed is not null && refused.Count == 0
                 && await FindDirectAsync(route.Node, silence, cancellationToken).ConfigureAwait(false) is { } direct)
             {
                 return direct;
             }
 
-            return CreateNode(isUsable || others.Length == 0 ? route.Node : others[Random.Shared.Next(others.Length)], silence);
+            return CreateNode(route.Node, silence);
         }
         catch (DoozerUnavailableException)
         {
