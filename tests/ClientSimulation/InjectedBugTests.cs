@@ -30,6 +30,8 @@ public sealed class InjectedBugTests
         [InjectedBug.ClosedConnectionNotReported] = (nameof(ConnectionCheck), "did not reach a healthy node"),
         [InjectedBug.SentWriteReportedAsUnsent] = (nameof(ConnectionCheck), "was applied, although"),
         [InjectedBug.ClusterIdIgnored] = (nameof(ConnectionCheck), "mixes the clusters"),
+        [InjectedBug.RoutesNeverSpread] = (nameof(Scenario), "have not left a hanging node"),
+        [InjectedBug.RetriesUnlimited] = (nameof(Scenario), "retries sustain the overload"),
         [InjectedBug.RetryNotDelayed] = (nameof(RetryCheck), "before its backoff"),
         [InjectedBug.RetryNotStored] = (nameof(RetryCheck), "was not retried"),
         [InjectedBug.CancellationIgnored] = (nameof(RetryCheck), "ignored its cancellation"),

@@ -45,6 +45,22 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
+    public async Task Watch_NoSiloImplementsTheWatchGrain_WaitsUntilOneDoes()
+    {
+        var client = _store.CreateClient(_time, new() { FrontDoors = 1 });
+        await client.RevisionAsync();
+        _store.IsConnected = false;
+        _store.OnFollow = [() => StreamReply(11, 1, "/d/f@10")];
+        var watch = ReadAsync(client, "/d/*", 10, 1);
+        await _time.RunAsync(Task.WhenAny(watch, _store.UntilAsync(() => _store.RouteChannels.Count > 5)));
+        Assert.False(watch.IsCompleted);
+
+        _store.IsConnected = true;
+
+        Assert.Equal(["/d/f@10"], await _time.RunAsync(watch));
+    }
+
+    [Fact]
     public async Task Stream_SendsDuplicates_DeliversEachEventOnce()
     {
         _store.OnFollow = [() => StreamReply(13, 1, "/d/f@10", "/d/g@12"), () => StreamReply(16, 1, "/d/f@10", "/d/g@12", "/d/h@15")];

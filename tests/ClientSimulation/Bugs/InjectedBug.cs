@@ -50,6 +50,12 @@ internal enum InjectedBug
     /// <summary>The policy does not learn a node's cluster.</summary>
     ClusterIdIgnored,
 
+    /// <summary>The client keeps its first grain keys, wherever Orleans has pinned them.</summary>
+    RoutesNeverSpread,
+
+    /// <summary>The retry budget allows every resend.</summary>
+    RetriesUnlimited,
+
     /// <summary>A failed run is retried immediately.</summary>
     RetryNotDelayed,
 

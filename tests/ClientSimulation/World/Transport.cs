@@ -4,9 +4,9 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>Connects a client to the nodes' real request handlers, as the store and watch grains do.</summary>
-internal sealed class Transport(World world, Machine client, BugInjector bugs) : IStoreTransport
+internal sealed class Transport(World world, Machine client, BugInjector bugs, LimitedLink? link = null) : IStoreTransport
 {
-    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, node, bugs))];
+    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, () => node, bugs, link))];
 
     public IStoreChannel this[int index] => _channels[index % _channels.Length];
 
@@ -16,10 +16,14 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
 
     public bool HasLargeTransfer(int index) => false;
 
-    private sealed class Channel(World world, Machine client, Node node, BugInjector bugs) : IStoreChannel, IWatchChannel
+    /// <summary>A channel whose calls go to the node that <paramref name="route"/> returns at that moment.</summary>
+    internal sealed class Channel(World world, Machine client, Func<Node> route, BugInjector bugs, LimitedLink? link = null)
+        : IStoreChannel, IWatchChannel
     {
+        private Node? _node;
+
         // One node answers like a released version, so that clients mix the new code paths with their fallbacks.
-        private bool IsReleased => node == world.Nodes[0];
+        private bool IsReleased => _node == world.Nodes[0];
 
         public Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken) =>
             Call(async to =>
@@ -27,7 +31,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
                 var reply = await to.Store.WriteAsync(bugs.Apply(request), default);
                 world.Claims.Answered(request, reply);
                 return reply;
-            });
+            }, request.Transaction.SizeBytes);
 
         public Task<WriteReply[]> WriteAll(WriteRequest[] requests) => Call(async to =>
         {
@@ -38,7 +42,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
             }
 
             return replies;
-        });
+        }, requests.Sum(request => request.Transaction.SizeBytes));
 
         public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.RequestLeasesAsync(bugs.Apply(request)));
 
@@ -60,7 +64,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
             Call(to => to.Reads.PositionAsync(read, default));
 
         public Task<RouteReply> Route() => Call(async to => new RouteReply(
-            node.Id.Value,
+            to.Store.Self.Value,
             [.. world.Nodes.Select(each => each.Id.Value)],
             await to.Reads.PositionAsync(DoozerRead.Local, default))
         {
@@ -78,7 +82,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
         {
             if (change.Number == 1)
             {
-                world.Note($"{client.Name} opens a watch stream at {node.Id}");
+                world.Note($"{client.Name} opens a watch stream at {to.Store.Self}");
             }
 
             return Task.FromResult(to.Store.Streams.Change(bugs.Apply(change)));
@@ -91,6 +95,16 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs) :
                 return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
             });
 
-        private Task<T> Call<T>(Func<NodeProcess, Task<T>> call) => world.Network.CallAsync(client, node, call);
+        private async Task<T> Call<T>(Func<NodeProcess, Task<T>> call, int bytes = 0)
+        {
+            var node = route();
+            _node = node;
+            if (link is not null)
+            {
+                await link.SendAsync(node, bytes);
+            }
+
+            return await world.Network.CallAsync(client, node, call);
+        }
     }
 }
