@@ -206,7 +206,9 @@ internal sealed class ChannelTable
 
     private bool IsProbeDue(ChannelState channel, long now)
     {
-        if (channel.IsProbing || !HasElapsed(ProbeGap, channel.ProbedAt, now))
+        // Orleans logs each call that it cannot deliver, so a long outage must not cause many probes.
+        var interval = channel.IsUnresponsive ? ProbePeriod : ProbeGap;
+        if (channel.IsProbing || !HasElapsed(interval, channel.ProbedAt, now))
         {
             return false;
         }

@@ -2,7 +2,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Tests which requests are sent again after a timeout. The client has one channel, so no call can move.</summary>
+/// <summary>Tests which requests are sent again after a timeout. The store has one node, so no call can move.</summary>
 public sealed class ResendTests
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -12,8 +12,11 @@ public sealed class ResendTests
     private readonly FakeStore _store = FakeStore.Create().Store;
     private readonly DoozerClient _client;
 
-    public ResendTests() => _client = _store.CreateClient(
-        _time, new() { FrontDoors = 1, SilenceTimeout = Silence, AttemptTimeout = Day, RequestTimeout = Day });
+    public ResendTests()
+    {
+        _store.OnRoute = () => new("A", ["A"], Status);
+        _client = _store.CreateClient(_time, new() { SilenceTimeout = Silence, AttemptTimeout = Day, RequestTimeout = Day });
+    }
 
     [Fact]
     public void Budget_Empty_IsRefilledBySuccessesAndByTime()
