@@ -52,6 +52,20 @@ internal static partial class Log
     [LoggerMessage(11, LogLevel.Information, "Declared dead in the membership table: {Silos}; {Reason}.")]
     public static partial void DeclaredDead(this ILogger logger, string silos, string reason);
 
+    [LoggerMessage(20, LogLevel.Warning,
+        "This silo cannot reach a majority of the membership register, and declares no silo dead until it can. {Reason}")]
+    public static partial void MajorityLost(this ILogger logger, string reason);
+
+    [LoggerMessage(21, LogLevel.Information, "This silo reaches a majority of the membership register again.")]
+    public static partial void MajorityRegained(this ILogger logger);
+
+    [LoggerMessage(22, LogLevel.Information,
+        "Discarded a vote against silo {Silo}, because nothing has confirmed it since the membership register's last outage.")]
+    public static partial void VoteDiscarded(this ILogger logger, SiloAddress silo);
+
+    [LoggerMessage(23, LogLevel.Debug, "Could not refresh the membership after an outage of the register.")]
+    public static partial void RefreshFailed(this ILogger logger, Exception exception);
+
     [LoggerMessage(12, LogLevel.Warning,
         "Could not write the status {Status} to the membership table; the other silos will notice that this one is gone. "
         + "{Reason}")]

@@ -116,7 +116,11 @@ public static class DoozerClusteringExtensions
             return new DoozerMembershipTable(
                 services.GetRequiredService<RegisterNode>(), new SiloIdentity(silo.Name, silo.SiloAddress), table(services),
                 services.GetRequiredService<ILogger<DoozerMembershipTable>>(), services.GetService<TimeProvider>(),
-                leaving: services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
+                leaving: services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default)
+            {
+                // The service depends on this table, so it is resolved on use.
+                RefreshMembership = token => services.GetRequiredService<IClusterMembershipService>().Refresh(default, token).AsTask(),
+            };
         });
         builder.Services.Configure<ClusterMembershipOptions>(ConfigureMembership);
         builder.Services.Configure<ConnectionOptions>(connection =>
@@ -162,7 +166,7 @@ public static class DoozerClusteringExtensions
         membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(1);
         membership.NumMissedTableIAmAliveLimit = 5;
         membership.TableRefreshTimeout = TimeSpan.FromSeconds(5);
-        membership.MaxJoinAttemptTime = DeadSiloDetector.MaxJoinTime;
+        membership.MaxJoinAttemptTime = FailureEvidence.MaxJoinTime;
 
         // Eviction uses the joining silo's clock, so a silo whose clock is minutes behind would be declared dead on arrival. The
         // row of a silo that died while joining is marked dead by the next silo that joins.

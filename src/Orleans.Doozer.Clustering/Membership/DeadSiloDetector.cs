@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus.Identity;
 
@@ -11,29 +10,10 @@ namespace Orleans.Doozer.Clustering;
 internal sealed class DeadSiloDetector(
     RegisterNode register, SiloIdentity starting, DoozerTableOptions options, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long a silo tries to join before it gives up.</summary>
-    public static readonly TimeSpan MaxJoinTime = TimeSpan.FromMinutes(2);
-
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DuplicateCheckDuration = TimeSpan.FromSeconds(4);
-    private readonly Dictionary<string, (long Heartbeat, long Since)> _heartbeats = new(StringComparer.Ordinal);
-
-    internal enum ConnectResult
-    {
-        Connected,
-        Refused,
-        None,
-    }
-
-    /// <summary>Determines whether a silo that sends no heartbeats is dead, given the result of connecting to it.</summary>
-    public static bool IsDead(SiloStatus status, TimeSpan silence, ConnectResult connection) => connection switch
-    {
-        ConnectResult.Connected => false,
-        ConnectResult.Refused => true,
-
-        // A silo sends heartbeats only once it is Active, and a timeout alone may mean that this process is starved of CPU.
-        _ => status != SiloStatus.Joining || silence > MaxJoinTime,
-    };
+    private readonly FailureEvidence _evidence = new(options.SilentAfter);
+    private readonly long _started = time.GetTimestamp();
 
     /// <summary>Marks stale rows as dead before Orleans reads the table for the first time.</summary>
     /// <exception cref="RegisterConfigurationException">The node is already running elsewhere.</exception>
@@ -41,7 +21,7 @@ internal sealed class DeadSiloDetector(
     {
         await RequireNoDuplicateAsync(cancellationToken);
         await MarkPredecessorsDeadAsync(cancellationToken);
-        await MarkUnreachableDeadAsync(cancellationToken);
+        await MarkUnreachableDeadAsync(await register.ReadAsync(cancellationToken), cancellationToken);
     }
 
     /// <summary>Continues to mark unreachable silos as dead while this silo joins.</summary>
@@ -64,10 +44,11 @@ internal sealed class DeadSiloDetector(
                         return;
                     }
 
-                    await MarkUnreachableDeadAsync(stopping);
+                    await MarkUnreachableDeadAsync(state, stopping);
                 }
                 catch (RegisterUnavailableException exception)
                 {
+                    _evidence.OnOutage();
                     logger.WaitingForTable(exception.Message);
                 }
             }
@@ -86,7 +67,7 @@ internal sealed class DeadSiloDetector(
         foreach (var row in state.Rows.Values.Where(row => row.SiloName == starting.Name && row.Status != (int)SiloStatus.Dead))
         {
             var silo = SiloAddress.FromParsableString(row.Silo);
-            if (silo.Endpoint.Equals(starting.Address.Endpoint) || await ConnectAsync(silo, cancellationToken) == ConnectResult.Refused)
+            if (silo.Endpoint.Equals(starting.Address.Endpoint) || await ConnectAsync(row, cancellationToken) == ConnectResult.Refused)
             {
                 continue;
             }
@@ -117,64 +98,31 @@ internal sealed class DeadSiloDetector(
         }
     }
 
-    // Both conditions must hold: a majority has seen no heartbeat for seconds, and the endpoint accepts no connection. A silo
-    // that is partitioned only from this one still sends heartbeats. One with a wrong clock or a slow disk accepts connections.
-    private async Task MarkUnreachableDeadAsync(CancellationToken cancellationToken)
+    private async Task MarkUnreachableDeadAsync(RegisterState state, CancellationToken cancellationToken)
     {
-        var alive = await register.ReadAliveAsync(cancellationToken);
-        var state = await register.ReadAsync(cancellationToken);
-        var silentSince = (time.GetUtcNow() - options.SilentAfter).UtcTicks;
-        var silent = state.Rows.Values.Where(row => row.Status is not ((int)SiloStatus.Dead) and not ((int)SiloStatus.Created)
-            && row.Silo != starting.Address.ToParsableString()
-            && IsSilent(row, MembershipRows.LastHeartbeat(row, alive), silentSince)).ToList();
-        var unreachable = new List<MembershipRow>();
-        await Task.WhenAll(silent.Select(async row =>
+        if (await register.TryReadAliveAsync(cancellationToken) is not { } alive)
         {
-            var connection = await ConnectAsync(SiloAddress.FromParsableString(row.Silo), cancellationToken);
-            var silence = TimeSpan.FromTicks(time.GetUtcNow().UtcTicks - MembershipRows.LastHeartbeat(row, alive));
-            if (IsDead((SiloStatus)row.Status, silence, connection))
-            {
-                lock (unreachable)
-                {
-                    unreachable.Add(row);
-                }
-            }
-        }));
-        if (unreachable.Count > 0
-            && (await register.UpdateAsync(now => MembershipRows.MarkDead(now, unreachable), cancellationToken)).Changed)
+            _evidence.OnOutage();
+            return;
+        }
+
+        var others = state.Rows.Remove(starting.Address.ToParsableString());
+        var utcNow = time.GetUtcNow();
+        _evidence.OnHeartbeats(time.GetElapsedTime(_started), others.Values, alive);
+        var suspects = others.Values.Where(row => _evidence.IsSuspect(row.Silo, utcNow)).ToList();
+        var connections = await Task.WhenAll(suspects.Select(row => ConnectAsync(row, cancellationToken)));
+        foreach (var (row, connection) in suspects.Zip(connections))
         {
-            logger.DeclaredDead(string.Join(", ", unreachable.Select(row => row.Silo)), "no heartbeat, and its port is closed");
+            _evidence.OnConnect(row.Silo, connection);
+        }
+
+        var dead = suspects.FindAll(row => _evidence.IsDead(row.Silo, utcNow));
+        if (dead.Count > 0 && (await register.UpdateAsync(now => MembershipRows.MarkDead(now, dead), cancellationToken)).Changed)
+        {
+            logger.DeclaredDead(string.Join(", ", dead.Select(row => row.Silo)), "no heartbeat, and its port is closed or unreachable");
         }
     }
 
-    // A heartbeat from a clock that runs ahead keeps looking fresh, so one that stays unchanged for SilentAfter is also stale.
-    private bool IsSilent(MembershipRow row, long heartbeat, long silentSince)
-    {
-        if (!_heartbeats.TryGetValue(row.Silo, out var seen) || seen.Heartbeat != heartbeat)
-        {
-            _heartbeats[row.Silo] = seen = (heartbeat, time.GetTimestamp());
-        }
-
-        return heartbeat < silentSince || time.GetElapsedTime(seen.Since) >= options.SilentAfter;
-    }
-
-    private async Task<ConnectResult> ConnectAsync(SiloAddress silo, CancellationToken cancellationToken)
-    {
-        using var client = new TcpClient(silo.Endpoint.AddressFamily);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(options.ConnectTimeout);
-        try
-        {
-            await client.ConnectAsync(silo.Endpoint, deadline.Token);
-            return ConnectResult.Connected;
-        }
-        catch (SocketException exception)
-        {
-            return exception.SocketErrorCode == SocketError.ConnectionRefused ? ConnectResult.Refused : ConnectResult.None;
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return ConnectResult.None;
-        }
-    }
+    private Task<ConnectResult> ConnectAsync(MembershipRow row, CancellationToken cancellationToken) =>
+        SiloPort.ConnectAsync(SiloAddress.FromParsableString(row.Silo), options.ConnectTimeout, cancellationToken);
 }

@@ -27,11 +27,16 @@ public sealed class DoozerMembershipTable(
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
     private readonly JoinGate _joinGate = new(register, self);
+    private readonly VoteGate _voteGate = new(register, options ?? new DoozerTableOptions(), time ?? TimeProvider.System);
+    private bool _isInOutage;
     private volatile RegisterState? _lastRead;
     private TimeSpan _joinWaitLeft = TimeSpan.FromSeconds(1);
 
     // A stopping silo writes three statuses, each after a read. Once one call finds no majority, the rest fail without waiting.
     private volatile bool _hasLostQuorum;
+
+    /// <summary>Gets the function that makes Orleans read this table immediately.</summary>
+    internal Func<CancellationToken, Task> RefreshMembership { get; init; } = _ => Task.CompletedTask;
 
     /// <summary>
     /// Waits until the register has a majority, because an exception here would stop the silo. Then marks this silo's
@@ -41,13 +46,13 @@ public sealed class DoozerMembershipTable(
     {
         // Host shutdown also cancels the wait, so that an operator can stop a silo that waits for its peers.
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, leaving, _stopping.Token);
-        var deadSilos = tryInitTableVersion && self is not null ? new DeadSiloDetector(register, self, _options, _time, _logger) : null;
         while (true)
         {
             try
             {
-                if (deadSilos is not null)
+                if (tryInitTableVersion && self is not null)
                 {
+                    var deadSilos = new DeadSiloDetector(register, self, _options, _time, _logger);
                     await deadSilos.MarkStaleRowsDeadAsync(linked.Token);
                     _ = deadSilos.WatchWhileJoiningAsync(_stopping.Token);
                 }
@@ -106,6 +111,13 @@ public sealed class DoozerMembershipTable(
     public async Task<bool> UpdateRowAsync(
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken)
     {
+        var isVote = self is not null && !entry.SiloAddress.Equals(self.Address) && VoteGate.IsVote(entry);
+        if (isVote && !await _voteGate.AdmitsAsync(entry.SiloAddress, cancellationToken))
+        {
+            _logger.VoteDiscarded(entry.SiloAddress);
+            return false;
+        }
+
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var isShutdown = IsOwnShutdown(entry);
         try
@@ -128,11 +140,35 @@ public sealed class DoozerMembershipTable(
             _logger.StatusNotWritten(entry.Status.ToString(), exception.Message);
             return true;
         }
+        catch (RegisterUnavailableException exception)
+        {
+            OnOutage(exception);
+            throw;
+        }
     }
 
-    /// <inheritdoc/>
-    public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) =>
-        register.NoteAliveAsync(entry.SiloAddress.ToParsableString(), entry.IAmAliveTime.Ticks, cancellationToken);
+    /// <summary>Records a heartbeat. For the table's own silo, a missing majority is logged instead of thrown.</summary>
+    public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await register.NoteAliveAsync(entry.SiloAddress.ToParsableString(), entry.IAmAliveTime.Ticks, cancellationToken);
+        }
+        catch (RegisterUnavailableException exception) when (entry.SiloAddress.Equals(self?.Address))
+        {
+            // Orleans would back off for up to a minute, so this silo would look silent long after the majority has returned.
+            OnOutage(exception);
+            return;
+        }
+
+        if (Interlocked.Exchange(ref _isInOutage, false))
+        {
+            _logger.MajorityRegained();
+            _ = RefreshAfterOutageAsync();
+        }
+
+        await _voteGate.ObserveAsync(cancellationToken);
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
@@ -174,6 +210,35 @@ public sealed class DoozerMembershipTable(
             // is based on this table is still checked by version.
             _hasLostQuorum = true;
             return MembershipRows.ToTable(_lastRead, new Dictionary<string, long>(), only);
+        }
+        catch (RegisterUnavailableException exception)
+        {
+            OnOutage(exception);
+            throw;
+        }
+    }
+
+    private void OnOutage(RegisterUnavailableException exception)
+    {
+        _voteGate.OnOutage();
+        var wasInOutage = Interlocked.Exchange(ref _isInOutage, true);
+        if (!wasInOutage && !leaving.IsCancellationRequested)
+        {
+            _logger.MajorityLost(exception.Message);
+        }
+    }
+
+    // Orleans also backs off its reads, and sends no gossip to a silo with an old heartbeat. For up to a minute, this silo would
+    // not learn that its peers have restarted, or that it was declared dead. A failed read is another outage, and is thus repeated.
+    private async Task RefreshAfterOutageAsync()
+    {
+        try
+        {
+            await RefreshMembership(_stopping.Token);
+        }
+        catch (Exception exception)
+        {
+            _logger.RefreshFailed(exception);
         }
     }
 
@@ -226,7 +291,7 @@ public sealed class DoozerTableOptions
 {
     /// <summary>
     /// Gets or sets how long a silo must have sent no heartbeat before a starting silo that cannot connect to it marks it as
-    /// dead.
+    /// dead. After an outage of the register, a vote against a silo needs the same silence or a refused connection.
     /// </summary>
     public TimeSpan SilentAfter { get; set; } = TimeSpan.FromSeconds(5);
 

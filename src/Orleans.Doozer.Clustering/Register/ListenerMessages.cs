@@ -24,7 +24,8 @@ public sealed record WelcomeReply(
     long Instance) : RegisterReply;
 
 /// <summary>
-/// Records silo heartbeats and requests all known ones. They are kept in memory, outside the register, on a best-effort basis.
+/// Records silo heartbeats or, if it has none, requests all known ones. They are kept in memory, outside the register, on a
+/// best-effort basis.
 /// </summary>
 public sealed record HeartbeatRequest(ImmutableArray<SiloTime> Alive) : RegisterRequest;
 

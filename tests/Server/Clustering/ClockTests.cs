@@ -47,15 +47,24 @@ public sealed class ClockTests
     }
 
     [Theory]
+    [InlineData(SiloStatus.Active, 4, false)]
     [InlineData(SiloStatus.Active, 10, true)]
     [InlineData(SiloStatus.Joining, 10, false)]
     [InlineData(SiloStatus.Joining, 121, true)]
     public void SilentSilo_ConnectionTimesOut_IsDeadUnlessItMayStillBeJoining(SiloStatus status, int seconds, bool isDead)
     {
-        var silence = TimeSpan.FromSeconds(seconds);
+        var start = DateTimeOffset.UnixEpoch;
+        var row = new MembershipRow("S", "1", (int)status, "A", "host", null, 0, 0, 0, start.UtcTicks, start.UtcTicks, null);
+        var evidence = new FailureEvidence(Options.SilentAfter);
+        for (var second = 0; second <= seconds; second++)
+        {
+            evidence.OnHeartbeats(TimeSpan.FromSeconds(second), [row], new Dictionary<string, long>());
+            evidence.OnConnect(row.Silo, ConnectResult.Unreachable);
+        }
 
-        Assert.Equal(isDead, DeadSiloDetector.IsDead(status, silence, DeadSiloDetector.ConnectResult.None));
-        Assert.True(DeadSiloDetector.IsDead(status, silence, DeadSiloDetector.ConnectResult.Refused));
+        Assert.Equal(isDead, evidence.IsDead(row.Silo, start.AddSeconds(seconds)));
+        evidence.OnConnect(row.Silo, ConnectResult.Refused);
+        Assert.True(evidence.IsDead(row.Silo, start.AddSeconds(seconds)));
     }
 
     private static async Task<SiloStatus> StatusAsync(DoozerMembershipTable table, MembershipEntry silo) =>

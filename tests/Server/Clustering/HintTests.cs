@@ -57,7 +57,8 @@ public sealed class HintTests
             await client.CallAsync(cluster.Nodes[0].Address, cluster.ClusterId, new HeartbeatRequest([.. signs]), default)).Alive;
 
         await NoteAsync([.. Enumerable.Range(1, 4200).Select(i => new SiloTime($"S{i}", i))]);
-        var kept = await NoteAsync(new SiloTime("S4200", 1));
+        Assert.Empty(await NoteAsync(new SiloTime("S4200", 1)));
+        var kept = await NoteAsync();
 
         Assert.Equal(Enumerable.Range(105, 4096).Select(i => (long)i), kept.Select(sign => sign.Ticks).Order());
     }

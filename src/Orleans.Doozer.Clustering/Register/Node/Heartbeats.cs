@@ -15,9 +15,10 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
     // A heartbeat far in the future would stay the newest and keep its silo looking alive, so timestamps are capped.
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
     private readonly Dictionary<string, long> _newest = new(StringComparer.Ordinal);
+    private string? _tableEtag;
 
     /// <summary>
-    /// Records heartbeats at a majority, and merges the newest ones that it knows into <paramref name="newest"/>.
+    /// Records heartbeats at a majority or, if there are none, merges the newest ones that it knows into <paramref name="newest"/>.
     /// </summary>
     /// <returns>Whether a majority answered.</returns>
     public async Task<bool> ExchangeAsync(
@@ -48,19 +49,41 @@ internal sealed class Heartbeats(KnownPeers peers, DurableAcceptor acceptor, Acc
         return false;
     }
 
-    /// <summary>Records heartbeats on this node, and returns all that it knows.</summary>
+    /// <summary>Records heartbeats on this node or, if there are none, returns all that it knows.</summary>
     public AliveReply Record(ImmutableArray<SiloTime> heartbeats)
     {
         lock (_newest)
         {
-            Merge(heartbeats, _newest);
-
-            if (_newest.Count > MaxEntries)
+            var table = acceptor.Votes.Accepted;
+            ForgetDeparted(table);
+            if (heartbeats.IsEmpty)
             {
-                EvictExcess(acceptor.Votes.Accepted?.Rows);
+                return new AliveReply([.. _newest.Select(heartbeat => new SiloTime(heartbeat.Key, heartbeat.Value))]);
             }
 
-            return new AliveReply([.. _newest.Select(heartbeat => new SiloTime(heartbeat.Key, heartbeat.Value))]);
+            Merge(heartbeats, _newest);
+            if (_newest.Count > MaxEntries)
+            {
+                EvictExcess(table?.Rows);
+            }
+
+            return new AliveReply([]);
+        }
+    }
+
+    // A heartbeat without a row stays until the table changes, because this acceptor may have missed the row's insertion. That of
+    // a dead silo stays as long as its row, whose age it determines.
+    private void ForgetDeparted(RegisterState? table)
+    {
+        if (table is null || table.TableEtag == _tableEtag)
+        {
+            return;
+        }
+
+        _tableEtag = table.TableEtag;
+        foreach (var silo in _newest.Keys.Where(silo => !table.Rows.ContainsKey(silo)).ToList())
+        {
+            _newest.Remove(silo);
         }
     }
 

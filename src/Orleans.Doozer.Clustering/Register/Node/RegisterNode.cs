@@ -221,6 +221,13 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         return alive;
     }
 
+    /// <summary>Reads each silo's latest heartbeat from a majority. Returns null if no majority answers.</summary>
+    internal async Task<IReadOnlyDictionary<string, long>?> TryReadAliveAsync(CancellationToken cancellationToken)
+    {
+        var alive = new Dictionary<string, long>(StringComparer.Ordinal);
+        return await _heartbeats.ExchangeAsync([], alive, cancellationToken) ? alive : null;
+    }
+
     /// <summary>
     /// Probes the configured addresses, the acceptors and the senders of hellos. Returns the members of this cluster that answer,
     /// by address.
@@ -502,9 +509,3 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
     }
 }
-
-/// <summary>The reachability of the register's acceptors.</summary>
-/// <param name="Reachable">The addresses of the acceptors that answer.</param>
-/// <param name="Replaced">The addresses at which another member answers, because the disk was replaced.</param>
-/// <param name="Unreachable">The addresses of the remaining acceptors.</param>
-internal sealed record AcceptorSurvey(IReadOnlyList<string> Reachable, IReadOnlyList<string> Replaced, IReadOnlyList<string> Unreachable);

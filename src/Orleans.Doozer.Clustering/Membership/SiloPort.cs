@@ -1,0 +1,40 @@
+using System.Net.Sockets;
+
+namespace Orleans.Doozer.Clustering;
+
+/// <summary>The result of connecting to a silo's port.</summary>
+internal enum ConnectResult
+{
+    /// <summary>A process listens at the port, although it may hang.</summary>
+    Connected,
+
+    /// <summary>The host reported that no process listens at the port.</summary>
+    Refused,
+
+    /// <summary>The host did not answer.</summary>
+    Unreachable,
+}
+
+/// <summary>Tests whether a silo's port is open.</summary>
+internal static class SiloPort
+{
+    public static async Task<ConnectResult> ConnectAsync(SiloAddress silo, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var client = new TcpClient(silo.Endpoint.AddressFamily);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(timeout);
+        try
+        {
+            await client.ConnectAsync(silo.Endpoint, deadline.Token);
+            return ConnectResult.Connected;
+        }
+        catch (SocketException exception)
+        {
+            return exception.SocketErrorCode == SocketError.ConnectionRefused ? ConnectResult.Refused : ConnectResult.Unreachable;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return ConnectResult.Unreachable;
+        }
+    }
+}
