@@ -2,11 +2,17 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Orleans.Doozer.SystemTests;
 using Orleans.Doozer.SystemTests.Elastic;
+using Orleans.Doozer.SystemTests.Outages;
 using Orleans.Doozer.SystemTests.Scripts;
 
 if (args is [ElasticSilo.Command, var settings])
 {
     return await ElasticSilo.RunAsync(settings);
+}
+
+if (args is [DrillApplication.Command, var application])
+{
+    return await DrillApplication.RunAsync(application);
 }
 
 if (args is [OutOfMemoryTests.Command])

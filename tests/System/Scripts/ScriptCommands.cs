@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Orleans.Doozer.SystemTests.Application;
+using Orleans.Doozer.SystemTests.Outages;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
 
@@ -258,6 +259,16 @@ internal static class ScriptCommands
         command.SetAction((parsed, stop) => parsed.GetValue(last) is { } old
             ? Silos.UpgradeAsync(Path.GetFullPath(old), Path.GetFullPath(parsed.GetValue(next) ?? Programs.Orders), stop)
             : Silos.RunAsync(parsed.GetValue(deployments), parsed.GetValue(memory), parsed.GetValue(seed), stop));
+        command.Add(CreateOutages());
+        return command;
+    }
+
+    private static Command CreateOutages()
+    {
+        var faults = Number("--faults", "How many faults.", 12);
+        var seed = Seed();
+        var command = new Command("outages", "Kills, pauses and partitions storage and routing silos in sequence.") { faults, seed };
+        command.SetAction((parsed, stop) => OutageDrill.RunAsync(parsed.GetValue(faults), parsed.GetValue(seed), stop));
         return command;
     }
 

@@ -1,0 +1,107 @@
+using System.Diagnostics;
+using Orleans.Doozer.SystemTests.Network;
+using Orleans.Doozer.SystemTests.Scripts;
+
+namespace Orleans.Doozer.SystemTests.Outages;
+
+/// <summary>Three storage silos, two routing silos and an Orleans client, each in a network namespace of its own.</summary>
+internal sealed class DrillCluster : IAsyncDisposable
+{
+    private static readonly string[] Names = ["s1", "s2", "s3", "r1", "r2", "c1"];
+    private static readonly DrillRole[] Roles =
+        [DrillRole.Storage, DrillRole.Storage, DrillRole.Storage, DrillRole.Routing, DrillRole.Routing, DrillRole.Client];
+
+    // After an outage of the register, Orleans can delay an eviction by a minute.
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(2);
+    private readonly NetworkLab _lab = new(Names.Length);
+    private readonly MembershipView _membership = new();
+    private readonly StatusPoller _status;
+    private readonly CancellationToken _stop;
+
+    public DrillCluster(string root, CancellationToken stop)
+    {
+        _stop = stop;
+        var storage = _lab.Addresses.Where((_, index) => Roles[index] == DrillRole.Storage).ToList();
+        string[] hosts = [.. storage.Select(address => address.Host)];
+        _status = new(storage);
+        All = [.. _lab.Addresses.Select((address, index) => new DrillProcess(
+            new(Names[index], Roles[index], address.Host, address.Port, hosts, Names), _lab.Wrapper(index), root))];
+    }
+
+    public List<DrillProcess> All { get; }
+
+    public List<DrillProcess> Storage => All.FindAll(process => process.Role == DrillRole.Storage);
+
+    public async Task StartAsync()
+    {
+        foreach (var group in All.GroupBy(process => process.Role))
+        {
+            await StartAsync([.. group]);
+        }
+
+        await RecoverAsync();
+    }
+
+    /// <summary>Starts processes, and waits until their hosts have started.</summary>
+    public Task StartAsync(List<DrillProcess> processes)
+    {
+        processes.ForEach(process => process.Start());
+        return UntilAsync(
+            () => Task.FromResult(processes.TrueForAll(process => process.Started is not null)),
+            $"{string.Join(", ", processes)} started");
+    }
+
+    public async Task<DrillProcess> FindLeaderAsync() =>
+        Storage[StatusPoller.FindLeader((await _status.WaitUntilAgreedAsync(WaitLimit, _stop)).Reports)];
+
+    public void Isolate(DrillProcess process) => _lab.Cut(Partition.Off($"{process}", All.IndexOf(process), All.Count).Directions);
+
+    public void Heal() => _lab.Heal();
+
+    public Task WaitUntilEvictedAsync(DrillProcess silo) => UntilAsync(
+        async () => await ReadLiveSilosAsync(Storage.First(other => other != silo)) is { } live && !live.Contains(silo.Started!.Value),
+        $"{silo} is declared dead");
+
+    /// <summary>
+    /// Restarts processes that exit, as a supervisor does. Returns once all of them serve, exactly their silos are members, and
+    /// the store tolerates another failure.
+    /// </summary>
+    public async Task RecoverAsync()
+    {
+        var since = Stopwatch.GetTimestamp();
+        await UntilAsync(
+            async () =>
+            {
+                All.FindAll(process => !process.Node.IsRunning).ForEach(process => process.Start());
+                var silos = All.Where(process => process.Role != DrillRole.Client).Select(process => process.Started?.Value);
+                return All.TrueForAll(process => process.Serves(since))
+                    && await ReadLiveSilosAsync(Storage[0]) is { } live && live.SetEquals(silos);
+            },
+            "all processes serve, and exactly their silos are members");
+        await _status.WaitUntilAgreedAsync(WaitLimit, _stop);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in All)
+        {
+            await process.Node.DisposeAsync();
+        }
+
+        _status.Dispose();
+        _membership.Dispose();
+        _lab.Dispose();
+    }
+
+    private async Task<HashSet<string?>?> ReadLiveSilosAsync(DrillProcess at) => (await _membership.ReadAsync(at.Node.Address))?
+        .Rows.Values.Where(row => row.Status != (int)SiloStatus.Dead).Select(row => (string?)row.Silo).ToHashSet();
+
+    // Frequent polls would cost more than the application's load.
+    private Task<TimeSpan> UntilAsync(Func<Task<bool>> holds, string expected) => Wait.UntilAsync(
+        async () =>
+        {
+            await Task.Delay(DrillApplication.Pause, _stop);
+            return await holds();
+        },
+        expected, WaitLimit, _stop);
+}

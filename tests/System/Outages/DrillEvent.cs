@@ -1,0 +1,27 @@
+using System.Diagnostics;
+using System.Text.Json.Serialization;
+
+namespace Orleans.Doozer.SystemTests.Outages;
+
+[JsonConverter(typeof(JsonStringEnumConverter))]
+internal enum DrillEventKind
+{
+    Started,
+    WriteBegan,
+    Write,
+    Read,
+    CallFailed,
+    Change,
+    WatchFailed,
+    LockAcquired,
+    LockLost,
+
+    /// <summary>A step without a call. A gap between two ticks shows that the machine was too busy to run the process.</summary>
+    Tick,
+}
+
+/// <summary>An observation of a <see cref="DrillApplication"/>. Its timestamps are from the machine-wide clock.</summary>
+internal sealed record DrillEvent(DrillEventKind Kind, string Path = "", string? Value = null, long Began = 0)
+{
+    public long Time { get; init; } = Stopwatch.GetTimestamp();
+}
