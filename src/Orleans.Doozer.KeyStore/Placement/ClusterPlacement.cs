@@ -45,12 +45,7 @@ public sealed class ClusterPlacement
         pause = DescribeDisagreement(view, members);
         var eligible = members.FindAll(node => !ControlFiles.IsStandby(view, node));
         var voters = ControlFiles.Voters(view);
-        var durable = eligible.FindAll(node => !Departures.IsInMemory(view, node));
-        if (durable.Count >= voters.Count)
-        {
-            eligible = durable;
-        }
-
+        eligible = VoteEligibility.PreferDurable(view, eligible, voters.Count);
         if (pause is not null || eligible.Count == 0 || voters.Count == 0)
         {
             return null;

@@ -29,8 +29,9 @@ public sealed partial class Replica
         }
 
         return view.Revision.Value >= mark?.Value
-            ? Departures.MayStop(view, _self, isSettled: Applied >= _schedule!.Latest.From, mayBeRunning)
-            : Departures.MayStopUnmarked(view, _self, isChanging: Applied.Next < _schedule!.Latest.From, mayBeRunning);
+            ? Departures.MayStop(view, _self, isSettled: Applied >= _schedule!.Latest.From, mayBeRunning, _options.Voters)
+            : Departures.MayStopUnmarked(
+                view, _self, isChanging: Applied.Next < _schedule!.Latest.From, mayBeRunning, _options.Voters);
     }
 
     private void OnLeaderLost(long nowMs, Effects effects)

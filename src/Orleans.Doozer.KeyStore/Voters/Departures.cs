@@ -21,23 +21,21 @@ internal static class Departures
 
     public static bool IsApproved(StoreView view, NodeId node) => view.Get(MarkOf(node)).Value.Span.SequenceEqual(Approved);
 
-    public static bool IsInMemory(StoreView view, NodeId node) =>
-        view.Get(ControlFiles.NodeFile(node, NodeFileNames.InMemory)).Revision.IsFile;
-
     public static Command Approve(StoreView view, NodeId node) => new(null, new(
         [Unchanged(view, MarkOf(node))], [new(WriteKind.Set, MarkOf(node), Approved.ToArray())], []));
 
     /// <summary>Determines whether the voters that run, are unmarked and have a good disk form a quorum.</summary>
     public static bool KeepsQuorum(StoreView view, Predicate<NodeId> isRunning) =>
-        new VotingConfiguration(ControlFiles.Voters(view)).IsQuorum(voter => Stays(view, voter) && isRunning(voter));
+        new VotingConfiguration(ControlFiles.Voters(view))
+            .IsQuorum(voter => VoteEligibility.IsAvailable(view, voter) && isRunning(voter));
 
     /// <summary>Finds the first of the moves that give the staying nodes a quorum.</summary>
     /// <returns>Null if they have a quorum already, or if too few of them could take a vote.</returns>
-    public static (NodeId From, NodeId To)? FindMove(StoreView view, Predicate<NodeId> isRunning, NodeId leader, string store)
+    public static (NodeId From, NodeId To)? FindMove(
+        StoreView view, Predicate<NodeId> isRunning, NodeId leader, VoterOptions options)
     {
         var voters = ControlFiles.Voters(view);
-        var staying = voters.Where(voter => Stays(view, voter) && isRunning(voter)).ToList();
-        var spares = Spares(view, isRunning);
+        var staying = voters.Where(voter => VoteEligibility.IsAvailable(view, voter) && isRunning(voter)).ToList();
         var planner = new QuorumPlanner(view);
         (NodeId, NodeId)? first = null;
 
@@ -48,14 +46,18 @@ internal static class Departures
         var quorum = new VotingConfiguration(voters).QuorumSize;
         foreach (var source in sources.TakeWhile(_ => staying.Count < quorum))
         {
-            // Only an in-memory vote may move to an in-memory node. It prefers one, which leaves the disks to the other votes.
-            var alike = spares.FindAll(spare => IsInMemory(view, spare) == IsInMemory(view, source));
-            var allowed = alike.Count == 0 && IsInMemory(view, source) ? spares : alike;
-            if (planner.Choose(staying, allowed, 1, node => BalancedPlacementPolicy.Affinity(store, node)) is [var successor])
+            // An in-memory vote prefers an in-memory node, which leaves the disks to the other votes.
+            var allowed = Successors(view, source, isRunning, options).Except(staying).ToList();
+            if (allowed.FindAll(node => VoteEligibility.IsInMemory(view, node)) is { Count: > 0 } inMemory)
+            {
+                allowed = inMemory;
+            }
+
+            var chosen = planner.Choose(staying, allowed, 1, node => BalancedPlacementPolicy.Affinity(options.Store, node));
+            if (chosen is [var successor])
             {
                 first ??= (source, successor);
                 staying.Add(successor);
-                spares.Remove(successor);
             }
         }
 
@@ -67,20 +69,23 @@ internal static class Departures
     /// <param name="self">The node.</param>
     /// <param name="isSettled">Whether the latest voters have decided a slot, and so have all earlier ones.</param>
     /// <param name="mayBeRunning">False only for nodes that are known to have stopped.</param>
-    public static bool MayStop(StoreView view, NodeId self, bool isSettled, Predicate<NodeId> mayBeRunning)
+    /// <param name="options">The node's options, which the leader is assumed to share.</param>
+    public static bool MayStop(StoreView view, NodeId self, bool isSettled, Predicate<NodeId> mayBeRunning, VoterOptions options)
     {
-        if (IsApproved(view, self) || IsQuorumLost(view, self, mayBeRunning))
+        if (IsApproved(view, self) || IsQuorumLost(view, self, mayBeRunning, options))
         {
             return true;
         }
 
         // Only the leader knows whether the other voters still answer. That does not matter if no vote could move anyway.
-        return isSettled && (!ControlFiles.Voters(view).Contains(self) || Spares(view, mayBeRunning).Count == 0);
+        var voters = ControlFiles.Voters(view);
+        return isSettled && (!voters.Contains(self) || !voters.Any(voter => Successors(view, voter, mayBeRunning, options).Any()));
     }
 
     /// <summary>Determines whether a node may stop without having seen its mark, because no vote could move anyway.</summary>
-    public static bool MayStopUnmarked(StoreView view, NodeId self, bool isChanging, Predicate<NodeId> mayBeRunning) =>
-        IsQuorumLost(view, self, mayBeRunning)
+    public static bool MayStopUnmarked(
+        StoreView view, NodeId self, bool isChanging, Predicate<NodeId> mayBeRunning, VoterOptions options) =>
+        IsQuorumLost(view, self, mayBeRunning, options)
         || (!isChanging && PlacementFiles.Members(view).All(ControlFiles.Voters(view).Contains));
 
     /// <summary>Makes each change of a plan fail if one of its new voters has begun to stop or was removed meanwhile.</summary>
@@ -109,21 +114,24 @@ internal static class Departures
         .Select(file => new Command(null, WriteKind.Delete, file.Path, default, file.Revision))
         .Append(new(null, WriteKind.Set, $"{ControlPaths.Removed}/{node}", "true"u8.ToArray(), Revision.Clobber));
 
-    private static bool IsQuorumLost(StoreView view, NodeId self, Predicate<NodeId> mayBeRunning)
+    private static bool IsQuorumLost(StoreView view, NodeId self, Predicate<NodeId> mayBeRunning, VoterOptions options)
     {
         return !new VotingConfiguration(ControlFiles.Voters(view)).IsQuorum(mayBeRunning)
-            || (!KeepsQuorum(view, MayStay) && FindMove(view, MayStay, self, store: "") is null);
+            || (!KeepsQuorum(view, MayStay) && FindMove(view, MayStay, self, options) is null);
 
         bool MayStay(NodeId node) => node != self && mayBeRunning(node);
     }
 
-    private static bool Stays(StoreView view, NodeId node) => !IsLeaving(view, node) && !ControlFiles.IsDiskBad(view, node);
+    private static IEnumerable<NodeId> Successors(StoreView view, NodeId voter, Predicate<NodeId> isRunning, VoterOptions options)
+    {
+        if (!VoteEligibility.MayHandOver(view, voter, hasVoterTimeout: options.SilenceMs > 0))
+        {
+            return [];
+        }
 
-    private static List<NodeId> Spares(StoreView view, Predicate<NodeId> isRunning) =>
-    [
-        .. PlacementFiles.Members(view).Except(ControlFiles.Voters(view))
-            .Where(node => Stays(view, node) && isRunning(node) && !ControlFiles.IsStandby(view, node)),
-    ];
+        return ControlFiles.Nodes(view).Except(ControlFiles.Voters(view))
+            .Where(node => VoteEligibility.MayTake(view, node, voter) && isRunning(node));
+    }
 
     private static DoozerCompare Unchanged(StoreView view, string path) => new(path, CompareKind.At, view.Get(path).Revision);
 }

@@ -11,6 +11,9 @@ public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, 
 {
     private readonly List<NodeId> _members = [.. PlacementFiles.Members(view).Where(node => PeerOf(view, node) is not null)];
 
+    /// <summary>Gets whether voters time out. Otherwise a durable acceptor stays one while it is stopped.</summary>
+    public bool HasVoterTimeout { get; init; } = true;
+
     /// <summary>Gets whether a majority of the acceptors is active, and enough nodes stay to form one.</summary>
     public bool CanKeepQuorum => _members.Count(node => IsAcceptor(node) && isActive(node)) > acceptors.Count / 2
         && _members.Count(Stays) > Math.Min(acceptors.Count, ControlFiles.Voters(view).Count) / 2;
@@ -66,7 +69,7 @@ public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, 
         // The store grows from one voter to three in one step. The register must grow first; otherwise it could be lost with the
         // bootstrap node while a majority of the voters still has all data.
         var count = acceptorCount ?? (voters.Count == 1 && voterCount >= 3 ? 3 : voters.Count);
-        var eligible = _members.FindAll(node => voters.Contains(node) || !ControlFiles.IsStandby(view, node));
+        var eligible = _members.FindAll(node => voters.Contains(node) || VoteEligibility.Qualifies(view, node));
         if (count != voters.Count && count > eligible.Count)
         {
             count = eligible.Count - 1 + (eligible.Count % 2);
@@ -77,10 +80,15 @@ public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, 
             return [.. voters];
         }
 
+        eligible = VoteEligibility.PreferDurable(view, eligible, count);
         var chosen = new QuorumPlanner(view).Choose(
-            [], eligible.FindAll(Stays), count, node => (!voters.Contains(node), !IsAcceptor(node)));
+            [], eligible.FindAll(IsCandidate), count, node => (!voters.Contains(node), !IsAcceptor(node)));
         return [.. chosen.Union(eligible.OrderBy(node => !IsAcceptor(node))).Take(count)];
     }
+
+    private bool IsCandidate(NodeId node) => IsAcceptor(node)
+        ? Stays(node) || !VoteEligibility.MayHandOver(view, node, HasVoterTimeout)
+        : isActive(node) && VoteEligibility.IsAvailable(view, node);
 
     private Peer Of(NodeId node) => PeerOf(view, node)!.Value;
 

@@ -10,7 +10,8 @@ public sealed record VoterOptions
     public int Count { get; init; } = 3;
 
     /// <summary>
-    /// Gets how long a voter may be unresponsive before it loses its vote, or 0 for no limit. The default is 60,000.
+    /// Gets how long a voter may be unresponsive before it loses its vote. With 0, no voter is replaced, and a stopping
+    /// node hands over only an in-memory vote. The default is 60,000.
     /// </summary>
     public long SilenceMs { get; init; } = 60_000;
 

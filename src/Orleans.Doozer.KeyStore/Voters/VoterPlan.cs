@@ -19,13 +19,15 @@ namespace Orleans.Doozer.KeyStore;
 internal static class VoterPlan
 {
     /// <summary>Plans the next change.</summary>
+    /// <param name="view">The state from which <see cref="VoteEligibility"/> follows.</param>
     /// <param name="slots">All CAL slots, in order.</param>
     /// <param name="answering">Voters that answered a moment ago.</param>
     /// <param name="silent">Voters that were silent for too long, in order.</param>
-    /// <param name="candidates">Nodes that could vote, the best first.</param>
+    /// <param name="candidates">Responsive non-voters, the best first.</param>
     /// <param name="count">The number of slots up to which new ones are created.</param>
     /// <returns>The writes, which are empty if no change is needed.</returns>
     public static List<Command> Make(
+        StoreView view,
         IReadOnlyList<VoterSlot> slots,
         IReadOnlyList<NodeId> answering,
         IReadOnlyList<NodeId> silent,
@@ -33,15 +35,27 @@ internal static class VoterPlan
         int count)
     {
         var writes = new List<Command>();
-        var waiting = new Queue<NodeId>(candidates);
+        var unused = candidates.ToList();
         var held = slots.Where(slot => !slot.Voter.IsNone).DistinctBy(slot => slot.Voter).ToList();
         var lost = held.FindAll(slot => silent.Contains(slot.Voter));
         var voters = held.Count;
 
-        var replaced = lost.Take(waiting.Count).ToList();
-        replaced.ForEach(slot => writes.Add(Assign(slot, waiting.Dequeue())));
-        var emptied = StepsToOdd(voters, -1, lost.Count - replaced.Count);
-        writes.AddRange(lost.Skip(replaced.Count).Take(emptied).Select(slot => Assign(slot, NodeId.None)));
+        // Durable votes choose first, because fewer nodes may take them.
+        var replaced = new List<VoterSlot>();
+        foreach (var slot in lost.OrderBy(slot => VoteEligibility.IsInMemory(view, slot.Voter)))
+        {
+            var successor = unused.Find(node => VoteEligibility.MayTake(view, node, slot.Voter));
+            if (!successor.IsNone)
+            {
+                unused.Remove(successor);
+                replaced.Add(slot);
+                writes.Add(Assign(slot, successor));
+            }
+        }
+
+        var removable = lost.Except(replaced).Where(slot => VoteEligibility.MayDrop(view, slot.Voter)).ToList();
+        var emptied = StepsToOdd(voters, -1, removable.Count);
+        writes.AddRange(removable.Take(emptied).Select(slot => Assign(slot, NodeId.None)));
         voters -= emptied;
 
         // A node with two slots has one vote. Its second slot counts as free, and must be cleared if the node loses the first.
@@ -49,6 +63,7 @@ internal static class VoterPlan
             .ToLookup(slot => writes.Exists(write => write.Write.Path == held.Find(first => first.Voter == slot.Voter).Path));
         writes.AddRange(duplicates[true].Select(slot => Assign(slot, NodeId.None)));
         var empty = slots.Where(slot => slot.IsEmpty || duplicates[false].Contains(slot)).ToList();
+        var waiting = new Queue<NodeId>(unused.Where(node => VoteEligibility.MayTake(view, node)));
         var room = Math.Max(count - slots.Count, 0);
         var (filled, added) = Growth(voters, empty.Count, waiting.Count, room, answering.Count + replaced.Count);
         empty.Take(filled).ToList().ForEach(slot => writes.Add(Assign(slot, waiting.Dequeue())));

@@ -38,7 +38,7 @@ internal sealed partial class VoterReconciler
             return [];
         }
 
-        return Departures.FindMove(view, IsRunning, self, options.Store) is var (from, to)
+        return Departures.FindMove(view, IsRunning, self, options) is var (from, to)
             ? Departures.Guard(view, [VoterPlan.Move(ControlFiles.VoterSlots(view), from, to)])
             : [];
 

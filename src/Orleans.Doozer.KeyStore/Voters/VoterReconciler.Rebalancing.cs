@@ -14,16 +14,14 @@ internal sealed partial class VoterReconciler
     {
         var slots = ControlFiles.VoterSlots(view);
         var voters = ControlFiles.Voters(view);
-        if (voters.Any(voter => Departures.IsLeaving(view, voter)))
+
+        // A stopped voter without a successor keeps its mark, which must not pause the balancing of leaders for good.
+        if (voters.Any(voter => Departures.IsLeaving(view, voter) && !PlacementFiles.HasDeparted(view, voter)))
         {
             return null;
         }
 
-        if (!voters.All(voter => Departures.IsInMemory(view, voter)))
-        {
-            candidates = candidates.FindAll(node => !Departures.IsInMemory(view, node));
-        }
-
+        candidates = candidates.FindAll(node => VoteEligibility.MayTake(view, node));
         var movable = candidates.Count > 0 && !voters.Any(_badDiskMs.ContainsKey) && MayMove(voters, self, nowMs)
             ? voters.Where(voter => slots.Count(slot => slot.Voter == voter) == 1).ToList()
             : [];

@@ -118,12 +118,13 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         var silent = voters.Where(voter => voter != self && ShouldLoseVote(view, voter, registered, nowMs)).ToList();
         var candidates = registered
             .Where(node => node != self && !voters.Contains(node))
-            .Where(node => IsCandidate(view, node, silent, SteadyMs(voters.Count), nowMs))
+            .Where(node => silent.Prepend(NodeId.None).Any(predecessor => VoteEligibility.MayTake(view, node, predecessor)))
+            .Where(node => IsReady(view, node, silent, SteadyMs(voters.Count), nowMs))
             .ToList();
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
         var ordered = planner.Choose(stay, candidates, candidates.Count, _ => 0);
-        var writes = Departures.Guard(view, VoterPlan.Make(slots, answering, silent, ordered, options.Count));
+        var writes = Departures.Guard(view, VoterPlan.Make(view, slots, answering, silent, ordered, options.Count));
         if (writes.Count == 0)
         {
             writes = PlanHandover(view, registered, self, nowMs);
@@ -202,15 +203,14 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     private long SteadyMs(int voters) =>
         voters == 1 && options.InitialCount > 1 ? Math.Min(options.SteadyMs, IntervalMs) : options.SteadyMs;
 
-    private bool IsCandidate(StoreView view, NodeId node, List<NodeId> silent, long steadyMs, long nowMs)
+    private bool IsReady(StoreView view, NodeId node, List<NodeId> silent, long steadyMs, long nowMs)
     {
         // A demoted node may fail again, so it waits longer, unless it has returned at the address of the silent voter that
         // replaced it, which must then be gone.
         var isBack = silent.Exists(voter => ControlFiles.Address(view, voter) == ControlFiles.Address(view, node));
         var requiredMs = _demoted.Contains(node) && !isBack ? options.SilenceMs : steadyMs;
         return IsAnswering(node, nowMs) && _seen[node] is { IsCaughtUp: true } seen
-            && nowMs - seen.SteadySinceMs >= requiredMs && ControlFiles.Address(view, node) is not null
-            && !ControlFiles.IsStandby(view, node) && !ControlFiles.IsDiskBad(view, node) && !Departures.IsLeaving(view, node);
+            && nowMs - seen.SteadySinceMs >= requiredMs;
     }
 
     // A node that has not replied to a new leader has not timed out yet, but no plan may rely on it. The same holds for a node

@@ -29,7 +29,20 @@ public sealed class DeparturesTests
     {
         _store.Apply([.. files.Split(' ').Select(file => Set($"/ctl/node/{file}", "true"))]);
 
-        Assert.Equal(expected, $"{Departures.FindMove(_store.Current, _ => true, NodeId.Parse("A"), "default")}");
+        Assert.Equal(expected, $"{Departures.FindMove(_store.Current, _ => true, NodeId.Parse("A"), new())}");
+    }
+
+    [Theory]
+    [InlineData("B/leaving C/leaving", "", true)]
+    [InlineData("C/leaving", "", true)]
+    [InlineData("B/leaving C/leaving C/in-memory", "(C, D)", false)]
+    public void Handover_WithoutAVoterTimeout_MovesAndAwaitsOnlyAnInMemoryVote(string files, string expected, bool mayStop)
+    {
+        var options = new VoterOptions { SilenceMs = 0 };
+        _store.Apply([.. files.Split(' ').Select(file => Set($"/ctl/node/{file}", "true"))]);
+
+        Assert.Equal(expected, $"{Departures.FindMove(_store.Current, _ => true, NodeId.Parse("A"), options)}");
+        Assert.Equal(mayStop, Departures.MayStop(_store.Current, NodeId.Parse("C"), isSettled: true, _ => true, options));
     }
 
     [Theory]

@@ -15,7 +15,28 @@ public sealed class RegisterPlanTests
     [InlineData("ABCD", "ABC", "", "ABC", 5, "")]
     [InlineData("ABC", "ABC", "", "A", 1, "")]
     public void NextStep_UntilNoneIsLeft_AddsOnlyRunningNodesAndRemovesStoppedOnesFirst(
-        string members, string voters, string stopped, string before, int? count, string expected)
+        string members, string voters, string stopped, string before, int? count, string expected) =>
+        Assert.Equal(expected, Steps(members, voters, stopped, before, count));
+
+    [Theory]
+    [InlineData("A", "BCDE", "", "A", null, "")]
+    [InlineData("A", "ABCDE", "", "A", null, "ABC")]
+    [InlineData("ABC", "DE", "", "ABC", 5, "")]
+    [InlineData("A", "DE", "B", "ABC", 3, "")]
+    [InlineData("ABC", "BDE", "A", "A", 1, "AC C")]
+    public void NextStep_InMemoryNodes_BecomeAcceptorsOnlyWithoutDisks(
+        string voters, string inMemory, string stopped, string before, int? count, string expected) =>
+        Assert.Equal(expected, Steps("ABCDE", voters, stopped, before, count, inMemory));
+
+    [Theory]
+    [InlineData(true, "", "ABCD ACD")]
+    [InlineData(false, "", "")]
+    [InlineData(false, "ABCD", "ABCD ACD")]
+    public void NextStep_StoppedAcceptor_StaysIfItIsDurableAndNoVoterTimesOut(bool hasTimeout, string inMemory, string expected) =>
+        Assert.Equal(expected, Steps("ABCD", "A", stopped: "B", before: "ABC", count: 3, inMemory, hasTimeout));
+
+    private static string Steps(
+        string members, string voters, string stopped, string before, int? count, string inMemory = "", bool hasTimeout = true)
     {
         var store = NewMachine();
         foreach (var node in members)
@@ -23,6 +44,7 @@ public sealed class RegisterPlanTests
             store.Apply(Set($"/ctl/node/{node}/addr"), Set($"/ctl/node/{node}/register", $"{node}:1"));
         }
 
+        store.Apply([.. inMemory.Select(node => Set($"/ctl/node/{node}/in-memory", "true"))]);
         store.Apply([.. voters.Select((node, slot) => Set($"/ctl/cal/{slot}", $"{node}"))]);
         IReadOnlyList<(string Id, string Address)> acceptors = [.. before.Select(node => ($"{node}", $"{node}:1"))];
         var steps = new List<string>();
@@ -33,8 +55,8 @@ public sealed class RegisterPlanTests
             steps.Add(string.Concat(next.Select(peer => peer.Id).Order(StringComparer.Ordinal)));
         }
 
-        Assert.Equal(expected, string.Join(' ', steps));
+        return string.Join(' ', steps);
 
-        RegisterPlan Plan() => new(store.Current, acceptors, node => node.Value != stopped);
+        RegisterPlan Plan() => new(store.Current, acceptors, node => node.Value != stopped) { HasVoterTimeout = hasTimeout };
     }
 }

@@ -101,9 +101,17 @@ public sealed class VoterPlanTests
     private static string Letters(char first, int count) => new([.. Enumerable.Range(0, count).Select(i => (char)(first + i))]);
 
     private static List<Command> Plan(string slots, string silent, string candidates, int count, string quiet = "") => VoterPlan.Make(
+        WithMembers(candidates),
         [.. slots.Select((letter, i) => new VoterSlot(Path(i), new(i + 1), letter is '.' or '?' ? NodeId.None : Node(letter), letter == '.'))],
         [.. slots.Where(char.IsLetter).Distinct().Except(silent).Except(quiet).Select(Node)],
         [.. silent.Select(Node)], [.. candidates.Select(Node)], count);
+
+    private static StoreView WithMembers(string nodes)
+    {
+        var store = Commands.NewMachine();
+        store.Apply([.. nodes.Select(node => Commands.Set($"/ctl/node/{Node(node)}/addr"))]);
+        return store.Current;
+    }
 
     private static string Apply(string slots, List<Command> writes)
     {

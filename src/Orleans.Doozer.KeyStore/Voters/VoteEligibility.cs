@@ -1,0 +1,62 @@
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>Decides which node may get a vote automatically, in a store and in the membership register.</summary>
+/// <remarks>
+/// An in-memory node returns as a new node, so its vote does not survive a power failure. A store with a durable voter therefore
+/// never gains an in-memory vote, and durable voters that form a quorum continue to do so. Only an operator overrides this.
+/// </remarks>
+public static class VoteEligibility
+{
+    /// <summary>Determines whether a node may get a vote now. The caller checks that it runs and has caught up.</summary>
+    /// <param name="view">The state of the store.</param>
+    /// <param name="node">The node that would vote.</param>
+    /// <param name="predecessor">The failed or stopping voter that the node would replace, or none.</param>
+    public static bool MayTake(StoreView view, NodeId node, NodeId predecessor = default) =>
+        Qualifies(view, node, predecessor) && IsAvailable(view, node);
+
+    /// <summary>Applies the part of <see cref="MayTake"/> that neither a restart nor a disk's recovery changes.</summary>
+    internal static bool Qualifies(StoreView view, NodeId node, NodeId predecessor = default)
+    {
+        if (ControlFiles.Address(view, node) is null || ControlFiles.IsStandby(view, node))
+        {
+            return false;
+        }
+
+        if (!IsInMemory(view, node))
+        {
+            return true;
+        }
+
+        return predecessor.IsNone
+            ? ControlFiles.Voters(view).All(voter => IsInMemory(view, voter))
+            : !IsKnownDurable(view, predecessor);
+    }
+
+    /// <summary>Determines whether a node is not stopping and can persist a vote.</summary>
+    internal static bool IsAvailable(StoreView view, NodeId node) =>
+        !Departures.IsLeaving(view, node) && !ControlFiles.IsDiskBad(view, node);
+
+    /// <summary>Determines whether a vote may leave a node because it stops, which only anticipates the voter timeout.</summary>
+    internal static bool MayHandOver(StoreView view, NodeId voter, bool hasVoterTimeout) =>
+        hasVoterTimeout || IsInMemory(view, voter);
+
+    /// <summary>Determines whether a vote may be removed without a successor, which gives the others more weight.</summary>
+    internal static bool MayDrop(StoreView view, NodeId voter) =>
+        !IsKnownDurable(view, voter) || !ControlFiles.Voters(view).Any(other => IsInMemory(view, other));
+
+    /// <summary>Omits the in-memory nodes if the others can hold all votes.</summary>
+    internal static List<NodeId> PreferDurable(StoreView view, List<NodeId> nodes, int votes)
+    {
+        var durable = nodes.FindAll(node => !IsInMemory(view, node));
+        return durable.Count >= votes ? durable : nodes;
+    }
+
+    internal static bool IsInMemory(StoreView view, NodeId node) =>
+        view.Get(ControlFiles.NodeFile(node, NodeFileNames.InMemory)).Revision.IsFile;
+
+    // Older versions do not publish their storage. A cluster without disks must be able to replace them during its upgrade.
+    private static bool IsKnownDurable(StoreView view, NodeId node) =>
+        !IsInMemory(view, node) && StoreFormat.Of(view, node) >= StoreFormat.Handover;
+}
