@@ -25,6 +25,7 @@ var table = new Option<bool>("--injected-bugs") { Description = "Prints which ch
 var tableAlias = new Option<bool>("--sabotage") { Hidden = true };
 var limited = new Option<bool>("--limited") { Description = "Gives every seed limited bandwidth and memory, not one in 20" };
 var damaged = new Option<bool>("--damaged") { Description = "Damages the disks of every seed several times a second" };
+var stops = new Option<bool>("--stops") { Description = "Stops nodes gracefully in every seed, not one in seven" };
 var hashes = new Option<long?>("--hashes") { Description = "Prints the trace hashes of this many seeds, equal in every build" };
 var behind = new Option<long?>("--behind") { Description = "Measures how nodes catch up from this many slots behind" };
 var crashes = new Option<bool>("--crashes") { Description = "Injects a crash at every step of a short schedule" };
@@ -32,7 +33,7 @@ var history = new Option<long?>("--history") { Description = "Measures the bytes
 var command = new RootCommand("Simulates a cluster in virtual time. Exits with 1 if a check fails.")
 {
     seeds, from, fresh, minutes, threads, seed, quiet, variant, table, tableAlias, limited, damaged, hashes, behind, crashes,
-    history,
+    history, stops,
 };
 command.SetAction(Run);
 var parsed = command.Parse(args);
@@ -82,6 +83,11 @@ SimOptions? OptionsOf(ulong one, ParseResult given)
     if (given.GetValue(damaged))
     {
         return SimOptions.DamagedDisks;
+    }
+
+    if (given.GetValue(stops))
+    {
+        return SimOptions.DrawGracefulStops(new(one));
     }
 
     return given.GetValue(limited) ? SimOptions.DrawLimitedResources(new(one)) : null;

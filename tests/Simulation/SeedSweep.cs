@@ -25,6 +25,7 @@ internal sealed class SeedSweep(
     private ulong _undecided;
     private long _events;
     private long _moves;
+    private long _handovers;
     private long _transfers;
     private TimeSpan _reported;
     private Exception? _broken;
@@ -90,6 +91,7 @@ internal sealed class SeedSweep(
             _ran++;
             _events += result.Events;
             _moves += result.Moves;
+            _handovers += result.Handovers;
             _transfers += result.Transfers;
             if (result.Failure is not null)
             {
@@ -114,7 +116,7 @@ internal sealed class SeedSweep(
     private string Figures() => string.Create(
         CultureInfo.InvariantCulture,
         $"seeds {first} to {first + Math.Max(_taken, 1) - 1}: {_ran} run, {_failed} failed, {_undecided} undecided, "
-        + $"{_events} events, {_moves} vote moves, {_transfers} leadership transfers, "
+        + $"{_events} events, {_moves} vote moves, {_handovers} handovers, {_transfers} leadership transfers, "
         + $"{_clock.Elapsed.TotalSeconds:F0} s, "
         + $"{_ran / _clock.Elapsed.TotalMinutes:F0} seeds per minute with {threads} at a time");
 }

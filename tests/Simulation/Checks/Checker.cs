@@ -27,6 +27,7 @@ internal sealed class Checker
         _kept = new(world.Options.State, snapshot.Revision.Value);
         Loyalty = new(world);
         Rebalancing = new(world);
+        Assignments = new(world);
         _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes));
     }
 
@@ -35,6 +36,8 @@ internal sealed class Checker
     public LeaderStickiness Loyalty { get; }
 
     public Rebalancing Rebalancing { get; }
+
+    public VoteAssignments Assignments { get; }
 
     /// <summary>Gets the state after the last decided slot.</summary>
     public StoreView Current => _machine.Current;
@@ -268,6 +271,7 @@ internal sealed class Checker
         SimFailure.Require(
             _votes.IsDecided(entry, configuration),
             "decided", $"node {node.Index} applied slot {entry.Slot} without votes from a majority of {configuration}");
+        var before = Current;
         var outcomes = _machine.Apply(entry.Slot, entry.Batch);
         if (IsVoterChange(entry.Batch))
         {
@@ -297,6 +301,7 @@ internal sealed class Checker
         {
             _configurations.Add(new(entry.Slot + _world.Options.Alpha, voters));
             _world.Trace.Add("voters", node.Index, detail: voters.ToString());
+            Assignments.Changed(before, Current);
         }
     }
 

@@ -18,6 +18,11 @@ internal sealed class Liveness(World world, Operator @operator)
     public void Check(long boundUs)
     {
         Await(boundUs, "all disks are repaired", () => world.Nodes.All(node => node.Gone || node.Disk.LatentDamage is null));
+        if (world.Options.HasGracefulStops)
+        {
+            Await(boundUs, "the running nodes have withdrawn their marks and registered", () => @operator.AreNodeFilesCurrent);
+        }
+
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
         EndLeases(boundUs);
@@ -95,9 +100,11 @@ internal sealed class Liveness(World world, Operator @operator)
             return false;
         }
 
-        // Votes move only while there are at least three voters and all of them are healthy, and never out of a double slot.
+        // Votes move only while there are at least three voters and all of them are healthy, and never out of a double slot
+        // or into memory.
         var voters = world.Checker.LatestConfiguration.Voters;
         var canMove = voters.Count >= 3 && voters.All(voter => world.Find(voter)!.IsUp)
+            && !target.Voters.Except(voters).Any(node => world.Find(node)!.IsInMemory)
             && ControlFiles.VoterSlots(view).Count(slot => !slot.Voter.IsNone) == voters.Count;
         return (!canMove || voters.SequenceEqual(target.Voters.Order()))
             && (!voters.Contains(target.Leader) || Lead().Node == target.Leader);
@@ -144,8 +151,13 @@ internal sealed class Liveness(World world, Operator @operator)
     {
         var voters = world.Checker.LatestConfiguration.Voters;
         var gone = voters.Count(voter => world.Find(voter)!.Gone);
-        var live = Live().Count();
-        var waiting = Live().Count(node => !voters.Contains(node.Id));
+        if (gone > 0 && world.Options.VoterSilenceMs == 0)
+        {
+            return IsVoterChangeInForce();
+        }
+
+        var live = Live().Count(node => voters.Contains(node.Id) || node is { IsInMemory: false, IsStandby: false });
+        var waiting = Live().Count(node => !voters.Contains(node.Id) && !node.IsStandby);
         return IsVoterChangeInForce() && !MayBeGivenAVote()
             && (gone == 0 || (gone == 1 && waiting == 0 && voters.Count % 2 == 1))
             && voters.Count - gone >= Math.Min(world.Options.AutomaticVoters, live - ((live + 1) % 2));

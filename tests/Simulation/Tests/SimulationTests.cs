@@ -46,6 +46,18 @@ public class SimulationTests
         Assert.Contains(results, result => result.Repairs >= 3);
     }
 
+    /// <summary>The workload that exposes the injected bugs of vote assignment must pass without them.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void Voters_GracefulStopsWithMemoryNodes_HandOverAndStayDurable()
+    {
+        var results = Enumerable.Range(1, 15)
+            .Select(seed => SimRun.Run((ulong)seed, options: SimOptions.DrawGracefulStops(new((ulong)seed)))).ToList();
+
+        Assert.All(results, result => Assert.Null(result.Failure ?? result.Undecided));
+        Assert.Contains(results, result => result is { Handovers: > 0, Options.MemorySpares: > 0 });
+    }
+
     /// <summary>The workload that exposes the injected bugs of flow control must pass without them.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

@@ -41,6 +41,11 @@ internal sealed class Nemesis
         world.Checker.Rebalancing.Offered = _faults.Count > 0 ? DisturbTransfer : null;
         world.Checker.VotersReplaced = options.Wipes ? LoseFormerVoter : null;
         world.Checker.LeaseProposed = options is { Crashes: true, Tenants: > 0 } ? FailSoon : null;
+        if (options.HasGracefulStops)
+        {
+            new GracefulStops(world, random, @operator, this).Schedule();
+        }
+
         if (_faults.Count > 0)
         {
             Next();
@@ -54,6 +59,13 @@ internal sealed class Nemesis
     {
         Stopped = true;
         _world.Network.BeCalm();
+
+        // The durable nodes must suffice.
+        if (_world.Options.HasGracefulStops && _random.Chance(500))
+        {
+            _world.Nodes.FindAll(node => node.IsInMemory).ForEach(node => node.Crash());
+        }
+
         foreach (var node in _world.Nodes.ToList())
         {
             node.Disk.Full = false;
@@ -74,6 +86,15 @@ internal sealed class Nemesis
             node.Restart();
         }
     }
+
+    /// <summary>May crash or partition the stopping node, the leader or another node during a handover.</summary>
+    public void DisturbHandover(SimNode stopping) => _world.Queue.After(_random.Between(0, 800_000), () =>
+    {
+        if (!Stopped && _random.Chance(200))
+        {
+            _random.Pick<Action<SimNode>>([Crash, Cut])(_random.Chance(300) ? stopping : Victim());
+        }
+    });
 
     private void Enable(bool enabled, Action<SimNode> fault)
     {
@@ -351,6 +372,6 @@ internal sealed class Nemesis
     }
 
     private bool CanLoseDisk(SimNode node) =>
-        !node.Gone && _rot.IsRepaired && _operator.CanLose(node) && _world.Nodes.Count <= 12
+        !node.Gone && _rot.IsRepaired && _operator.CanLose(node) && _world.Nodes.Count <= World.MaxNodes
         && _world.Nodes.Count(one => !one.Gone && one.HasState) >= 3;
 }

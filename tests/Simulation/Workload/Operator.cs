@@ -16,6 +16,7 @@ internal sealed class Operator
     private readonly World _world;
     private readonly DeterministicRandom _random;
     private readonly Guid _id;
+    private readonly NodeAgents _agents;
     private long _sequence;
     private int _pending;
     private long _lostUs = long.MinValue / 2;
@@ -24,6 +25,7 @@ internal sealed class Operator
     {
         (_world, _random, _id) = (world, random, random.Guid());
         _lostPauseUs = 2_000_000 + (2_000 * world.Options.Times.LeaderSilenceMs);
+        _agents = new(world, this);
         Tick();
         if (world.Options.VoterChanges)
         {
@@ -35,6 +37,9 @@ internal sealed class Operator
 
     /// <summary>Gets whether this operator has no voter change in flight.</summary>
     public bool IsIdle => _pending == 0;
+
+    /// <summary>Gets whether <see cref="NodeAgents"/> has nothing left to write.</summary>
+    public bool AreNodeFilesCurrent => IsIdle && _agents.AreDone;
 
     /// <summary>Gets or sets the number of mistaken changes in flight.</summary>
     public int Mistaken { get; set; }
@@ -71,6 +76,12 @@ internal sealed class Operator
         foreach (var node in _world.Nodes)
         {
             node.Registered = _world.Checker.Model.Get(ControlFiles.NodeFile(node.Id, "addr")) is not null;
+            if (_world.Options.HasGracefulStops)
+            {
+                _agents.Step(node);
+                continue;
+            }
+
             if (node.HasState && IsIdle)
             {
                 TellFormat(node);
@@ -180,11 +191,16 @@ internal sealed class Operator
         return votes;
     }
 
-    private void Write(string path, string value, Revision expected, bool byNode = false)
+    /// <summary>Writes a file, and retries until the write is applied.</summary>
+    public void Write(string path, string value, Revision expected, bool byNode = false, Action<Revision>? applied = null)
     {
         _pending++;
         _world.Trace.Add("operator", 0, detail: $"{path} = {value}");
         var command = new Command(byNode ? null : new RequestId(_id, ++_sequence, 0), WriteKind.Set, path, Encoding.UTF8.GetBytes(value), expected);
-        _ = new Call(_world, _random, command, long.MaxValue / 2, _ => _pending--);
+        _ = new Call(_world, _random, command, long.MaxValue / 2, outcome =>
+        {
+            _pending--;
+            applied?.Invoke(outcome!.Value.Revision);
+        });
     }
 }

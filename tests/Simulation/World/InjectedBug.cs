@@ -201,4 +201,10 @@ internal enum InjectedBug
 
     /// <summary>A leader answers a lease request from its state, although a follower has applied later slots.</summary>
     LeaseReplyPrecedesReportedSlots,
+
+    /// <summary>A joining node does not publish that it has no disk, so the leader treats it like any other.</summary>
+    MemoryNodeLooksDurable,
+
+    /// <summary>A voter timeout of 0 disables the replacement of voters, but not the handover.</summary>
+    ZeroTimeoutHandsOver,
 }

@@ -102,6 +102,11 @@ internal sealed partial class SimNode
                 options = options with { MaxElectionMs = 0 };
             }
 
+            if (_world.InjectedBug == InjectedBug.ZeroTimeoutHandsOver && options.Voters.SilenceMs == 0)
+            {
+                options = options with { Voters = options.Voters with { SilenceMs = int.MaxValue } };
+            }
+
             Replica = new Replica(Id, options, persisted, snapshot, _random.Next());
         }
         catch (NewerStoreException problem)
@@ -120,19 +125,6 @@ internal sealed partial class SimNode
         }
     }
 
-    public void Restart()
-    {
-        if (!IsUp && !Gone)
-        {
-            Disk.Full = false;
-            Start();
-            if (IsUp)
-            {
-                Transfers.Join();
-            }
-        }
-    }
-
     public void Crash()
     {
         if (!IsUp)
@@ -141,7 +133,13 @@ internal sealed partial class SimNode
         }
 
         _world.Trace.Add("crash", Index, detail: Disk.UnsyncedWrites);
+        if (IsInMemory)
+        {
+            Leave();
+        }
+
         Replica = null;
+        IsStopping = false;
         Life++;
         Frozen = false;
         _backlog.Clear();

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Simulation;
 /// The parameters of a run, derived from its seed. Each run omits some faults (swarm testing), so that the rest reach states that
 /// the full mix never does.
 /// </summary>
-internal sealed record SimOptions
+internal sealed partial record SimOptions
 {
     /// <summary>Five voters without clients or faults, on a fast network, with clock rates up to 20% apart. A follower with a
     /// faster clock than the leader's times out between idle heartbeats unless it extends its election timeout.</summary>
@@ -310,7 +310,13 @@ internal sealed record SimOptions
             BusyUs = random.Of(0, 300, 5_000, 20_000),
         };
         options = WithPlacement(WithTimes(WithLeases(options, random), random) with { HangUps = random.Chance(600) }, random);
-        return random.Chance(50) ? DrawLimitedResources(random) : WithBudgets(options, random);
+        if (random.Chance(50))
+        {
+            return DrawLimitedResources(random);
+        }
+
+        options = WithBudgets(options, random);
+        return !options.IsQuiet && random.Chance(200) ? WithGracefulStops(options, random) : options;
     }
 
     /// <summary>

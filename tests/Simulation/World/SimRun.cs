@@ -11,6 +11,9 @@ internal sealed record SimResult(
     /// <summary>Gets the number of votes that were moved.</summary>
     public int Moves { get; init; }
 
+    /// <summary>Gets the number of votes that left a node after it had begun to stop.</summary>
+    public int Handovers { get; init; }
+
     /// <summary>Gets the number of leadership transfers that were offered.</summary>
     public int Transfers { get; init; }
 
@@ -42,6 +45,7 @@ internal static class SimRun
             InjectedBug.PolicyDiffersByNode => SimOptions.Rebalancing,
             >= InjectedBug.SendQueueNotCounted and <= InjectedBug.StalledConnectionKept =>
                 SimOptions.DrawLimitedResources(new(seed)),
+            InjectedBug.MemoryNodeLooksDurable or InjectedBug.ZeroTimeoutHandsOver => SimOptions.DrawGracefulStops(new(seed)),
             _ => null,
         };
         World? world = null;
@@ -75,6 +79,7 @@ internal static class SimRun
             failure is null ? [] : [.. world?.Trace.Last() ?? []])
         {
             Moves = world?.Checker.Rebalancing.Moves ?? 0,
+            Handovers = world?.Checker.Assignments.Handovers ?? 0,
             Transfers = world?.Checker.Rebalancing.Offers ?? 0,
             Repairs = world?.Checker.Repairs ?? 0,
             Undecided = undecided,
@@ -86,6 +91,16 @@ internal static class SimRun
         for (var i = 0; i < world.Options.Spares; i++)
         {
             world.AddSpare();
+        }
+
+        for (var i = 0; i < world.Options.MemorySpares; i++)
+        {
+            world.AddSpare(isInMemory: true);
+        }
+
+        for (var i = 0; i < world.Options.Standbys; i++)
+        {
+            world.AddSpare(isStandby: true);
         }
 
         for (var i = 0; i < world.Options.Clients; i++)

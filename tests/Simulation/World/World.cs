@@ -10,6 +10,9 @@ internal sealed class World
     /// <summary>The format of a future version.</summary>
     public const int Newer = StoreFormat.Newest + 1;
 
+    /// <summary>The number of nodes, including lost ones, above which none is replaced.</summary>
+    public const int MaxNodes = 12;
+
     private readonly Dictionary<NodeId, SimNode> _byId = [];     // only ever looked up by key
     private readonly DeterministicRandom _random;
 
@@ -88,17 +91,22 @@ internal sealed class World
     }
 
     /// <summary>Adds a node with an empty disk, which then joins.</summary>
-    public SimNode AddSpare()
+    public SimNode AddSpare(bool isInMemory = false, bool isStandby = false, string? address = null)
     {
-        var node = Create();
+        var node = Create(isInMemory, isStandby, address);
         node.Start();
         node.Transfers.Join();
         return node;
     }
 
-    private SimNode Create()
+    private SimNode Create(bool isInMemory, bool isStandby = false, string? address = null)
     {
-        var node = new SimNode(this, Nodes.Count, _random.NodeId(), _random.Fork());
+        var node = new SimNode(this, Nodes.Count, _random.NodeId(), _random.Fork())
+        {
+            IsInMemory = isInMemory,
+            IsStandby = isStandby,
+            Address = address ?? $"a{Nodes.Count}",
+        };
         Nodes.Add(node);
         _byId.Add(node.Id, node);
         return node;
@@ -108,7 +116,7 @@ internal sealed class World
     {
         for (var i = 0; i < Options.InitialVoters; i++)
         {
-            Create();
+            Create(isInMemory: i < Options.MemoryVoters);
         }
 
         var commands = ControlFiles.Genesis("local", Nodes[0].Id, "a0", "h0", "v").ToList();
@@ -118,6 +126,8 @@ internal sealed class World
             commands.Add(Set($"/ctl/cal/{i}", Nodes[i].Id.Value));
         }
 
+        commands.AddRange(
+            Nodes.Where(node => node.IsInMemory).Select(node => Set(ControlFiles.NodeFile(node.Id, "in-memory"), "true")));
         if (!Options.Upgrades)
         {
             commands.AddRange(Nodes.Select(node => Set(ControlFiles.NodeFile(node.Id, StoreFormat.FileName), $"{node.Format}")));
