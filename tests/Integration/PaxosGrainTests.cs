@@ -127,11 +127,9 @@ public sealed class PaxosGrainTests
     [Fact]
     public async Task Orleans_CollectsRebalancesAndShedsGrains_LeavesThePaxosGrainsActive()
     {
-        var memory = new MemoryPressure();
         var bystanders = new ConcurrentQueue<IGrainContext>();
         await using var cluster = await StartAsync(3, silo => silo.Services
             .AddSingleton(bystanders)
-            .AddSingleton<IEnvironmentStatisticsProvider>(memory)
             .Configure<GrainCollectionOptions>(options =>
             {
                 options.EnableActivationSheddingOnMemoryPressure = true;
@@ -152,12 +150,12 @@ public sealed class PaxosGrainTests
         await RepeatUntilABystanderLeavesAsync(() =>
         {
             // Orleans sheds grains only after a full collection.
-            memory.IsHigh = true;
+            SetMemoryUsage(cluster, percent: 99);
             GC.Collect(2, GCCollectionMode.Forced, blocking: false);
             return Task.CompletedTask;
         });
 
-        memory.IsHigh = false;
+        SetMemoryUsage(cluster, percent: 1);
         await cluster.Client.NopAsync();
         Assert.DoesNotContain(paxos, activation => activation.Deactivated.IsCompleted);
 
@@ -183,6 +181,21 @@ public sealed class PaxosGrainTests
         object[] arguments = [to.Silo.SiloAddress, int.MaxValue, CancellationToken.None];
         return (Task)method.Invoke(from.Services.GetRequiredService(type), arguments[..method.GetParameters().Length])!;
     }
+
+    /// <summary>Sets the statistics that Orleans' test silos report. Their provider is internal.</summary>
+    private static void SetMemoryUsage(DoozerTestCluster cluster, int percent)
+    {
+        var statistics = CreateStatistics(0, 0, percent, percent, 100 - percent, 100 - percent, 100);
+        foreach (var node in cluster.Nodes)
+        {
+            var provider = node.Services.GetRequiredService<IEnvironmentStatisticsProvider>();
+            provider.GetType().GetMethod("LatchHardwareStatistics")!.Invoke(provider, [statistics]);
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
+    private static extern EnvironmentStatistics CreateStatistics(
+        float cpu, float rawCpu, long used, long rawUsed, long available, long rawAvailable, long maximum);
 
     private static Task<WriteReply> WriteAsync(OpenStore store) =>
         store.Node.WriteAsync(new(store.Node.NewRequestId(), WriteKind.Nop, "/", default, default), default);
@@ -226,23 +239,6 @@ public sealed class PaxosGrainTests
                 Loaded = stores.GetHost("default").Machine;
                 return Task.CompletedTask;
             });
-    }
-
-    private sealed class MemoryPressure : IEnvironmentStatisticsProvider
-    {
-        private const long Total = 1000;
-
-        public bool IsHigh { get; set; }
-
-        public EnvironmentStatistics GetEnvironmentStatistics()
-        {
-            var used = IsHigh ? Total - 1 : 1;
-            return Create(0, 0, used, used, Total - used, Total - used, Total);
-        }
-
-        [UnsafeAccessor(UnsafeAccessorKind.Constructor)]
-        private static extern EnvironmentStatistics Create(
-            float cpu, float rawCpu, long used, long rawUsed, long available, long rawAvailable, long maximum);
     }
 }
 

@@ -171,7 +171,8 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
 
         await cluster.UntilAsync(() => store.Watches.Directories.Count == 0, "the expired stream's globs are still watched");
         Assert.Equal(
-            DoozerErrorCode.Unavailable, (await store.Watches.Streams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
+            DoozerErrorCode.Unavailable,
+            (await store.Watches.Streams.FollowAsync(new(_stream, NoWait, 1), default)).Status.Error);
         Assert.Equal(DoozerErrorCode.Unavailable, store.Watches.Streams.Change(new(_stream, 2, [], [])).Status.Error);
     }
 
