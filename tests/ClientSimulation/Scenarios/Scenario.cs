@@ -7,6 +7,8 @@ internal enum ScenarioName
     LostProbe,
     LostQuorum,
     Connection,
+    PinnedRoutes,
+    SlowLink,
     JobStaleClock,
     JobFailover,
     JobDaylightSaving,
@@ -14,6 +16,8 @@ internal enum ScenarioName
     JobBurst,
     JobRetry,
     Recipes,
+    Operator,
+    Handover,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -44,6 +48,8 @@ internal abstract class Scenario
         ScenarioName.LostProbe => new LostProbeScenario(world),
         ScenarioName.LostQuorum => new LostQuorumScenario(world),
         ScenarioName.Connection => new ConnectionScenario(world),
+        ScenarioName.PinnedRoutes => new PinnedRoutesScenario(world),
+        ScenarioName.SlowLink => new SlowLinkScenario(world),
         ScenarioName.JobStaleClock => new JobStaleClockScenario(world),
         ScenarioName.JobFailover => new JobFailoverScenario(world),
         ScenarioName.JobDaylightSaving => new JobDaylightSavingScenario(world),
@@ -51,6 +57,8 @@ internal abstract class Scenario
         ScenarioName.JobBurst => new JobBurstScenario(world),
         ScenarioName.JobRetry => new JobRetryScenario(world),
         ScenarioName.Recipes => new RecipeScenario(world),
+        ScenarioName.Operator => new OperatorScenario(world),
+        ScenarioName.Handover => new HandoverScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 
