@@ -185,7 +185,7 @@ public sealed class PaxosGrainTests
     /// <summary>Sets the statistics that Orleans' test silos report. Their provider is internal.</summary>
     private static void SetMemoryUsage(DoozerTestCluster cluster, int percent)
     {
-        var statistics = CreateStatistics(0, 0, percent, percent, 100 - percent, 100 - percent, 100);
+        var statistics = CreateStatistics(1, 1, percent, percent, 100 - percent, 100 - percent, 100);
         foreach (var node in cluster.Nodes)
         {
             var provider = node.Services.GetRequiredService<IEnvironmentStatisticsProvider>();
