@@ -84,7 +84,9 @@ internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
 
     private void CheckWaits(FaultScope scope, long began, long recovered)
     {
-        var callers = cluster.All.Except(scope.Victims).ToList();
+        // The victims that restored the majority are part of it.
+        var callers = cluster.All.FindAll(
+            process => !scope.Victims.Contains(process) || process.Started?.Time <= scope.MajorityReturned);
         var waits = callers.ToDictionary(caller => caller, caller => Longest(caller, DrillEventKind.Write, DrillEventKind.Read));
         _waits.Add(waits.Values.Max());
         run.Print($"  calls waited: {string.Join(", ", waits.Select(wait => $"{wait.Key} {ScriptRun.Seconds(wait.Value)}"))}; "
