@@ -1,9 +1,9 @@
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
@@ -81,7 +81,7 @@ internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locato
         FindLocalStreams(node)?.FollowAsync(request with { MaxWait = WatchGrain.Bounded(request.MaxWait) }, cancellationToken)
             ?? WatchGrainOf(node).Follow(request, cancellationToken);
 
-    private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? (Node as IInternalStoreNode)?.Streams : null;
+    private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? Node.Streams : null;
 
     private IWatchGrain WatchGrainOf(string node) =>
         GrainFactory.GetGrain<IWatchGrain>(NodeGrainKeys.Create(StoreGrainKeys.StoreOf(this.GetPrimaryKeyString()), node));

@@ -1,4 +1,4 @@
-using Orleans.Doozer.Runtime.Replication;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -61,7 +61,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             MaxMemoryBytes = memory.MaxDataBytes,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.Describe(
-                services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.Snapshots.Progress),
+                services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),
         };
     }
 }

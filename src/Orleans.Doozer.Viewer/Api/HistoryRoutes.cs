@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
 
@@ -178,7 +178,7 @@ internal sealed class HistoryRoutes(
     private static async Task<WatchReply> ReadAsync(
         ServingNode serving, WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
     {
-        var reply = await serving.Store.WatchForAsync(owner, request, cancellationToken);
+        var reply = await serving.Store.WatchAsync(owner, request, cancellationToken);
         return reply.Status.Error switch
         {
             DoozerErrorCode.None => reply,

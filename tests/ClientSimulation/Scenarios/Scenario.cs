@@ -16,6 +16,8 @@ internal enum ScenarioName
     JobBurst,
     JobRetry,
     Recipes,
+    Operator,
+    Handover,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -55,6 +57,8 @@ internal abstract class Scenario
         ScenarioName.JobBurst => new JobBurstScenario(world),
         ScenarioName.JobRetry => new JobRetryScenario(world),
         ScenarioName.Recipes => new RecipeScenario(world),
+        ScenarioName.Operator => new OperatorScenario(world),
+        ScenarioName.Handover => new HandoverScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 
