@@ -30,6 +30,7 @@ internal sealed class PinnedTransport(World world, Machine client, int channels,
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(key, SpareKeys);
         SpentKeys++;
+        world.Note($"the client tries key {channels + key}");
         return this[channels + key];
     }
 
@@ -52,6 +53,7 @@ internal sealed class PinnedTransport(World world, Machine client, int channels,
             var node = listed[choice % listed.Length];
             pin = (node, node.Process.Machine);
             _pins[key] = pin;
+            world.Note($"key {key} is pinned to {node.Id}");
         }
 
         Calls[pin.Node] = Calls.GetValueOrDefault(pin.Node) + 1;
