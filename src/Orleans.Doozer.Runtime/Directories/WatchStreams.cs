@@ -119,12 +119,11 @@ internal sealed class WatchStreams : IDisposable
     /// <summary>Closes the streams that have had no request for longer than <paramref name="idleTimeout"/>.</summary>
     public void Remove(TimeSpan idleTimeout)
     {
-        foreach (var (id, stream) in _streams)
+        // The order must not depend on the random ids, so that simulations are repeatable.
+        var idle = _streams.Where(pair => pair.Value.IdleTime > idleTimeout).OrderByDescending(pair => pair.Value.IdleTime);
+        foreach (var (id, _) in idle)
         {
-            if (stream.IdleTime > idleTimeout)
-            {
-                Remove(id);
-            }
+            Remove(id);
         }
     }
 
