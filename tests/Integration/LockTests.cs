@@ -149,6 +149,18 @@ public abstract class LockTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ConfirmRelease_TheClientIsDisposed_DoesNotWaitForTheLease()
+    {
+        var held = (IRevocableLock)await _first.AcquireLockAsync(_name);
+        await _first.DisposeAsync();
+        await held.DisposeAsync();
+
+        await held.ConfirmReleaseAsync(default).WaitAsync(TestTimes.Hang);
+
+        Assert.True(((HeldLock)held).Entry.IsSettled);
+    }
+
+    [Fact]
     public async Task Dispose_OfAClient_ReleasesItsLocks()
     {
         var held = await _first.AcquireLockAsync(_name);

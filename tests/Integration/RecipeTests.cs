@@ -42,6 +42,48 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task DoubleBarrier_EnteredAgainWhileTheLostLeaseStillExists_CountsTheProcessOnce()
+    {
+        await using var lost = (Lease)await _first.TakeLeaseAsync(TestCluster.LongLease);
+        await using var next = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var from = await _second.RevisionAsync();
+        var entering = new DoubleBarrier(_first, _name, 2).EnterAsync(lost);
+        var entry = await _second.WaitAsync(_name + "/member/*", from.Next);
+        await lost.Validity.LoseAsync();
+        await Assert.ThrowsAsync<DoozerException>(() => entering.WaitAsync(TestTimes.Hang));
+
+        entering = new DoubleBarrier(_first, _name, 2).EnterAsync(next);
+
+        Assert.Equal(DoozerEventKind.Delete, (await _second.WaitAsync(_name + "/member/*", entry.Revision.Next)).Kind);
+        await Task.WhenAll(entering, new DoubleBarrier(_second, _name, 2).EnterAsync(next)).WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
+    public async Task RunJob_AnEarlierReleaseAbandonsAPausedJobsRun_SupersedesIt()
+    {
+        var job = DoozerPath.Escape(_name);
+        var due = DateTimeOffset.UnixEpoch;
+        var state = new JobState { Plan = new("0 0 1 1 *", "UTC"), IsPaused = true, Turn = new(due, due, 1, 1) };
+        var claimed = await _second.Transaction().Set(JobFiles.ClaimOf(job), "old").Set(JobFiles.StateOf(job), state.Format())
+            .CommitAsync();
+        using var stop = new CancellationTokenSource();
+        var running = _first.RunJobAsync(_name, stop.Token);
+
+        // The request needs fewer round trips than these to find the claim.
+        for (var i = 0; i < 20; i++)
+        {
+            await _first.NopAsync();
+        }
+
+        await _second.DeleteAsync(JobFiles.ClaimOf(job), Revision.Clobber);
+
+        var requested = await _second.WaitAsync(JobFiles.StateOf(job), claimed.Revision.Next).WaitAsync(TestTimes.Hang);
+        Assert.Equal(0, JobState.Parse(requested.Value.Span)!.Turn!.Count);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
     public async Task DoubleBarrier_ItsLeaseEndsDuringTheWait_Fails()
     {
         var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);

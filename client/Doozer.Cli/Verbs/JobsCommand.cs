@@ -101,7 +101,8 @@ internal sealed class JobsCommand : Verb
             "run" => Request(job, state, now),
             "cancel" => Cancel(name, state, now, completes: job.Owner is null || context.Get(Force)),
             "pause" => JobRules.Pause(state),
-            "resume" => JobRules.Resume(state, job.Owner is not null),
+            "resume" when !state.IsPaused => state,
+            "resume" => JobRules.Resume(Settle(job, state, now), job.Owner is not null),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
         if (replaced is not null)
@@ -126,12 +127,7 @@ internal sealed class JobsCommand : Verb
         {
             // This includes a retry that waits for the job to be resumed.
             replaced = JobRules.FindRetry(state with { IsPaused = false });
-            if (job.Owner is null)
-            {
-                state = JobRules.CompleteAbandoned(state, now) ?? state;
-            }
-
-            return JobRules.RequestRun(state, now) ?? throw Busy(name, job);
+            return JobRules.RequestRun(Settle(job, state, now), now) ?? throw Busy(name, job);
         }
 
         async Task<bool> WaitAsync(Predicate<JobState> hasEffect)
@@ -155,6 +151,10 @@ internal sealed class JobsCommand : Verb
             return false;
         }
     }
+
+    /// <summary>Completes a run that will not start again, in case none of the job's processes has done so.</summary>
+    private static JobState Settle(JobEntry job, JobState state, DateTimeOffset now) =>
+        job.Owner is null ? JobRules.CompleteAbandoned(state, now) ?? state : state;
 
     private static JobState Cancel(string name, JobState state, DateTimeOffset now, bool completes)
     {

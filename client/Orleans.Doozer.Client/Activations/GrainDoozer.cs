@@ -176,18 +176,20 @@ public sealed class GrainDoozer
     {
         var held = leadership.MakeRevocable();
         using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        leadership.OnResigning(() => _ = term.CancelAsync());
         try
         {
             try
             {
                 await _turns.RunAsync(_ => onElected(leadership, term.Token), stopping).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (held.Lost.IsCancellationRequested)
+            catch (OperationCanceledException) when (term.IsCancellationRequested || held.Lost.IsCancellationRequested)
             {
                 // The callback has stopped with its term, which is not a failure of the grain.
             }
 
-            await WaitForLossAsync(term.Token, stopping).ConfigureAwait(false);
+            // A grain that has disposed its leadership has not lost it, and does not campaign again.
+            await WaitForLossAsync(held.Lost, stopping).ConfigureAwait(false);
             await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
         }
         finally

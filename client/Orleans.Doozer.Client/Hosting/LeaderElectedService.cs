@@ -146,7 +146,10 @@ internal sealed partial class LeaderElectedService<
         {
             // A scope that has injected the leadership disposes it, so closing the scope is part of the release.
             await using var resigning = leadership.ConfigureAwait(false);
-            await (scope?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+            if (scope is { } created)
+            {
+                await created.DisposeAsync().ConfigureAwait(false);
+            }
         }
     }
 

@@ -54,7 +54,9 @@ public static class JobExtensions
 
             if (JobRules.RequestRun(state, now) is not { } requested)
             {
-                await doozer.WaitUntilAsync(path, IsIdleAsync, cancellationToken).ConfigureAwait(false);
+                var isStopped = JobRules.IsStoppedByPause(state);
+                var glob = isStopped ? JobFiles.AllOf(DoozerPath.Escape(name)) : path;
+                await doozer.WaitUntilAsync(glob, () => HasChangedAsync(isStopped), cancellationToken).ConfigureAwait(false);
                 continue;
             }
 
@@ -70,8 +72,16 @@ public static class JobExtensions
             (await doozer.StatAsync(JobFiles.ClaimOf(DoozerPath.Escape(name)), cancellationToken: cancellationToken)
                 .ConfigureAwait(false)).Exists;
 
-        async Task<bool> IsIdleAsync() =>
-            (await ReadAsync(doozer, name, cancellationToken).ConfigureAwait(false)).State.Turn is null;
+        async Task<bool> HasChangedAsync(bool wasStopped)
+        {
+            var (state, _) = await ReadAsync(doozer, name, cancellationToken).ConfigureAwait(false);
+            if (state.Turn is null || JobRules.IsStoppedByPause(state) != wasStopped)
+            {
+                return true;
+            }
+
+            return wasStopped && !await IsClaimedAsync().ConfigureAwait(false);
+        }
     }
 
     private static async Task<(JobState State, Revision Revision)> ReadAsync(

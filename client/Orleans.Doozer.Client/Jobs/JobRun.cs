@@ -119,7 +119,8 @@ internal sealed partial class JobRun(
     [LoggerMessage(11, LogLevel.Information, "The job '{Job}' due at {Due} is starting, attempt {Attempt}.")]
     private partial void LogBegins(string job, DateTimeOffset due, int attempt);
 
-    [LoggerMessage(12, LogLevel.Warning, "The job '{Job}' due at {Due} was interrupted and will be retried: {Reason}.")]
+    [LoggerMessage(12, LogLevel.Warning,
+        "The job '{Job}' due at {Due} was interrupted and will be retried: {Reason}. A paused job repeats only manual runs.")]
     private partial void LogLeft(Exception? exception, string job, DateTimeOffset due, string reason);
 
     [LoggerMessage(13, LogLevel.Error, "The job '{Job}' due at {Due} failed: {Reason}")]

@@ -49,11 +49,11 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
     /// <summary>Removes a holder's entry, and waits no longer than the client's release timeout.</summary>
     public Task ReleaseAsync(QueueEntry entry) => doozer.ReleaseTimeout.WaitAsync(RemoveAsync(entry));
 
-    /// <summary>Continues a release until the entry is deleted, its lease has expired, or the token is canceled.</summary>
+    /// <summary>Continues a release until the entry is settled, its lease has expired, or the token is canceled.</summary>
     public async Task ConfirmReleaseAsync(QueueEntry entry, Revision revision, CancellationToken cancellationToken)
     {
         // The lease's token cannot end this wait, because a slow release revokes the lease, which is just as slow.
-        while (!entry.IsDeleted && !cancellationToken.IsCancellationRequested && entry.Lease.Remaining is { Ticks: > 0 } left)
+        while (!entry.IsSettled && !cancellationToken.IsCancellationRequested && entry.Lease.Remaining is { Ticks: > 0 } left)
         {
             using var timeout = new CancellationTokenSource(left, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -178,17 +178,20 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            entry.IsDeleted = true;
+            entry.IsSettled = true;
             return true;
         }
         catch (DoozerException exception) when (exception is not (DoozerUnavailableException or DoozerOutcomeUnknownException))
         {
+            entry.IsSettled |= exception.Code == DoozerErrorCode.AccessDenied && published is null;
+
             // A published file that this client may not delete must not keep the lock taken.
             entry.Published = exception.Code == DoozerErrorCode.LimitExceeded ? published : null;
             return false;
         }
         catch (Exception exception) when (exception is DoozerException or OperationCanceledException or ObjectDisposedException)
         {
+            entry.IsSettled |= exception is ObjectDisposedException;
             return false;
         }
     }

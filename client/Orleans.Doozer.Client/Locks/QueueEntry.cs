@@ -19,8 +19,8 @@ internal sealed class QueueEntry(LockTarget target, Lease lease, byte[] content)
 
     public bool WasHolder { get; set; }
 
-    /// <summary>Gets or sets whether the store has confirmed that the file no longer exists.</summary>
-    public bool IsDeleted { get; set; }
+    /// <summary>Gets or sets whether the file is deleted, or this client can never delete it.</summary>
+    public bool IsSettled { get; set; }
 
     /// <summary>
     /// Gets or sets whether waiters are likely, because this entry had to wait or was held for long. Only then is its release

@@ -1,3 +1,6 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -9,6 +12,11 @@ namespace Orleans.Doozer;
 /// <param name="count">The number of processes.</param>
 public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
 {
+    // These are kept for each client, because a caller may create another barrier object for its next attempt.
+    private static readonly ConditionalWeakTable<IDoozer, ConcurrentDictionary<LeaseId, bool>> LostLeasesByClient = [];
+
+    private ConcurrentDictionary<LeaseId, bool> LostLeases => LostLeasesByClient.GetValue(doozer, static _ => new());
+
     private string Members => directory + "/member";
 
     private string Ready => directory + "/ready";
@@ -26,6 +34,7 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
         try
         {
+            await RevokeLostLeasesAsync(wait.Token).ConfigureAwait(false);
             var entered = await doozer.Transaction().Append(Members, default, lease.Id)
                 .CommitAsync(wait.Token).ConfigureAwait(false);
             await doozer.WaitUntilAsync(Ready, () => TryPassAsync(entered.Revision, wait.Token), wait.Token)
@@ -37,6 +46,13 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             cancellationToken.ThrowIfCancellationRequested();
             throw CreateLeaseEnded();
         }
+        finally
+        {
+            if (lease.Lost.IsCancellationRequested)
+            {
+                LostLeases[lease.Id] = true;
+            }
+        }
     }
 
     /// <summary>Waits until all processes of this round have left.</summary>
@@ -46,6 +62,24 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
         await doozer.WaitUntilAsync(Members + "/*", () => HaveAllLeftAsync(cancellationToken), cancellationToken)
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes the entries that an outage has left in the store, so that this process does not count twice.</summary>
+    private async Task RevokeLostLeasesAsync(CancellationToken cancellationToken)
+    {
+        foreach (var lease in LostLeases.Keys)
+        {
+            try
+            {
+                await doozer.Transaction().Delete(lease.Path).CommitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.AccessDenied)
+            {
+                // An access token may revoke the leases that it owns, so this one is gone or belongs to another client.
+            }
+
+            LostLeases.TryRemove(lease, out _);
+        }
     }
 
     private DoozerException CreateLeaseEnded() => new(

@@ -92,6 +92,7 @@ public sealed class Leadership : IAsyncDisposable
     private readonly string _path;
     private IDoozerLock _held;
     private Revision _published;
+    private Action? _onResigning;
 
     internal Leadership(IDoozer doozer, IDoozerLock held, string path) => (_doozer, _held, _path) = (doozer, held, path);
 
@@ -126,8 +127,12 @@ public sealed class Leadership : IAsyncDisposable
         return revocable;
     }
 
+    /// <summary>Sets an action that runs once, before the lock is released.</summary>
+    internal void OnResigning(Action action) => _onResigning = action;
+
     private async Task ResignAsync()
     {
+        Interlocked.Exchange(ref _onResigning, null)?.Invoke();
         if (_held is HeldLock own)
         {
             own.Entry.Published = (_path, _published);

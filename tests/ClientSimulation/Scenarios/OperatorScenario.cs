@@ -106,7 +106,13 @@ internal sealed class OperatorScenario(World world) : Scenario
             await using var lease = await process.Client.TakeLeaseAsync(TimeSpan.FromSeconds(10));
             try
             {
-                await barrier.LeaveAsync(await barrier.EnterAsync(process.Bugs.Apply(lease)));
+                var place = await barrier.EnterAsync(process.Bugs.Apply(lease));
+                if (_members.Count < BarrierMembers)
+                {
+                    world.Fail(nameof(OperatorScenario), "a process passed the barrier before all had arrived");
+                }
+
+                await barrier.LeaveAsync(place);
                 return;
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)

@@ -91,6 +91,22 @@ public sealed class GrainDoozerTests(GrainDoozerTests.Silo silo) : IClassFixture
     }
 
     [Fact]
+    public async Task Campaign_GrainDisposesItsLeadership_CancelsTheTokenButNotLost()
+    {
+        await _cluster.InGrainAsync(grain => grain.Doozer.Campaign(
+            _path,
+            default,
+            async (leadership, token) =>
+            {
+                await leadership.DisposeAsync();
+                await RecordAsync($"{token.IsCancellationRequested} {leadership.Lost.IsCancellationRequested}");
+            },
+            () => RecordAsync("lost")));
+
+        await ExpectAsync("True False");
+    }
+
+    [Fact]
     public async Task Campaign_CallbackWorksUntilItsTokenIsCanceled_StopsWithEachTerm()
     {
         List<(Leadership Leadership, CancellationToken Token)> terms = [];

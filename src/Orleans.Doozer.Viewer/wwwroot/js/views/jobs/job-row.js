@@ -6,7 +6,7 @@ import { about, moment } from '../../lib/format.js';
 import { visibleText } from '../../lib/visible.js';
 import { describeDetails } from './job-details.js';
 import { ask, pause, resume } from './job-model.js';
-import { cancel, outcomeOf, stateOf } from './job-status.js';
+import { cancel, findRetry, outcomeOf, stateOf } from './job-status.js';
 
 /**
  * @typedef {import('./job-model.js').Job} Job
@@ -86,10 +86,12 @@ export class JobRow {
      * @param {Job} job
      * @param {Status} status
      */
-    #drawButtons(job, { isCanceling, running, retryAt }) {
+    #drawButtons(job, { isCanceling, running }) {
         const { turn, isPaused } = stateOf(job);
         const { write, abandon, toggle } = this.actions;
-        const canCancel = Boolean(turn) || !Number.isNaN(retryAt);
+        const hasRetry = !Number.isNaN(findRetry({ ...stateOf(job), isPaused: false }));
+        const canCancel = Boolean(turn) || hasRetry;
+        setText(this.run, hasRetry ? 'Run now, replacing the retry' : 'Run now');
         set(this.run, 'hidden', Boolean(turn));
         set(this.cancel, 'hidden', !canCancel);
         set(this.cancel, 'disabled', isCanceling && !running);

@@ -138,7 +138,7 @@ function listAttempts({ history, last, turn }) {
  * @param {JobState} state
  * @returns {number}
  */
-function findRetry({ retry, turn, last, isPaused }) {
+export function findRetry({ retry, turn, last, isPaused }) {
     if (!retry || turn || !isSameAttempt(retry.turn, last?.turn) || (isPaused && retry.turn.count > 0)) {
         return NaN;
     }
