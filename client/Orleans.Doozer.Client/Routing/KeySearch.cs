@@ -80,10 +80,13 @@ internal sealed class KeySearch(int seed, TimeProvider time)
             _searches[target] = Math.Min(_searches.GetValueOrDefault(target) + 1, MaxDoublings);
         }
 
-        while (candidates.Count < KeysPerSearch)
+        for (var step = 0; step < spareKeys && candidates.Count < KeysPerSearch; step++)
         {
             _key = ((_key % spareKeys) + 1) % spareKeys;
-            candidates.Add(new(ChannelKind.Spare, _key));
+            if (!Array.Exists(direct, channel => channel.Kind == ChannelKind.Spare && channel.Key == _key))
+            {
+                candidates.Add(new(ChannelKind.Spare, _key));
+            }
         }
 
         return candidates;
