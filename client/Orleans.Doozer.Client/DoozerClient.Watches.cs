@@ -93,7 +93,7 @@ public sealed partial class DoozerClient
         {
             try
             {
-                var reached = await ReadStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), null, cancellationToken)
+                var reached = await ReadStatusAsync(DoozerRead.AtLeast(new(from.Value - 1)), cancellationToken)
                     .ConfigureAwait(false);
                 return new(from, cluster ?? reached.Cluster);
             }
@@ -105,6 +105,11 @@ public sealed partial class DoozerClient
 
         return new(from, cluster);
     }
+
+    private Task<ReadStatus> ReadWatchStartAsync() => _caller.ReadAsync(
+        UrgentRequests.WatchStart, DoozerRead.Linearizable,
+        static (channel, _, token) => channel.Position(DoozerRead.Linearizable, token), static status => status,
+        CancellationToken.None, _connection.Opened, operation: nameof(RevisionAsync));
 
     private readonly record struct WatchStart(Revision From, string? Cluster);
 }

@@ -70,8 +70,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         (_ownedResource, _connection) = (ownedResource, connection);
         _options = Validate(options);
         var transport = open(_options);
-        _starts = new WatchStartResolver(
-            connection.Opened, () => ReadStatusAsync(DoozerRead.Linearizable, connection.Opened, CancellationToken.None));
+        _starts = new WatchStartResolver(connection.Opened, ReadWatchStartAsync);
         _time = time ?? TimeProvider.System;
         _storeState = new KnownStore(_time);
         connection.GetLatestRevision = () => _storeState.Revision;
@@ -242,7 +241,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
 
     /// <inheritdoc/>
     public async Task<Revision> RevisionAsync(DoozerRead read = default, CancellationToken cancellationToken = default) =>
-        (await ReadStatusAsync(read, null, cancellationToken).ConfigureAwait(false)).Revision;
+        (await ReadStatusAsync(read, cancellationToken).ConfigureAwait(false)).Revision;
 
     /// <inheritdoc/>
     public Task<Revision> SetAsync(
@@ -471,10 +470,10 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         return lease;
     }
 
-    private Task<ReadStatus> ReadStatusAsync(DoozerRead read, Task? before, CancellationToken cancellationToken) =>
+    private Task<ReadStatus> ReadStatusAsync(DoozerRead read, CancellationToken cancellationToken) =>
         _caller.ReadAsync(
             read, read, static (channel, request, token) => channel.Position(request, token), static status => status,
-            cancellationToken, before, operation: nameof(RevisionAsync));
+            cancellationToken, operation: nameof(RevisionAsync));
 
     private async Task<Revision> WriteAsync(
         WriteKind kind, string path, ReadOnlyMemory<byte> value, Revision expected, CancellationToken cancellationToken)

@@ -98,13 +98,31 @@ public sealed class ResendTests
         Assert.Equal(2, attempts);
     }
 
+    [Fact]
+    public async Task LockPoll_BudgetIsEmptyAndTheStartOfAWatchIsLost_DoesNotWaitForTheBudget()
+    {
+        using var stop = new CancellationTokenSource();
+        var lost = new TaskCompletionSource<ReadStatus>().Task;
+        var reads = ExhaustBudget(lost, stop.Token);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reads);
+        var attempts = 0;
+        _store.OnPosition = () => attempts++ == 0 ? lost : Task.FromResult(Status);
+        var started = _time.GetTimestamp();
+
+        _ = _client.WatchAsync("/a", null);
+        await _time.RunAsync(_client.GetAsync("/lock/a"), timeout => timeout == Silence && attempts < 2);
+
+        Assert.InRange(_time.GetElapsedTime(started), Silence, 2 * Silence);
+    }
+
     [Theory]
     [InlineData("/lock/a", true)]
     [InlineData("/locker", false)]
     public void Read_OfAFile_IsUrgentOnlyForALock(string path, bool isUrgent) =>
         Assert.Equal(isUrgent, UrgentRequests.Includes(new PathRequest(path, DoozerRead.Linearizable)));
 
-    private Task<Revision[]> ExhaustBudget(Task<ReadStatus> reply)
+    private Task<Revision[]> ExhaustBudget(Task<ReadStatus> reply, CancellationToken stop = default)
     {
         const int Reads = 3 * RetryBudget.Capacity;
         var attempts = 0;
@@ -113,7 +131,7 @@ public sealed class ResendTests
             attempts++;
             return reply;
         };
-        var reads = Task.WhenAll(Enumerable.Range(0, Reads).Select(_ => _client.RevisionAsync()));
+        var reads = Task.WhenAll(Enumerable.Range(0, Reads).Select(_ => _client.RevisionAsync(cancellationToken: stop)));
         ExpireFirstAttempts();
         Assert.Equal(Reads + RetryBudget.Capacity, attempts);
         return reads;
