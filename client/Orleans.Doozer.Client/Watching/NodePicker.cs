@@ -9,8 +9,8 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
 
     /// <summary>
     /// Selects a node. After a failure, it is the first other node that answers. Otherwise, it is the node behind a channel,
-    /// unless that node has just failed or rejected the watch. If all nodes have rejected it, one of them is returned and its
-    /// answer is final.
+    /// unless that node has rejected the watch, or has just failed and does not answer through that channel either. If all nodes
+    /// have rejected the watch, one of them is returned and its answer is final.
     /// </summary>
     /// <param name="failed">The node that just failed.</param>
     /// <param name="failures">The number of consecutive failures, which lengthens the silence timeout.</param>
@@ -40,20 +40,17 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
             }
 
             _known = new(route.Status.Cluster, route.Nodes);
-            string[] others = [.. Others(_known, cluster)];
-            var isUsable = route.Node != failed && !refused.Contains(route.Node);
-            if (!isUsable && others.Length > 0)
-            {
-                return CreateNode(others[Random.Shared.Next(others.Length)], silence);
-            }
 
+            // No other known node has answered, so even the failed node is worth trying through another gateway.
             if (failed is not null && refused.Count == 0
                 && await FindDirectAsync(route.Node, silence, cancellationToken).ConfigureAwait(false) is { } direct)
             {
                 return direct;
             }
 
-            return CreateNode(route.Node, silence);
+            string[] others = [.. Others(_known, cluster)];
+            var isUsable = route.Node != failed && !refused.Contains(route.Node);
+            return CreateNode(isUsable || others.Length == 0 ? route.Node : others[Random.Shared.Next(others.Length)], silence);
         }
         catch (DoozerUnavailableException)
         {
