@@ -19,8 +19,7 @@ internal sealed class FaultFilter(DoozerTestCluster cluster, NodeIdentity identi
         RequireAlive(context);
 
         // The nodes' configured stores can share calls, so they share the default store's partitions.
-        if (IsReplication(context)
-            && NodeGrainKeys.TryParse(context.TargetId.Key.ToString()!, out var name, out var node)
+        if (FindPeer(context) is var (name, node)
             && (cluster.FindStore(name) ?? cluster.DefaultStore.Replicas).Partitions is { IsEmpty: false } partitions
             && partitions.Separates(identity.Self, NodeId.Parse(node)))
         {
@@ -56,6 +55,23 @@ internal sealed class FaultFilter(DoozerTestCluster cluster, NodeIdentity identi
             nameof(IStoreGrain.WriteAll) => WriteAllAsync(context, store.Writes),
             _ => context.Invoke(),
         };
+    }
+
+    /// <summary>Returns the target of a replication call, or of a call that this silo's client sends to another node.</summary>
+    private static (string Store, string Node)? FindPeer(IGrainCallContext context)
+    {
+        var key = context.TargetId.Key;
+        if (IsReplication(context) && NodeGrainKeys.TryParse(key.ToString()!, out var store, out var node))
+        {
+            return (store, node);
+        }
+
+        if (context.InterfaceMethod?.DeclaringType == typeof(IStoreGrain) && RelayKeys.NodeOf(context.TargetId) is { } relay)
+        {
+            return (StoreGrainKeys.StoreOf(key.ToString()!), relay);
+        }
+
+        return null;
     }
 
     private static bool IsReplication(IGrainCallContext context) =>

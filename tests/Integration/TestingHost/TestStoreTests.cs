@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Integration.Tests.TestingHost;
 
@@ -100,6 +101,20 @@ public sealed class TestStoreTests : IsolatedStoreTest
 
         await using var next = await waiting.WaitAsync(TestTimes.Hang);
         Assert.True(next.Token <= queued);
+    }
+
+    [Fact]
+    public async Task PartitionedNode_RelaysACallToAnotherNode_FailsUntilHealed()
+    {
+        var isolated = await Store.LeaderAsync();
+        await Store.PartitionNodeAsync(isolated.Index);
+        var other = (await Store.LeaderAsync()).Id.Value;
+        var relay = isolated.Services.GetRequiredService<IGrainFactory>().GetGrain<IStoreGrain>(RelayKeys.Create(Store.Name, other));
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => relay.Route());
+
+        await Store.HealAsync();
+        Assert.Equal(other, (await relay.Route()).Node);
     }
 
     [Fact]
