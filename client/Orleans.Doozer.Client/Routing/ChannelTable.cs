@@ -201,6 +201,9 @@ internal sealed class ChannelTable
         if (channel.Kind != ChannelKind.Relay && KeySearch.FindReplaced(_direct, channel) is { } replaced)
         {
             _direct[Array.IndexOf(_direct, replaced)] = channel;
+
+            // Orleans lists nodes that return together at about the same time, so a search for the others can now succeed too.
+            _search.Reset();
         }
     }
 
