@@ -86,7 +86,7 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
     private Task<ClusterState> EvaluateAsync(long reference, CancellationToken cancellationToken)
     {
         NodeProbe? witness =
-            probes.Values.FirstOrDefault(probe => AnswerOf(probe).Report is { Joined: true, Leader.Length: > 0 });
+            probes.Values.FirstOrDefault(probe => AnswerOf(probe).Report is { Joined: true, Broken: "", Leader.Length: > 0 });
         return ClusterState.EvaluateAsync(control, Answers(), reference, witness, cancellationToken);
     }
 

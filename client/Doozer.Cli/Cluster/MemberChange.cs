@@ -70,8 +70,7 @@ internal sealed record MemberChange(
         }
 
         RequireQuorum(state, voters, "without", shortId, force);
-        bool hasSuccessor = voters.Count < state.VotersWanted
-            && state.Nodes.Any(other => other is { Votes: false, Problem: null, Entry.IsStandby: false });
+        bool hasSuccessor = voters.Count < state.VotersWanted && state.SuccessorsOf(node.Id).Any(other => other.Problem is null);
         return new MemberChange(node, state.Slots, held, voters, hasSuccessor ? null : WarnIfEven(voters.Count));
     }
 

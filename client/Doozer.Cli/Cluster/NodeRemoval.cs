@@ -31,8 +31,7 @@ internal sealed class NodeRemoval(ClusterSurvey survey, CliConsole console, Time
 
         // A follower takes the slot within seconds. Until then, the summary would advise against stopping a node.
         long started = console.Time.GetTimestamp();
-        bool hasSuccessor = state.VotersWanted > 2 && state.Nodes.Any(
-            node => node is { Votes: false, IsReachable: true, Entry.IsStandby: false } && node.Id != id);
+        bool hasSuccessor = state.VotersWanted > 2 && state.SuccessorsOf(id).Any();
         if (hasSuccessor && timeout > RefillTimeout)
         {
             after = await new MemberWait(survey, console, timeout).UntilAsync(

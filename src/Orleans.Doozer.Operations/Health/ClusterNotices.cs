@@ -9,10 +9,19 @@ internal static class ClusterNotices
     private const string MixedVersions =
         "The nodes run different versions. Upgrade all of them: what only the newer one can write is refused until then.";
 
+    private const string QuorumInMemory =
+        "The quorum depends on in-memory voters, so it would not survive their restart although the cluster has disks. "
+        + "Move their votes to nodes with disks ('doozer members').";
+
     /// <summary>Returns the distinct notices of all nodes, then those about the cluster.</summary>
     internal static IEnumerable<string> Of(ClusterState state)
     {
         IEnumerable<string> notices = state.Nodes.SelectMany(node => Of(state, node)).Distinct(StringComparer.Ordinal);
+        if (DependsOnMemory(state))
+        {
+            notices = notices.Append(QuorumInMemory);
+        }
+
         int versions = state.Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct().Count();
         return versions > 1 ? notices.Append(MixedVersions) : notices;
     }
@@ -22,7 +31,7 @@ internal static class ClusterNotices
     {
         IEnumerable<string> reported = node.Report?.Notice ?? [];
 
-        // If all nodes are full, the leader's limit is the one that rejects writes.
+        // In a full store, the leader's limit is the one that rejects writes.
         bool isReported = node.LacksMemory && (!state.IsStoreFull || node.Report!.Node == state.Leader);
         return isReported ? reported.Prepend(DescribeLowMemory(node.Report!)) : reported;
     }
@@ -42,6 +51,13 @@ internal static class ClusterNotices
     /// <summary>Describes a node whose size limit or memory is too small for the store.</summary>
     internal static string DescribeLowMemory(StatusReport report) =>
         $"{ServerError.Printable(report.Address)} has too little memory: {DescribeExhaustedLimit(report)}. Give it more.";
+
+    private static bool DependsOnMemory(ClusterState state)
+    {
+        int inMemory = state.VoterNodes.Count(node => node.IsInMemory);
+        return inMemory > 0 && state.Voters.Count - inMemory < state.Quorum
+            && state.Nodes.Any(node => node.Report is { Journal: "sqlite" });
+    }
 
     /// <summary>Names the limit that a node with a full store has reached.</summary>
     private static string DescribeExhaustedLimit(StatusReport report)

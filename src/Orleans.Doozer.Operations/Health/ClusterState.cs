@@ -83,9 +83,10 @@ internal sealed class ClusterState
     /// <summary>Gets whether the cluster can commit log entries.</summary>
     internal bool IsHealthy => HasQuorum && (IsQuorumConfirmed || LeaderAnswers);
 
-    /// <summary>Gets whether the store exceeds the size limit of every serving node, so that only deletes succeed.</summary>
-    internal bool IsStoreFull => Nodes.Any(node => node.LacksMemory)
-        && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" });
+    /// <summary>Gets whether the leader, or else every serving node, has no room, so that only deletes succeed.</summary>
+    internal bool IsStoreFull => Find(Leader) is { LacksMemory: true }
+        || (Nodes.Any(node => node.LacksMemory)
+            && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" }));
 
     /// <summary>Gets whether all kinds of writes succeed.</summary>
     internal bool TakesWrites => IsHealthy && !IsStoreFull;
@@ -128,8 +129,8 @@ internal sealed class ClusterState
     {
         ClusterState state = From(members, answers, reference);
 
-        // Voters with full disks still answer reads, so a successful read would not show that writes succeed.
-        bool needsRecheck = !state.IsHealthy && state.CountVoters(NodeProblems.DiskFull) == 0;
+        // A read vouches for unreachable voters only if its quorum cannot have included a voter that is unable to write.
+        bool needsRecheck = !state.IsHealthy && !state.VoterNodes.Any(node => node.Problem is { AnswersOnlyReads: true });
         return needsRecheck && witness is not null && await witness.ReachesQuorumAsync(cancellationToken)
             ? From(members, answers, reference, isQuorumConfirmed: true)
             : state;
@@ -174,6 +175,14 @@ internal sealed class ClusterState
 
     /// <summary>Returns whether a node could vote now if it were a voter.</summary>
     internal bool CanVote(string id) => Find(id) is { Problem: not { PreventsVoting: true } };
+
+    /// <summary>Returns the reachable followers from which the leader would fill the slot of a removed voter.</summary>
+    internal IEnumerable<NodeState> SuccessorsOf(string removed)
+    {
+        bool allowsMemory = VoterNodes.All(voter => voter.Id == removed || voter.IsInMemory);
+        return Nodes.Where(node => node is { Votes: false, IsReachable: true, Entry.IsStandby: false } && node.Id != removed
+            && (allowsMemory || !node.IsInMemory));
+    }
 
     /// <summary>Returns the shortest prefix that identifies a node.</summary>
     internal string Short(string id) => _prefixes.Of(id);

@@ -33,6 +33,8 @@ internal sealed record NodeEntry(string Id)
     /// <summary>Gets whether the node has published the address of its membership register.</summary>
     internal bool HasRegister { get; init; }
 
+    internal bool IsInMemory { get; init; }
+
     /// <summary>Gets whether an operator demoted the node, so that it is never assigned a slot automatically.</summary>
     internal bool IsStandby { get; init; }
 
@@ -79,6 +81,7 @@ internal sealed record MemberFiles(long Revision, IReadOnlyList<VoteSlot> Slots,
                 NodeFileNames.Zone => node with { Zone = file.Text },
                 NodeFileNames.Embedded => node with { EmbeddedAs = file.Text },
                 NodeFileNames.Register => node with { HasRegister = true },
+                NodeFileNames.InMemory => node with { IsInMemory = true },
                 NodeFileNames.Standby => node with { IsStandby = file.Text == "true", StandbyRevision = file.Revision },
                 _ => node,
             };

@@ -19,6 +19,9 @@ internal sealed class NodeProblem
     /// <summary>Gets whether an affected node is unable to vote.</summary>
     public bool PreventsVoting { get; init; }
 
+    /// <summary>Gets whether an affected node counts toward the quorum of a read, although it is unable to vote.</summary>
+    public bool AnswersOnlyReads => PreventsVoting && Health is NodeHealth.DiskFull or NodeHealth.DiskFailing;
+
     /// <summary>Gets the STATE column of <c>doozer status</c> and <c>doozer members</c>.</summary>
     public required Func<NodeState, string> Column { get; init; }
 

@@ -112,14 +112,26 @@ internal static class NodeProblems
         RemedyQuotesReason = true,
     });
 
+    public static readonly NodeProblem DiskHung = Add(new()
+    {
+        Affects = node => node.Report is { DiskHung: true },
+        Health = NodeHealth.DiskFailing,
+        Fails = [Ready("disk")],
+        PreventsVoting = true,
+        Column = _ => "disk failing",
+        Description = FailingDescription,
+        Remedy = FailingRemedy,
+        RemedyQuotesReason = true,
+    });
+
     public static readonly NodeProblem DiskFailing = Add(new()
     {
         Affects = node => node.Report is { DiskProblem.Length: > 0 },
         Health = NodeHealth.DiskFailing,
         Fails = [Ready("disk")],
         Column = _ => "disk failing",
-        Description = nodes => $"the {nodes.Choose("disk", "disks")} of {nodes} {nodes.Are} failing",
-        Remedy = nodes => $"Check the disk of {nodes}: {nodes.Reason}.",
+        Description = FailingDescription,
+        Remedy = FailingRemedy,
         RemedyQuotesReason = true,
     });
 
@@ -265,6 +277,11 @@ internal static class NodeProblems
         All.Add(row);
         return row;
     }
+
+    private static string FailingDescription(AffectedNodes nodes) =>
+        $"the {nodes.Choose("disk", "disks")} of {nodes} {nodes.Are} failing";
+
+    private static string FailingRemedy(AffectedNodes nodes) => $"Check the disk of {nodes}: {nodes.Reason.TrimEnd('.')}.";
 
     private static string BehindColumn(NodeState node) => $"behind by {node.Lag} revision{(node.Lag == 1 ? "" : "s")}";
 

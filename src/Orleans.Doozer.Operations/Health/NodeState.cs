@@ -31,7 +31,7 @@ internal enum NodeHealth
     /// <summary>The node does not vote until disk space is freed.</summary>
     DiskFull,
 
-    /// <summary>The node votes, but its disk is slow or reports errors, so it may stop at any time.</summary>
+    /// <summary>The node's disk is slow, hung or damaged. The node has stopped voting, or may stop at any time.</summary>
     DiskFailing,
 
     /// <summary>The node detected a fatal error, and neither votes nor serves.</summary>
@@ -90,6 +90,9 @@ internal sealed record NodeState(string Id, string Address)
 
     /// <summary>Gets whether the store exceeds this node's size limit.</summary>
     internal bool LacksMemory => Report is { StoreFull: true };
+
+    /// <summary>Gets whether the node has no disk.</summary>
+    internal bool IsInMemory => Report is { Journal: "memory" } || Entry is { IsInMemory: true };
 
     /// <summary>Gets the node's <c>--zone</c>, or an empty string if it has none.</summary>
     internal string Zone => Entry?.Zone ?? "";

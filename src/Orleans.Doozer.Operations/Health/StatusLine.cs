@@ -25,6 +25,7 @@ internal static class StatusLine
     private static string DescribeUnableVoters(ClusterState state) =>
         (state.CountVoters(NodeProblems.DiskFull) is > 0 and var full ? $", the disks of {full} are full" : "")
         + (state.CountVoters(NodeProblems.DiskDamaged) is > 0 and var damaged ? $", the disks of {damaged} are damaged" : "")
+        + (state.CountVoters(NodeProblems.DiskHung) is > 0 and var hung ? $", the disks of {hung} do not respond" : "")
         + (state.CountVoters(NodeProblems.Broken) is > 0 and var broken ? $", {broken} of them broken" : "")
         + (state.CountVoters(NodeProblems.Waiting) is > 0 and var waiting ? $", {waiting} of them cannot serve yet" : "");
 }

@@ -67,6 +67,7 @@ internal sealed class ScriptedPeer : IAsyncDisposable
             while (true)
             {
                 Socket socket = await listener.AcceptSocketAsync(stop.Token);
+                socket.NoDelay = true;
                 int index = Interlocked.Increment(ref connections) - 1;
                 running.Add(RunAsync(scripts[Math.Min(index, scripts.Length - 1)], socket));
             }
