@@ -118,7 +118,7 @@ internal static class SiloCommand
 
     private static int Fail(string message, int status)
     {
-        Console.Error.WriteLine($"doozerd: {message.ReplaceLineEndings(" ")}");
+        Console.Error.WriteLine($"doozerd: {ErrorText.Sanitize(message)}");
         return status;
     }
 }

@@ -30,12 +30,12 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
 
     internal void WriteWarning(string warning) => WriteError($"doozer: warning: {warning}");
 
-    /// <summary>Prints one line on standard error. It does not fail if the stream has no reader.</summary>
+    /// <summary>Prints one sanitized line on standard error. It does not fail if the stream has no reader.</summary>
     internal void WriteError(string line)
     {
         try
         {
-            Error.Write(Encoding.UTF8.GetBytes(line + "\n"));
+            Error.Write(Encoding.UTF8.GetBytes(ErrorText.Sanitize(line) + "\n"));
             Error.Flush();
         }
         catch (IOException)

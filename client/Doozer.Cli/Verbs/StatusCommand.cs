@@ -82,7 +82,7 @@ internal sealed class StatusCommand : Verb
         }
         catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)
         {
-            context.Output.Write(StatusDocument.OfFailure(exception.Message, survey?.Unanswered ?? []));
+            context.Output.Write(StatusDocument.OfFailure(ErrorText.Sanitize(exception.Message), survey?.Unanswered ?? []));
             throw;
         }
         finally

@@ -22,7 +22,7 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     {
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
         {
-            throw new FormatException($"bad URI \"{text}\": it must start with {Prefix}, for example {Default}");
+            throw new FormatException($"bad URI \"{WithoutQuery(text)}\": it must start with {Prefix}, for example {Default}");
         }
 
         var addresses = new List<ServerAddress>();
@@ -60,15 +60,44 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     internal static string SplitList(string value) =>
         string.Join('&', value.Split(',', ';').Select(address => $"ca={address.Replace("ca=", "", StringComparison.Ordinal)}"));
 
+    /// <summary>Shortens a URI for an error message. In a mistyped one, any parameter may be the password.</summary>
+    internal static string WithoutQuery(string text)
+    {
+        int query = text.AsSpan().IndexOfAny('?', '=');
+        string start = query < 0 || query == text.Length - 1 ? text : $"{text[..(query + 1)]}...";
+        int userInfo = start.LastIndexOf('@');
+        return userInfo < 0 ? start : $"...{start[userInfo..]}";
+    }
+
+    /// <summary>Shortens a <c>ca</c> value for an error message. A wrong separator makes the password a part of it.</summary>
+    internal static string WithoutPassword(string value)
+    {
+        int password = value.IndexOf("sk=", StringComparison.OrdinalIgnoreCase);
+        return password < 0 ? value : $"{value[..password]}sk=***";
+    }
+
     private static IEnumerable<(string Name, string? Value)> Parameters(string text) => text[Prefix.Length..]
         .Split('&', StringSplitOptions.RemoveEmptyEntries).Select(parameter => parameter.Split('=', 2))
         .Select(parts => (parts[0], parts.ElementAtOrDefault(1)));
 
-    private static ServerAddress ParseAddress(string value) => value.AsSpan().ContainsAny(',', ';')
-        ? throw new FormatException($"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {SplitList(value)}")
-        : ServerAddress.TryParse(value, out ServerAddress address)
-            ? address
-            : throw new FormatException($"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
+    private static ServerAddress ParseAddress(string value)
+    {
+        string shown = WithoutPassword(value);
+        bool isList = value.AsSpan().ContainsAny(',', ';');
+        if (!isList && ServerAddress.TryParse(value, out ServerAddress address))
+        {
+            return address;
+        }
+
+        if (shown != value)
+        {
+            throw new FormatException($"bad URI: ca=\"{shown}\" is not an address; separate the parameters with &");
+        }
+
+        throw new FormatException(isList
+            ? $"bad URI: ca=\"{value}\" is more than one address; write ca= before each: {SplitList(value)}"
+            : $"bad URI: ca=\"{value}\" is not an address; write ca=host or ca=host:port");
+    }
 
     // The message omits the text because it may contain part of the secret key.
     private static string Decode(string text)

@@ -22,21 +22,23 @@ internal static class RegisterAddress
     {
         if (!uri.StartsWith(DoozerUri.Prefix, StringComparison.Ordinal))
         {
-            throw new FormatException($"'{uri}' is not a cluster address: write doozer:?ca=host:port&ca=host:port.");
+            throw new FormatException(
+                $"'{DoozerUri.WithoutQuery(uri)}' is not a cluster address: write doozer:?ca=host:port&ca=host:port.");
         }
 
         var addresses = DoozerUri.ListAddresses(uri);
         if (addresses.FirstOrDefault(address => address.Contains(',', StringComparison.Ordinal)) is { } list)
         {
+            list = DoozerUri.WithoutPassword(list);
             throw new FormatException($"'{list}' is more than one address: write ca= before each, {DoozerUri.SplitList(list)}.");
         }
 
         if (addresses.FirstOrDefault(address => !TryParse(address, out _, out _)) is { } invalid)
         {
-            throw new FormatException($"'{invalid}' in '{uri}' is not an address: write host:port.");
+            throw new FormatException($"'{DoozerUri.WithoutPassword(invalid)}' in the URI is not an address: write host:port.");
         }
 
         return addresses.Count > 0 ? addresses
-            : throw new FormatException($"'{uri}' names no address: write doozer:?ca=host:port.");
+            : throw new FormatException($"'{DoozerUri.WithoutQuery(uri)}' names no address: write doozer:?ca=host:port.");
     }
 }
