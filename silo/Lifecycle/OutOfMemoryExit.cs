@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Orleans.Doozer;
 
 namespace Doozer.Silo;
@@ -22,10 +21,10 @@ internal static class OutOfMemoryExit
     /// <summary>Starts a thread that watches the heap until the process exits.</summary>
     public static void Start(int exitCode)
     {
-        var message = Encoding.UTF8.GetBytes($"doozerd: {ProcessLimits.OutOfMemoryMessage}{Environment.NewLine}");
-        var error = Console.OpenStandardError();
+        var message = $"doozerd: {ProcessLimits.OutOfMemoryMessage}{Environment.NewLine}";
 
         // The first write initializes the console, which needs memory.
+        using var error = Console.OpenStandardError();
         error.Write([]);
         var limit = ProcessLimits.Memory;
         var isExhausted = false;
@@ -52,7 +51,7 @@ internal static class OutOfMemoryExit
             Thread.Sleep(GracePeriod);
             reserve.Free();
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-            error.Write(message);
+            Console.Error.Write(message);
             Environment.Exit(exitCode);
         }
     }

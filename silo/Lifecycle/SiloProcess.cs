@@ -46,7 +46,7 @@ internal static class SiloProcess
             Console.Error.WriteLine($"doozerd: {notice}");
         }
 
-        using var metrics = new DoozerMetrics { ExpectedStores = new DoozerOptions().Stores };
+        using var metrics = new DoozerMetrics { ExpectedStores = settings.Stores };
         while (true)
         {
             var (isClean, next) = await RunAtAddressAsync(settings, metrics, threads, stop);
