@@ -26,6 +26,19 @@ internal static class DiskSpace
     /// <summary>Returns the free space, or null if the node is in memory or the disk cannot be queried.</summary>
     public static long? FreeBytes(string? directory) => Capacity(directory)?.Free;
 
+    /// <summary>Determines whether a directory is known to be on a network file system.</summary>
+    public static bool IsRemote(string directory)
+    {
+        var path = Path.GetFullPath(directory);
+        if (OperatingSystem.IsWindows() && path.StartsWith(@"\\", StringComparison.Ordinal))
+        {
+            // DriveInfo accepts neither a share nor a device path, which is local.
+            return path is not [_, _, '?' or '.', ..];
+        }
+
+        return new DriveInfo(path).DriveType == DriveType.Network;
+    }
+
     /// <summary>Returns the free and total space, or null if the node is in memory or the disk cannot be queried.</summary>
     public static (long Free, long Total)? Capacity(string? directory)
     {

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using System.Text;
-using Microsoft.Win32.SafeHandles;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -68,32 +66,25 @@ internal sealed class DirectoryLock : IDisposable
 
     private static string DescribeHolder(string path)
     {
-        var pid = ReadUnlocked(path);
+        var pid = ReadHolder(path);
         return pid.Length == 0 ? "another process"
             : pid == Environment.ProcessId.ToString(CultureInfo.InvariantCulture) ? $"this process already (pid {pid})"
             : $"another process (pid {pid})";
     }
 
-    // .NET requests a shared lock even to read, which conflicts with the holder's lock. A plain open(2) requests none.
-    private static string ReadUnlocked(string path)
+    private static string ReadHolder(string path)
     {
-        if (OperatingSystem.IsWindows())
+        try
         {
+            using var handle = UnlockedFile.OpenRead(path);
+            Span<byte> bytes = stackalloc byte[20];
+            var text = Encoding.UTF8.GetString(bytes[..RandomAccess.Read(handle, bytes, 0)]).Trim();
+            return text.All(char.IsAsciiDigit) ? text : "";
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // On Windows and SMB, the holder's lock also excludes readers. The caller's error then omits the process ID.
             return "";
         }
-
-        using var handle = new SafeFileHandle(Open(Encoding.UTF8.GetBytes(path + '\0'), 0), ownsHandle: true);
-        if (handle.IsInvalid)
-        {
-            return "";
-        }
-
-        Span<byte> bytes = stackalloc byte[20];
-        var text = Encoding.UTF8.GetString(bytes[..RandomAccess.Read(handle, bytes, 0)]).Trim();
-        return text.All(char.IsAsciiDigit) ? text : "";
     }
-
-    [DllImport("libc", EntryPoint = "open")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Open(byte[] path, int flags);
 }

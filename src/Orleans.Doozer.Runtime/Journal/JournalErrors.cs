@@ -22,6 +22,12 @@ internal static class JournalErrors
     private const int SqliteBusy = 5;
     private const int SqliteNotADatabase = 26;
 
+    // SQLITE_IOERR_NOMEM, _LOCK, _SHMOPEN, _SHMLOCK and _SHMMAP report a lack of memory, locks or descriptors.
+    private static readonly int[] SqliteResourceErrors = [3082, 3850, 4618, 5130, 5386];
+
+    // These are EIO; Linux's EBADMSG, ESTALE and EUCLEAN; and Windows' ERROR_CRC, ERROR_IO_DEVICE and ERROR_FILE_CORRUPT.
+    private static readonly uint[] DeviceErrors = [5, 74, 116, 117, 0x80070017, 0x8007045D, 0x80070570];
+
     public static JournalException Unrepairable(string path, string cause) =>
         new($"The journal in '{path}' is damaged: {cause}. {ReplaceNodeAdvice}") { Cause = JournalFailure.Damage };
 
@@ -41,6 +47,20 @@ internal static class JournalErrors
     /// <summary>Determines whether damage can cause an error. A failed read causes some of these too.</summary>
     public static bool MayBeCorruption(SqliteException error) =>
         error.SqliteErrorCode is SqliteError or SqliteCorrupt or SqliteNotADatabase;
+
+    /// <summary>Determines whether a failed verification shows corruption, a loss or an error of the disk.</summary>
+    public static bool IsEvidenceOfDamage(Exception error) => error switch
+    {
+        JournalException journal => journal.Cause != JournalFailure.Other,
+        SqliteException { SqliteErrorCode: SqliteIoError } io => !SqliteResourceErrors.Contains(io.SqliteExtendedErrorCode),
+        SqliteException sqlite => MayBeCorruption(sqlite),
+        IOException => DeviceErrors.Contains(unchecked((uint)error.HResult)),
+        _ => false,
+    };
+
+    public static string DescribeUnverified(string path, Exception cause) =>
+        $"The journal in '{path}' could not be verified ({cause.Message}). That is no sign of damage, so the node keeps voting "
+        + "and retries. Check the process's open files, its memory and its permissions.";
 
     public static JournalException Closed(string path) =>
         new($"The journal in '{path}' is closed. The node is stopping; use another node.");
@@ -81,7 +101,7 @@ internal static class JournalErrors
             + "backup, and restart the node, which then verifies its files.",
         SqliteReadOnly or SqliteCannotOpen =>
             $"The database of the journal in '{path}' cannot be opened for writing: {error.Message}. "
-            + "Give the node's user write permission on a writable disk.",
+            + "Give the node's user write permission on a writable disk, and check the process's limit of open files.",
         SqliteBusy =>
             $"Another program holds a write lock on the database of the journal in '{path}'. "
             + "Close it (only read access is allowed while the node runs) and restart the node.",

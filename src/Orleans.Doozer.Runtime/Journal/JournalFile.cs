@@ -78,7 +78,7 @@ public static class JournalFile
     }
 
     /// <summary>Opens a file for reading, although another handle may write it.</summary>
-    internal static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+    internal static FileStream OpenRead(string path) => new(UnlockedFile.OpenRead(path), FileAccess.Read);
 
     private static string PathIn(string directory) => Path.Combine(directory, JournalDatabase.FileName);
 }

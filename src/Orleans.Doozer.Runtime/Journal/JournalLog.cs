@@ -14,6 +14,11 @@ internal static partial class JournalLog
             + "delete these files after you have verified the upgrade")]
     public static partial void Migrated(ILogger logger, string path, string backup);
 
+    [LoggerMessage(EventId = 2008, Level = LogLevel.Warning,
+        Message = "The data directory '{Path}' is on a network file system, whose locks and syncs may not protect the journal. "
+            + "Use a local disk or a block volume")]
+    public static partial void OnNetworkVolume(ILogger logger, string path);
+
     [LoggerMessage(EventId = 2002, Level = LogLevel.Warning,
         Message = "Journal '{Path}': a commit took {Milliseconds} ms; writes are slow while the disk is this slow")]
     public static partial void SlowSync(ILogger logger, string path, long milliseconds);

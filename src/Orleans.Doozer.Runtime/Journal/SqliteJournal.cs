@@ -60,6 +60,11 @@ public sealed class SqliteJournal : IJournal
                 JournalLog.Migrated(logger, directory.Path, Format3Migration.BackupName);
             }
 
+            if (DiskSpace.IsRemote(directory.Path))
+            {
+                JournalLog.OnNetworkVolume(logger, directory.Path);
+            }
+
             var cluster = directory.ClusterId ?? "none yet; if this node had data before, start it with that data directory";
             JournalLog.Opened(logger, directory.Path, directory.Node.Value, cluster);
         }

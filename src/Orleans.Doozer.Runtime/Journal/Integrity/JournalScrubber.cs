@@ -7,14 +7,18 @@ namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>
 /// Rereads a running node's journal slowly, so that damage is found while the other copies are intact. Whenever one of its own
-/// reads or any other fails, it verifies the database. If only decided data is affected, it reports that for repair; otherwise it
-/// sets <see cref="Failure"/> until a verification succeeds. It has its own thread, because it blocks on the disk.
+/// reads or any other fails, it verifies the database. If only decided data is affected, it reports that for repair. Other damage
+/// sets <see cref="Failure"/>, and any other error <see cref="Problem"/>, until a verification succeeds. It has its own thread,
+/// because it blocks on the disk.
 /// </summary>
 internal sealed class JournalScrubber(
     string directory, JournalOptions options, Action evictCache, Action<string, DamagedData> repair) : IAsyncDisposable
 {
     private const int PageBytes = 128 << 10;
     private const int MaxRetryDoublings = 6;
+
+    // The leader replaces a voter whose problem lasts, so the end of a shortage must be noticed within seconds.
+    private const int MaxUnverifiedDoublings = 2;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<string, DamagedData> _suspects = new(StringComparer.Ordinal);
 
@@ -23,9 +27,13 @@ internal sealed class JournalScrubber(
     private volatile bool _mustVerify;
     private volatile bool _isStopping;
     private volatile string? _failure;
+    private volatile string? _problem;
 
     /// <summary>Gets why the node could not restart from its journal, or null.</summary>
     public string? Failure => _failure;
+
+    /// <summary>Gets why the last verification reached no verdict, or null.</summary>
+    public string? Problem => _problem;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-scrubber" }.UnsafeStart();
 
@@ -139,7 +147,7 @@ internal sealed class JournalScrubber(
             for (var attempt = 0; _mustVerify && !_isStopping; attempt++)
             {
                 Verify();
-                BackOff(attempt);
+                BackOff(_failure is null ? Math.Min(attempt, MaxUnverifiedDoublings) : attempt);
             }
         }
 
@@ -149,21 +157,23 @@ internal sealed class JournalScrubber(
     private void Verify()
     {
         _mustVerify = false;
-        var failure = FindFailure();
-        if (failure is not null && _failure is null)
+        var error = FindError();
+        if (error is not null && _failure is null)
         {
             // A temporary read error must not cost a vote.
             BackOff(attempt: 0);
-            failure = FindFailure();
+            error = FindError();
         }
 
-        _failure = failure;
-        if (failure is not null)
+        if (error is not null)
         {
+            Report(error);
             _mustVerify = true;
             return;
         }
 
+        _failure = null;
+        _problem = null;
         foreach (var store in _suspects.Keys)
         {
             _suspects.TryRemove(store, out var damage);
@@ -171,7 +181,20 @@ internal sealed class JournalScrubber(
         }
     }
 
-    private string? FindFailure()
+    // An error that says nothing about the files neither begins nor ends a suspension.
+    private void Report(Exception error)
+    {
+        if (JournalErrors.IsEvidenceOfDamage(error))
+        {
+            _failure = JournalErrors.From(error, directory).Message;
+        }
+        else
+        {
+            _problem = JournalErrors.DescribeUnverified(directory, error);
+        }
+    }
+
+    private Exception? FindError()
     {
         try
         {
@@ -182,7 +205,7 @@ internal sealed class JournalScrubber(
         }
         catch (Exception error)
         {
-            return JournalErrors.From(error, directory).Message;
+            return error;
         }
     }
 

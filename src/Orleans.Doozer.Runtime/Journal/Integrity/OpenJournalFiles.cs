@@ -11,7 +11,7 @@ internal sealed class OpenJournalFiles(string directory) : IDisposable
 {
     private const int DontNeed = 4;
 
-    // On macOS, the lock that .NET takes on an open file would conflict with SQLite's locks on the database.
+    // Only Linux can evict a file from the page cache. Elsewhere, the database's existence is checked instead.
     private readonly SafeFileHandle? _database = OperatingSystem.IsLinux() ? Open(directory, JournalDatabase.FileName) : null;
 
     // Windows does not delete a file that SQLite has open.
@@ -44,8 +44,7 @@ internal sealed class OpenJournalFiles(string directory) : IDisposable
         _wal?.Dispose();
     }
 
-    private static SafeFileHandle Open(string directory, string name) =>
-        File.OpenHandle(Path.Combine(directory, name), share: FileShare.ReadWrite);
+    private static SafeFileHandle Open(string directory, string name) => UnlockedFile.OpenRead(Path.Combine(directory, name));
 
     [DllImport("libc", EntryPoint = "posix_fadvise")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

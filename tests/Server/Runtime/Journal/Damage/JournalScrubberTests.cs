@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
 using static Orleans.Doozer.Runtime.Tests.Journal.JournalTesting;
@@ -98,6 +99,59 @@ public sealed class JournalScrubberTests : IDisposable
         File.Delete(_scratch.Below("journal.db"));
 
         Assert.Contains("journal.db was deleted", AwaitSuspension(open), StringComparison.Ordinal);
+    }
+
+    [UnixFact("unprivileged symbolic links")]
+    public async Task Scrub_FileCannotBeOpened_ReportsAProblemAndKeepsVoting()
+    {
+        await using var open = await FillAsync(Scrubbing);
+        var bound = _scratch.Below(BoundFile.Name);
+
+        // A link to itself fails to open, as any file does in a process without descriptors.
+        File.Delete(bound);
+        File.CreateSymbolicLink(bound, bound);
+
+        Assert.True(SpinWait.SpinUntil(IsUnverified, TestTimes.Hang));
+        Assert.Null(open.Journal.Suspension);
+        await open.Journal.AppendAsync("a", Accept(6));
+        File.Delete(bound);
+        Assert.True(SpinWait.SpinUntil(() => !IsUnverified(), TestTimes.Hang));
+
+        bool IsUnverified() => open.Journal.Problem?.Contains("could not be verified", StringComparison.Ordinal) == true;
+    }
+
+    [Fact]
+    public void IsEvidenceOfDamage_ByError_HoldsOnlyForCorruptionLossAndDiskErrors()
+    {
+        Exception[] damage =
+        [
+            new SqliteException("malformed", 11), new SqliteException("read failed", 10, 266), new IOException("EIO", 5),
+            JournalErrors.Missing("data", "a vote"),
+        ];
+        Exception[] shortages =
+        [
+            new SqliteException("cannot open", 14), new SqliteException("no memory", 7), new SqliteException("NOMEM", 10, 3082),
+            new SqliteException("busy", 5), new IOException("EMFILE", 24), new FileLoadException(),
+            new InsufficientMemoryException(),
+        ];
+
+        Assert.Equal(damage, damage.Concat(shortages).Where(JournalErrors.IsEvidenceOfDamage));
+    }
+
+    /// <summary>On NFS, a reader's lock would conflict with SQLite's locks as it does here with an exclusive one.</summary>
+    [UnixFact("advisory locks")]
+    public void ReadHandles_OfTheDatabase_HoldNoLock()
+    {
+        var database = _scratch.Below(JournalDatabase.FileName);
+        File.WriteAllBytes(database, [7]);
+        File.WriteAllBytes(_scratch.Below(JournalDatabase.WalName), []);
+        using var exclusive = File.OpenHandle(database, share: FileShare.None);
+
+        using var files = new OpenJournalFiles(_scratch.Path);
+        using var reader = JournalFile.OpenRead(database);
+
+        Assert.Null(files.FindUnlinked());
+        Assert.Equal(7, reader.ReadByte());
     }
 
     private static string AwaitSuspension(OpenJournal open)
