@@ -20,5 +20,11 @@ internal interface IMembershipRegister
     /// <summary>Updates <see cref="Acceptors"/> with a linearizable read.</summary>
     Task RefreshAsync(CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Asks members for the current acceptors if a known one is unresponsive. All acceptors may have been replaced between two of
+    /// this silo's reads.
+    /// </summary>
+    Task FindAcceptorsAsync(IEnumerable<string> addresses, CancellationToken cancellationToken);
+
     Task SetAcceptorsAsync(IReadOnlyList<(string Id, string Address)> acceptors, CancellationToken cancellationToken);
 }

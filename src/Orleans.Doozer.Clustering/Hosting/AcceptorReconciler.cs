@@ -80,7 +80,12 @@ internal sealed class AcceptorReconciler(
 
     private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
-        if (shared.FollowsStore || SiloRoles.IsRouting(silo))
+        if (shared.FollowsStore)
+        {
+            return;
+        }
+
+        if (SiloRoles.IsRouting(silo))
         {
             await FindMovedRegisterAsync(cancellationToken);
             return;
@@ -116,7 +121,7 @@ internal sealed class AcceptorReconciler(
         }
     }
 
-    /// <summary>Asks the store for the register, in case all acceptors were replaced between two of this silo's reads.</summary>
+    /// <summary>Asks a storage silo for the members' addresses, which a routing silo cannot read from a replica.</summary>
     private async Task FindMovedRegisterAsync(CancellationToken cancellationToken)
     {
         if (!register.Acceptors.Any(peer => register.IsUnresponsive(peer.Node)))
@@ -129,7 +134,7 @@ internal sealed class AcceptorReconciler(
             var files = new WalkRequest(ControlPaths.NodeFile("*", NodeFileNames.Register), DoozerRead.Local, null, Limit: 0);
             var store = silo.GetRequiredService<IGrainFactory>().GetGrain<IStoreGrain>("default");
             var reply = await store.Walk(files, cancellationToken).WaitAsync(Interval, time, cancellationToken);
-            await register.FindAcceptorsAsync(reply.Entries.Select(file => file.Text), cancellationToken);
+            await shared.FindAcceptorsAsync(reply.Entries.Select(file => file.Text), cancellationToken);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

@@ -19,6 +19,22 @@ internal sealed class MembershipRegister(RegisterNode register) : IMembershipReg
 
     public Task RefreshAsync(CancellationToken cancellationToken) => register.ReadAsync(cancellationToken);
 
+    public async Task FindAcceptorsAsync(IEnumerable<string> addresses, CancellationToken cancellationToken)
+    {
+        var known = register.Acceptors;
+        if (!known.Any(peer => register.IsUnresponsive(peer.Node)))
+        {
+            return;
+        }
+
+        await register.FindAcceptorsAsync(addresses, cancellationToken);
+        if (!known.SequenceEqual(register.Acceptors))
+        {
+            // A read persists the acceptors for the next start.
+            await RefreshAsync(cancellationToken);
+        }
+    }
+
     public Task SetAcceptorsAsync(IReadOnlyList<(string Id, string Address)> acceptors, CancellationToken cancellationToken) =>
         register.SetAcceptorsAsync([.. acceptors.Select(peer => (NodeId.Parse(peer.Id), peer.Address))], cancellationToken);
 }

@@ -27,6 +27,10 @@ public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, 
         return address is null ? null : (id.Value, address);
     }
 
+    /// <summary>Lists the register addresses that the members have published.</summary>
+    public static IEnumerable<string> AddressesOf(StoreView view) =>
+        ControlFiles.Nodes(view).Select(node => PeerOf(view, node)?.Address).OfType<string>();
+
     /// <summary>Returns the acceptors after the next change, or null if no change is needed or possible now.</summary>
     /// <param name="voterCount">The number of voters to which the store grows.</param>
     /// <param name="acceptorCount">The number of acceptors, or null for as many as voters.</param>

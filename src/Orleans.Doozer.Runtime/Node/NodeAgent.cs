@@ -75,9 +75,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         var status = host.Status;
         return host.Machine is null
             || !_isRegistered
+            || ControlFiles.Address(node.Current, host.Self) is null
             || (!status.IsVoter
-                && !ControlFiles.IsStandby(node.Current, host.Self)
-                && status.Voters.Except(services.Peers.ActiveNodes()).Any());
+                && status.Voters.Except(services.Peers.ActiveNodes())
+                    .Any(missing => VoteEligibility.MayTake(node.Current, host.Self, missing)));
     }
 
     private async Task HandleMissingAsync()

@@ -5,12 +5,15 @@ using Orleans.Doozer.Runtime.Placement;
 
 namespace Orleans.Doozer.Runtime.Node;
 
-/// <summary>Carries out the <see cref="RegisterPlan"/> of the default store, on that store's leader.</summary>
+/// <summary>
+/// Carries out the <see cref="RegisterPlan"/> of the default store on that store's leader, and lets every node follow the result.
+/// </summary>
 internal sealed partial class RegisterReconciler(
     StoreHost host, IMembershipRegister register, NodeLocator locator, DoozerOptions options, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
     private Task _loop = Task.CompletedTask;
@@ -28,7 +31,7 @@ internal sealed partial class RegisterReconciler(
         }
 
         register.FollowsStore = FollowsStore;
-        _loop = Task.Run(RunAsync);
+        _loop = Task.WhenAll(Task.Run(RunAsync), Task.Run(FollowMovesAsync));
     }
 
     /// <summary>Delays a stopping node until the register has followed the votes that were handed over.</summary>
@@ -62,10 +65,15 @@ internal sealed partial class RegisterReconciler(
     private bool HasFollowers() => host.Machine is { } machine
         && ControlFiles.Nodes(machine.Current).Count > Math.Min(register.Acceptors.Count, host.Status.Voters.Count);
 
+    private List<string> MemberAddresses() => host.Machine is { } machine ? [.. RegisterPlan.AddressesOf(machine.Current)] : [];
+
     private bool HasStep(RegisterPlan? plan) => plan?.NextStep(options.Voters, register.AcceptorCount) is not null;
 
     private RegisterPlan? CreatePlan() => FollowsStore && host.Machine is { } machine && locator.Find(host.Self.Value) is not null
         ? new(machine.Current, register.Acceptors, node => locator.Find(node.Value) is not null)
+        {
+            HasVoterTimeout = options.VoterTimeout > TimeSpan.Zero,
+        }
         : null;
 
     private async Task RunAsync()
@@ -85,6 +93,15 @@ internal sealed partial class RegisterReconciler(
             }
 
             await Task.Delay(BusyInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task FollowMovesAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            await TryAsync(register.FindAcceptorsAsync(MemberAddresses(), _stop.Token));
+            await Task.Delay(SearchInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -112,7 +129,7 @@ internal sealed partial class RegisterReconciler(
     [LoggerMessage(61, LogLevel.Information, "The membership register is stored on {Count} nodes")]
     private static partial void LogReconciled(ILogger logger, int count);
 
-    [LoggerMessage(62, LogLevel.Warning, "Could not move the membership register to the voters; retrying: {Reason}")]
+    [LoggerMessage(62, LogLevel.Warning, "Could not read or move the membership register; retrying: {Reason}")]
     private static partial void LogFailed(ILogger logger, string reason);
 
     [LoggerMessage(63, LogLevel.Warning,

@@ -56,9 +56,7 @@ internal sealed partial class StoreDeparture(StoreHost host, StoreNode node, Sto
         {
             var slots = ControlFiles.VoterSlots(view);
             var successor = services.Peers.ActiveNodes().FirstOrDefault(other =>
-                slots.All(slot => slot.Voter != other)
-                && ControlFiles.Address(view, other) is not null
-                && !ControlFiles.IsStandby(view, other));
+                slots.All(slot => slot.Voter != other) && VoteEligibility.MayTake(view, other, host.Self));
             if (slots.FirstOrDefault(slot => slot.Voter == host.Self) is { Path: not null } own && !successor.IsNone)
             {
                 await TryWriteAsync(own.Path, successor.Value, own.Revision, cancellationToken);
