@@ -34,7 +34,7 @@ internal sealed class QueuedLog : TextWriter
     /// <summary>Gets the number of lines that did not fit into the queue, or that the destination rejected.</summary>
     public long DroppedLines => Interlocked.Read(ref _dropped);
 
-    /// <summary>Queues everything that is written to <see cref="Console.Error"/>, also by loggers that are created later.</summary>
+    /// <summary>Queues all writes to <see cref="Console.Error"/>, also by loggers that are created later.</summary>
     public static void ReplaceStandardError()
     {
         var log = new QueuedLog(Console.Error);

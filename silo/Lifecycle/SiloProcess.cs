@@ -47,6 +47,7 @@ internal static class SiloProcess
         }
 
         using var metrics = new DoozerMetrics { ExpectedStores = settings.Stores };
+        metrics.ObserveLog(() => QueuedLog.OfProcess?.DroppedLines ?? 0);
         while (true)
         {
             var (isClean, next) = await RunAtAddressAsync(settings, metrics, threads, stop);

@@ -31,7 +31,8 @@ public sealed record ClusterCondition(IReadOnlyList<NodeCondition> Nodes)
     public int Voters => Nodes.Count - 1;
 
     /// <summary>Gets the index of the leader, or null. A leader stays for as long as a majority answers its heartbeats.</summary>
-    public int? Leader => Reads ? Enumerable.Range(0, Voters).Cast<int?>().FirstOrDefault(node => Votes(Nodes[node!.Value])) : null;
+    public int? Leader =>
+        Reads ? Enumerable.Range(0, Voters).Cast<int?>().FirstOrDefault(node => Votes(Nodes[node!.Value])) : null;
 
     /// <summary>Gets whether a linearizable read succeeds, which needs no disk.</summary>
     public bool Reads => HasMajority(node => node is not (NodeCondition.Broken or NodeCondition.Down));

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.Operations.Console;
 
-/// <summary>Makes an error safe to print. It may quote stored data, or a URI that was given in place of another argument.</summary>
+/// <summary>Makes an error safe to print. It may quote stored data, or a URI in place of another argument.</summary>
 internal static partial class ErrorText
 {
     /// <summary>Returns one line without control characters, in which the password of any URI is masked.</summary>

@@ -100,7 +100,7 @@ public sealed class DoozerMetrics : IDisposable
             status => status.IsBehind ? 1 : 0);
         Flag(
             "doozer.writable",
-            "1 if the node accepts writes: there is a leader, a majority has free disk space, and this node has free disk space, "
+            "1 if the node accepts writes: there is a leader, a majority can vote, and this node has a working disk, "
                 + "is below its store size limit and has not faulted.",
             IsWritable);
         Gauge("doozer.disk.healthy", "0 if the node's disk is slow or reports errors.",
@@ -144,6 +144,10 @@ public sealed class DoozerMetrics : IDisposable
 
     /// <summary>Sets the source of the free disk space, which returns null for an in-memory node.</summary>
     internal void ObserveDisk(Func<long?> freeBytes) => _freeBytes = freeBytes;
+
+    /// <summary>Publishes the number of lines that the host's log has dropped. Call it at most once.</summary>
+    internal void ObserveLog(Func<long> droppedLines) => Meter.CreateObservableCounter(
+        "doozer.log.dropped", droppedLines, description: "Log lines that could not be written to standard error.");
 
     internal void RecordWrite(TimeSpan elapsed, DoozerErrorCode error) => _writes.Record(elapsed.TotalSeconds, Outcome(error));
 

@@ -172,6 +172,10 @@ public sealed record NodeStatus
     [Id(36)]
     public bool IsDiskDamaged { get; init; }
 
+    /// <summary>Gets whether a commit has been running for so long that the node counts as unable to vote.</summary>
+    [Id(45)]
+    internal bool IsDiskHung { get; init; }
+
     /// <summary>Gets whether damaged decided data awaits its repair.</summary>
     [Id(37)]
     public bool IsRepairing { get; init; }
@@ -192,5 +196,5 @@ public sealed record NodeStatus
     public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
 
     /// <summary>Gets whether the node can persist its votes.</summary>
-    public bool CanWrite => !IsDiskFull && !IsDiskDamaged && Broken is null;
+    public bool CanWrite => !IsDiskFull && !IsDiskDamaged && !IsDiskHung && Broken is null;
 }

@@ -1,3 +1,4 @@
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
@@ -52,6 +53,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             IsLeaving = host.IsLeaving,
             DiskProblem = damage ?? services.Journal.Problem,
             IsDiskDamaged = damage is not null,
+            IsDiskHung = services.Journal.CommitTime.TotalMilliseconds >= DiskHealth.HungMs,
             IsRepairing = repair.Damage is not null,
             Repairs = repair.Count,
             VotersWanted = services.Options.Voters,

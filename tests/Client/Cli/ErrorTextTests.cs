@@ -30,9 +30,13 @@ public sealed class ErrorTextTests
     [InlineData("doozer:?ca=a:1,sk=my hunter2")]
     [InlineData("doozer:?ca=a:1?sk=hunter2")]
     [InlineData("doozer:?ca=a:1%26sk=hunter2")]
-    public void Parse_MistypedUri_OmitsThePassword(string uri) => Assert.All(
-        [Assert.Throws<FormatException>(() => DoozerUri.Parse(uri)), Assert.Throws<FormatException>(() => RegisterAddress.ParseUri(uri))],
-        error => Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal));
+    public void Parse_MistypedUri_OmitsThePassword(string uri)
+    {
+        var ofClient = Assert.Throws<FormatException>(() => DoozerUri.Parse(uri));
+        var ofRegister = Assert.Throws<FormatException>(() => RegisterAddress.ParseUri(uri));
+
+        Assert.DoesNotContain("hunter2", ofClient.Message + ofRegister.Message, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("doozer:?ca=a&sk=hunter2", "rev")]

@@ -11,7 +11,8 @@ public sealed class QueuedLogTests
         using var reading = new ManualResetEventSlim();
         using var destination = new Destination(_ => reading.Wait());
         using var log = new QueuedLog(destination) { NewLine = "\n" };
-        var lines = Enumerable.Range(0, Kept + 30).Select(line => $"{line}".PadRight((QueuedLog.MaxCharacters / Kept) - 1)).ToList();
+        var lines = Enumerable.Range(0, Kept + 30)
+            .Select(line => $"{line}".PadRight((QueuedLog.MaxCharacters / Kept) - 1)).ToList();
 
         await Task.Run(() => lines.ForEach(log.WriteLine)).WaitAsync(TestTimes.Hang);
 

@@ -37,6 +37,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private int _isPolling;
     private long? _polledAt;
     private Slot _decided;
+    private (long At, Slot Decided)? _leaderQuery;
 
     /// <summary>Gets the summary of the latest observation, or null before the first.</summary>
     public HealthSummary? Summary => _summary;
@@ -54,7 +55,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     /// <summary>Asks all nodes now. Concurrent callers share one observation.</summary>
     public Task<ClusterObservation> ObserveAsync() => _observations.GetAsync(this, QueryAllNodesAsync);
 
-    /// <summary>Refreshes <see cref="Summary"/> if local information suggests a problem. The task never fails.</summary>
+    /// <summary>Refreshes <see cref="Summary"/> if this node or the leader suspects a problem. The task never fails.</summary>
     public async Task PollAsync()
     {
         if (Interlocked.Exchange(ref _isPolling, 1) == 1)
@@ -64,7 +65,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
 
         try
         {
-            if (IsObservationDue())
+            if (IsObservationDue() || await LeaderReportsProblemAsync())
             {
                 _polledAt = time.GetTimestamp();
                 await ObserveAsync();
@@ -122,7 +123,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
             return false;
         }
 
-        return (_polledAt is null && store.HasJoined) || store.Leader.IsNone || HasMissingNode() || SuspectsDisks();
+        return (_polledAt is null && store.HasJoined) || store.Status.Leader.IsNone || HasMissingNode() || SuspectsDisks();
     }
 
     private bool HasMissingNode() => _outages.Any || inspector.Nodes.Any(node => !inspector.IsActive(node));
@@ -134,6 +135,22 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
         _decided = status.Decided;
         return (status.Accepted > status.Decided && status.Decided == before)
             || (store.HasJoined && inspector.Nodes.Any(node => ControlFiles.IsDiskBad(store.Current, node)));
+    }
+
+    /// <summary>Asks the leader whether it has no room, or whether its proposals stall, which a non-voter cannot see.</summary>
+    private async Task<bool> LeaderReportsProblemAsync()
+    {
+        var status = store.Status;
+        var isIdle = status.Decided == _leaderQuery?.Decided;
+        var isRecent = _leaderQuery is { } last && time.GetElapsedTime(last.At) < PollInterval;
+        if (isRecent || status.Leader.IsNone || (isIdle && status.IsVoter))
+        {
+            return false;
+        }
+
+        _leaderQuery = (time.GetTimestamp(), status.Decided);
+        var replies = await NodeQuery.QueryAllAsync([status.Leader], inspector.GetStatusAsync, time);
+        return replies[0].Answer is { } leader && (leader.IsStoreFull || (isIdle && leader.Accepted > leader.Decided));
     }
 
     private async Task<ClusterObservation> QueryAllNodesAsync()

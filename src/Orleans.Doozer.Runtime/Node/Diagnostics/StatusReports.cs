@@ -37,6 +37,7 @@ internal static class StatusReports
             VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
             DiskDamaged = status.IsDiskDamaged,
+            DiskHung = status.IsDiskHung,
             Broken = status.Broken ?? "",
             Stopping = status.IsLeaving,
             VotersWanted = status.VotersWanted,

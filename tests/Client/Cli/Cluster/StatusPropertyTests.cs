@@ -28,7 +28,8 @@ public sealed class StatusPropertyTests
     public void Summary_InMemoryVoters_WarnsIfAClusterWithDisksDependsOnThem(bool warns, params int[] inMemory)
     {
         var summary = HealthSummary.Of(States.Of(
-            four: true, change: report => report.Journal = inMemory.Select(States.Id).Contains(report.Node) ? "memory" : "sqlite"));
+            four: true,
+            change: report => report.Journal = inMemory.Select(States.Id).Contains(report.Node) ? "memory" : "sqlite"));
 
         Assert.Equal(warns ? "warning" : "good", summary.StatusName);
         Assert.Equal(warns, summary.Remedy.Contains("in-memory voters", StringComparison.Ordinal));
@@ -69,7 +70,8 @@ public sealed class StatusPropertyTests
         report.DiskFull = node == NodeCondition.DiskFull;
         report.DiskDamaged = node == NodeCondition.DiskDamaged;
         report.DiskHung = node == NodeCondition.DiskHung;
-        report.DiskProblem = node is NodeCondition.SlowDisk or NodeCondition.DiskDamaged or NodeCondition.DiskHung ? $"{node}" : "";
+        report.DiskProblem =
+            node is NodeCondition.SlowDisk or NodeCondition.DiskDamaged or NodeCondition.DiskHung ? $"{node}" : "";
         report.Broken = node == NodeCondition.Broken ? "two leaders" : "";
     }
 }
