@@ -46,7 +46,8 @@ internal static class SiloProcess
             Console.Error.WriteLine($"doozerd: {notice}");
         }
 
-        using var metrics = new DoozerMetrics { ExpectedStores = new DoozerOptions().Stores };
+        using var metrics = new DoozerMetrics { ExpectedStores = settings.Stores };
+        metrics.ObserveLog(() => QueuedLog.OfProcess?.DroppedLines ?? 0);
         while (true)
         {
             var (isClean, next) = await RunAtAddressAsync(settings, metrics, threads, stop);
