@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Doozer.Grains;
+using Orleans.Metadata;
 
 namespace Orleans.Doozer;
 
@@ -23,6 +24,7 @@ internal static class RoutingSilo
             return;
         }
 
+        GrainNameMonitor.AddTo(services);
         services.AddSingleton<IStoreRouter>(provider => new StoreRouter(provider));
         services.AddSingleton(resolver, provider => DirectoryResolver.Create(resolver, provider));
         services.AddOptions<GrainTypeOptions>().PostConfigure<IServiceProviderIsService>((types, registered) =>
@@ -53,7 +55,10 @@ internal static class RoutingSilo
         protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             var type = (GrainType)args![0]!;
-            var isRouted = (type == SiloRoles.Store || type == SiloRoles.Watch || type == SiloRoles.Directory)
+
+            // Orleans caches the answer for good, so it must not depend on which storage silos are active now.
+            var isRouted = GrainNames.NameOf(type) is GrainNames.Store or GrainNames.Watch or GrainNames.Directory
+                && GrainNames.FindApplicationClass(args[1] as GrainProperties) is null
                 && !_silo.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest.Grains.ContainsKey(type);
             args[2] = isRouted ? _silo.GetRequiredService<IStoreRouter>() : null;
             return isRouted;

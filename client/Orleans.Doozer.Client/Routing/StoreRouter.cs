@@ -30,14 +30,15 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     {
         var key = grain.Key.ToString() ?? "";
         var silos = ListStorageSilos();
-        var node = grain.Type == SiloRoles.Store ? RelayKeys.NodeOf(grain) : GrainOwner.Of(grain);
+        var isStore = GrainNames.NameOf(grain.Type) == GrainNames.Store;
+        var node = isStore ? RelayKeys.NodeOf(grain) : GrainOwner.Of(grain);
         if (node is not null)
         {
             return silos.Where(silo => silo.Node == node).MaxBy(silo => silo.Address.Generation)?.Address
                 ?? throw GrainOwner.NotActive(grain, node);
         }
 
-        var store = grain.Type == SiloRoles.Store ? StoreGrainKeys.StoreOf(key) : DefaultStore;
+        var store = isStore ? StoreGrainKeys.StoreOf(key) : DefaultStore;
         var hosts = Array.FindAll(silos, silo => silo.Stores.Contains(store));
 
         // An older silo lists no stores. If the store does not exist, any storage silo reports that.
@@ -55,11 +56,13 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     private StorageSilo[] ListStorageSilos() =>
     [
         .. from silo in services.GetRequiredService<IClusterManifestProvider>().Current.Silos
-           let properties = silo.Value.Grains.GetValueOrDefault(SiloRoles.Store)?.Properties
-           where properties is not null
+           let type = SiloRoles.FindStoreType(silo.Value) ?? default
+           where !type.IsDefault
+           let properties = silo.Value.Grains[type].Properties
            orderby silo.Key
            select new StorageSilo(
                silo.Key,
+               GrainNames.HasPrefix(type),
                properties.GetValueOrDefault(SiloRoles.NodeProperty) ?? "",
                properties.GetValueOrDefault(SiloRoles.StoresProperty)?.Split('/') ?? []),
     ];
@@ -78,13 +81,14 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     /// <summary>Returns the voters that answer, or else the followers that do, or else all hosts.</summary>
     private async Task<StorageSilo[]> SurveyAsync(string store, StorageSilo[] hosts)
     {
-        var standings = await Task.WhenAll(hosts.Select(silo => QueryAsync(store, silo.Node))).ConfigureAwait(false);
+        var standings = await Task.WhenAll(hosts.Select(silo => QueryAsync(store, silo))).ConfigureAwait(false);
         return [.. hosts.Where((_, index) => standings[index] == standings.Max())];
     }
 
-    private async Task<Standing> QueryAsync(string store, string node)
+    private async Task<Standing> QueryAsync(string store, StorageSilo silo)
     {
-        var id = GrainId.Create(SiloRoles.Directory, DirectoryGrainKeys.Create(store, node, ControlPaths.Voters));
+        var type = GrainNames.TypeOf(GrainNames.Directory, silo.HasPrefix);
+        var id = GrainId.Create(type, DirectoryGrainKeys.Create(store, silo.Node, ControlPaths.Voters));
         var call = services.GetRequiredService<IGrainFactory>().GetGrain<IDirectoryGrain>(id).Walk(DoozerRead.Local, null);
         call.Ignore();
         await ((Task)call).WaitAsync(SurveyTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -93,7 +97,7 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
             return Standing.Unavailable;
         }
 
-        return slots.Entries.Any(slot => slot.Text == node) ? Standing.Voter : Standing.Follower;
+        return slots.Entries.Any(slot => slot.Text == silo.Node) ? Standing.Voter : Standing.Follower;
     }
 
     private enum Standing
@@ -103,5 +107,5 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
         Voter,
     }
 
-    private sealed record StorageSilo(SiloAddress Address, string Node, string[] Stores);
+    private sealed record StorageSilo(SiloAddress Address, bool HasPrefix, string Node, string[] Stores);
 }

@@ -19,7 +19,7 @@ public static class DoozerCallExtensions
         var contract = context.InterfaceMethod?.DeclaringType;
         if (contract?.FullName == CancellationContract)
         {
-            return context.TargetId.Type.ToString() is "store" or "watch";
+            return GrainNames.NameOf(context.TargetId.Type) is GrainNames.Store or GrainNames.Watch;
         }
 
         return contract?.Namespace is "Orleans.Doozer.Grains" or "Orleans.Doozer.Runtime.Grains" || GrainTurns.IsTurn(context);

@@ -21,7 +21,7 @@ internal static class GrainOwner
             return node;
         }
 
-        if (grain.Type == SiloRoles.Directory)
+        if (GrainNames.NameOf(grain.Type) == GrainNames.Directory)
         {
             throw Invalid(key, DirectoryRemedy);
         }
@@ -34,7 +34,7 @@ internal static class GrainOwner
     public static DoozerUnavailableException NotActive(GrainId grain, string node)
     {
         var failure = $"node {node} is not currently active in this cluster";
-        if (grain.Type == SiloRoles.Directory)
+        if (GrainNames.NameOf(grain.Type) == GrainNames.Directory)
         {
             return new($"{failure}; the grain key '{grain.Key}' was read as 'store/node/path', because {DirectoryRemedy}");
         }

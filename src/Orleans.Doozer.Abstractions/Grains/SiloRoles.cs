@@ -11,15 +11,25 @@ internal static class SiloRoles
     /// <summary>The property of the store grain that lists the silo's stores, separated by slashes.</summary>
     public const string StoresProperty = "doozer-stores";
 
-    public static GrainType Store { get; } = GrainType.Create("store");
+    private static readonly GrainType BareStore = GrainNames.TypeOf(GrainNames.Store, hasPrefix: false);
+    private static readonly GrainType PrefixedStore = GrainNames.TypeOf(GrainNames.Store, hasPrefix: true);
 
-    public static GrainType Watch { get; } = GrainType.Create("watch");
+    /// <summary>Returns the type of a silo's store grain, or null if the silo has none.</summary>
+    public static GrainType? FindStoreType(GrainManifest silo)
+    {
+        if (silo.Grains.ContainsKey(PrefixedStore))
+        {
+            return PrefixedStore;
+        }
 
-    public static GrainType Directory { get; } = GrainType.Create("directory");
+        return silo.Grains.TryGetValue(BareStore, out var grain) && GrainNames.FindApplicationClass(grain) is null
+            ? BareStore
+            : null;
+    }
 
     /// <summary>Determines whether a silo is known to host no store.</summary>
     public static bool IsRouting(ClusterManifest? cluster, SiloAddress silo) =>
-        cluster?.Silos.GetValueOrDefault(silo) is { } manifest && !manifest.Grains.ContainsKey(Store);
+        cluster?.Silos.GetValueOrDefault(silo) is { } manifest && FindStoreType(manifest) is null;
 
     /// <summary>Determines whether this silo uses the stores of its own cluster without hosting them.</summary>
     public static bool IsRouting(IServiceProvider silo) =>

@@ -14,6 +14,7 @@ using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.GrainReferences;
+using Orleans.Metadata;
 using Orleans.Runtime.Hosting;
 
 namespace Orleans.Hosting;
@@ -37,8 +38,12 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<DoozerBackup>();
         services.AddSingleton<NodeLocator>();
-        services.AddSingleton<Metadata.IGrainPropertiesProvider, StorageSiloProperties>();
-        services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver, StoreGrainDirectory>();
+        services.AddSingleton<IGrainPropertiesProvider>(provider => new StorageSiloProperties(
+            StoreTypeOf(provider), provider.GetRequiredService<NodeIdentity>(),
+            provider.GetRequiredService<IOptions<DoozerOptions>>()));
+        services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver>(
+            provider => new StoreGrainDirectory(StoreTypeOf(provider), provider.GetRequiredService<NodeLocator>()));
+        GrainNameMonitor.AddTo(services);
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()
             .Configure<SiloConnections>((options, connections) => connections.Watch(options));
@@ -87,6 +92,21 @@ public static class DoozerSiloBuilderExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Gives Doozer's grain types the prefix <c>doozer.</c>, which frees the names <c>store</c>, <c>directory</c>, <c>watch</c>,
+    /// <c>keystore</c> and <c>acceptor</c> for the application's grains.
+    /// </summary>
+    /// <remarks>
+    /// Make this call on all storage silos or on none. It also works without <c>AddDoozer</c>; routing silos and clients do not
+    /// need it. An existing cluster switches during a full stop, after all silos have been upgraded, and keeps its data.
+    /// </remarks>
+    public static ISiloBuilder UseDoozerGrainPrefix(this ISiloBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IGrainTypeProvider, PrefixedGrainTypes>());
+        return builder;
+    }
+
     /// <summary>Replaces <see cref="BalancedPlacementPolicy"/>, which chooses the voters and the preferred leader of each store.
     /// Use the same policy on every silo; rebalancing pauses while they differ.</summary>
     public static ISiloBuilder UseDoozerPlacementPolicy<
@@ -97,6 +117,9 @@ public static class DoozerSiloBuilderExtensions
         builder.Services.Replace(ServiceDescriptor.Singleton<IQuorumPlacementPolicy, TPolicy>());
         return builder;
     }
+
+    private static GrainType StoreTypeOf(IServiceProvider silo) =>
+        silo.GetRequiredService<GrainTypeResolver>().GetGrainType(typeof(StoreGrain));
 
     private static NodeIdentity OpenIdentity(DoozerOptions options) =>
         DoozerOptionsValidator.Describe(options) is { } problem

@@ -9,12 +9,12 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// A stateless directory for the store grain. Orleans looks up even a stateless worker, and in its own directory that lookup may
 /// wait for a routing silo that was killed. An attribute would also apply to older silos, which lack this directory.
 /// </summary>
-internal sealed class StoreGrainDirectory(NodeLocator nodes) : IGrainDirectoryResolver, IGrainDirectory
+internal sealed class StoreGrainDirectory(GrainType store, NodeLocator nodes) : IGrainDirectoryResolver, IGrainDirectory
 {
     public bool TryResolveGrainDirectory(GrainType grainType, GrainProperties? properties, out IGrainDirectory grainDirectory)
     {
         grainDirectory = this;
-        return grainType == SiloRoles.Store;
+        return grainType == store;
     }
 
     /// <summary>Locates a key that names a node. A silo whose own replica cannot serve reaches the others that way.</summary>

@@ -1,0 +1,99 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Grains;
+using Orleans.Metadata;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Compares a silo's grain types with those of the storage silos. A conflict is logged when it appears. If it keeps the silo from
+/// reaching the store, it also fails the silo's start.
+/// </summary>
+internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHostedLifecycleService
+{
+    private IClusterManifestProvider? _manifests;
+
+    public static void AddTo(IServiceCollection services) =>
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, GrainNameMonitor>());
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        if (services.GetService<ILocalSiloDetails>() is not null)
+        {
+            _manifests = services.GetRequiredService<IClusterManifestProvider>();
+            var stopping = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+            WatchAsync(_manifests, services.GetRequiredService<ILogger<GrainNameMonitor>>(), stopping).Ignore();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken)
+    {
+        if (_manifests is not null && FindConflict(_manifests.LocalGrainManifest, _manifests.Current) is { IsFatal: true } found)
+        {
+            throw new OrleansConfigurationException(found.Message);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static Conflict? FindConflict(GrainManifest local, ClusterManifest cluster)
+    {
+        var own = SiloRoles.FindStoreType(local);
+        foreach (var (silo, manifest) in cluster.Silos)
+        {
+            if (SiloRoles.FindStoreType(manifest) is not { } other || other == own)
+            {
+                continue;
+            }
+
+            if (own is not null)
+            {
+                var message = $"The silos disagree about Doozer's grain types: this one has '{own}', and {silo} has '{other}'. "
+                    + "Call UseDoozerGrainPrefix() on all storage silos or on none, and switch only during a full stop.";
+
+                // A silo that only references the package has the grain classes too, but publishes no node.
+                return new(message, IsFatal: manifest.Grains[other].Properties.ContainsKey(SiloRoles.NodeProperty));
+            }
+
+            if (!GrainNames.HasPrefix(other) && GrainNames.Bare.Where(local.Grains.ContainsKey).ToList() is [var type, ..])
+            {
+                var applicationClass = GrainNames.FindApplicationClass(local.Grains[type]);
+                return new(GrainNames.DescribeCollision(applicationClass, type), IsFatal: type == other);
+            }
+        }
+
+        return null;
+    }
+
+    private static async Task WatchAsync(IClusterManifestProvider manifests, ILogger logger, CancellationToken stopping)
+    {
+        Conflict? logged = null;
+        await foreach (var cluster in manifests.Updates.WithCancellation(stopping).ConfigureAwait(false))
+        {
+            var conflict = FindConflict(manifests.LocalGrainManifest, cluster);
+            if (conflict is not null && conflict != logged)
+            {
+                LogConflict(logger, conflict.Message);
+            }
+
+            logged = conflict;
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "{Conflict}")]
+    private static partial void LogConflict(ILogger logger, string conflict);
+
+    private sealed record Conflict(string Message, bool IsFatal);
+}
