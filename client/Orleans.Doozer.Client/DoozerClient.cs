@@ -46,6 +46,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
             new ClusterConnection
             {
                 GetShutdownReason = ApplicationHostState.ObserveShutdown((grains as IClusterClient)?.ServiceProvider),
+                Startup = (grains as IClusterClient)?.ServiceProvider.GetService<StoreStartup>(),
                 ClientPorts = (grains as IClusterClient)?.ServiceProvider.GetService<ClientPorts>(),
             },
             time,

@@ -38,7 +38,7 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         IMeterFactory meters,
         AuditTrail audit,
         ILogger<DoozerConnectionHandler> logger,
-        TimeProvider? clock = null)
+        [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? clock = null)
         : this(options, meters, audit, logger, clock) => _nodes = nodes;
 
     /// <summary>Creates a handler for a listener that may open before the node has stores.</summary>
@@ -46,7 +46,7 @@ public sealed class DoozerConnectionHandler : ConnectionHandler
         : this(
             services.GetRequiredService<IOptions<DoozerGatewayOptions>>(), services.GetRequiredService<IMeterFactory>(),
             services.GetRequiredService<AuditTrail>(), services.GetRequiredService<ILogger<DoozerConnectionHandler>>(),
-            services.GetService<TimeProvider>()) => _startup = startup;
+            DoozerClock.Of(services)) => _startup = startup;
 
     private DoozerConnectionHandler(
         IOptions<DoozerGatewayOptions> options, IMeterFactory meters, AuditTrail audit, ILogger<DoozerConnectionHandler> logger,

@@ -77,8 +77,8 @@ public sealed record IdentitySettings
         if (IsToken && !acceptsToken)
         {
             throw new FormatException(
-                "an access token (DOOZER_TOKEN) works only with the Doozer protocol; "
-                + "this program needs the cluster secret, so set DOOZER_SECRET");
+                "an access token (DOOZER_TOKEN) works only with the Doozer protocol; in an application, connect with "
+                + "AddDoozerClient(uri); a node or a trusted Orleans client needs the cluster secret (DOOZER_SECRET)");
         }
 
         if (Certificate is null != Key is null)

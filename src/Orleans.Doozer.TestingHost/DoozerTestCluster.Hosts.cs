@@ -25,6 +25,7 @@ public sealed partial class DoozerTestCluster
         // Before a silo exists, the test cluster exposes only its name: Silo_0, Silo_1 and so on.
         var number = silo.SiloName.AsSpan(silo.SiloName.IndexOf('_', StringComparison.Ordinal) + 1);
         var index = int.Parse(number, CultureInfo.InvariantCulture);
+        TestSilo.Configure(builder);
         if (index < FirstRoutingSilo)
         {
             silo.GatewayPort = OpenGateway(index);
@@ -52,7 +53,7 @@ public sealed partial class DoozerTestCluster
         // Only the stores see the clock jump. Orleans' membership and activation collection must not.
         builder.Services
             .Replace(ServiceDescriptor.Singleton(provider => NodeServices.Create(
-                provider, DefaultStore.Replicas.Clock.Over(provider.GetRequiredService<TimeProvider>()))))
+                provider, DefaultStore.Replicas.Clock.Over(DoozerClock.Of(provider)))))
             .AddSingleton(provider => new FaultFilter(this, provider.GetRequiredService<NodeIdentity>()))
             .AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<FaultFilter>())
             .AddSingleton<IOutgoingGrainCallFilter>(provider => provider.GetRequiredService<FaultFilter>());
@@ -82,7 +83,6 @@ public sealed partial class DoozerTestCluster
         // A restarted silo has a new port, and Orleans looks for new gateways once a minute by default.
         builder.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromMilliseconds(250));
         builder.UseDoozer(options => Options.ConfigureDoozerClient?.Invoke(options));
-        builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<GatewayCountChangedHandler>((_, gateways) =>
         {
             foreach (var store in _stores.Values)

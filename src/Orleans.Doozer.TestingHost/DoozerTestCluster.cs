@@ -239,10 +239,10 @@ public sealed partial class DoozerTestCluster : IAsyncDisposable
 
     internal async Task WaitAsync(Func<Task<bool>> condition, Func<string> describe, CancellationToken cancellationToken)
     {
-        var started = TimeProvider.System.GetTimestamp();
+        using var running = new RunningTime(TimeProvider.System);
         while (!await condition())
         {
-            if (TimeProvider.System.GetElapsedTime(started) > Options.StartTimeout)
+            if (running.Sample() > Options.StartTimeout)
             {
                 throw new TimeoutException($"after {Options.StartTimeout.TotalSeconds:0.#} s {describe()}");
             }

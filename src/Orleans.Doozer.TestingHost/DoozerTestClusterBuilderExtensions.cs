@@ -34,6 +34,7 @@ public static class DoozerTestClusterBuilderExtensions
     {
         public void Configure(ISiloBuilder siloBuilder)
         {
+            TestSilo.Configure(siloBuilder);
             siloBuilder.AddDoozer(store =>
             {
                 store.InMemory = true;

@@ -16,7 +16,7 @@ public sealed class PauseTests
         await using var cluster = await TestCluster.StartAsync(
             1,
             options => options.ConfigureSilo =
-                silo => silo.Services.AddSingleton<TimeProvider>(time).AddSingleton<IResumeCheck>(check));
+                silo => silo.Services.AddKeyedSingleton<TimeProvider>(DoozerClock.ServiceKey, time).AddSingleton<IResumeCheck>(check));
         var store = cluster.Node(0).Store;
 
         time.Jump();

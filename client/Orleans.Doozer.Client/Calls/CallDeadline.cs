@@ -4,14 +4,16 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// The deadline of one application call, including all its waits and retries. Before the first connection, it restarts with each
-/// step of connecting and excludes the time in which this process was starved of CPU.
+/// step of connecting and excludes the time in which this process was starved of CPU. The <see cref="StoreStartup"/> of a silo
+/// extends it.
 /// </summary>
-internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, ClusterConnection connection)
+internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, ClusterConnection connection, StoreStartup? startup = null)
 {
     // Timers have millisecond resolution, so a shorter remainder counts as expired.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
     private readonly long _started = time.GetTimestamp();
     private readonly TimeSpan _stalledAtStart = connection.StalledTime;
+    private readonly StoreStartup? _startup = startup is { IsWaiting: true } ? startup : null;
 
     /// <summary>The maximum timeout that a timer supports, in whole days.</summary>
     public static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(49);
@@ -40,6 +42,11 @@ internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, Cluster
         {
             var allowed = limit + (connection.StalledTime - _stalledAtStart);
             var remaining = allowed - time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt));
+            if (_startup?.Extend(time.GetElapsedTime(_started), limit) is { } extended && extended > remaining)
+            {
+                remaining = extended;
+            }
+
             return remaining >= Resolution ? remaining : TimeSpan.Zero;
         }
     }

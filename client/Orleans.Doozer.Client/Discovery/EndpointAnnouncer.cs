@@ -20,7 +20,7 @@ internal sealed partial class EndpointAnnouncer(
 {
     private readonly string _service = announcement.Service;
     private readonly EndpointRegistration _registration =
-        new(announcement.Service, doozer, options.Value, time ?? TimeProvider.System, logger);
+        new(announcement.Service, doozer, options.Value, DoozerClock.Of(services), logger);
 
     private InstanceHealth? _health;
 

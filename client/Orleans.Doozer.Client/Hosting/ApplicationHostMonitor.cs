@@ -14,6 +14,7 @@ internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHoste
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         _hasStartBegun = true;
+        cancellationToken.Register(services.GetRequiredService<StoreStartup>().Cancel);
         return Task.CompletedTask;
     }
 

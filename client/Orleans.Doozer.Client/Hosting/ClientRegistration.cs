@@ -39,10 +39,13 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public void AddTo(IServiceCollection services)
     {
         AddLog(services);
+        DoozerClock.AddTo(services);
         ExceptionSerialization.AddTo(services);
         if (Uri is null)
         {
             RoutingSilo.AddTo(services);
+            KubernetesAgentFilter.AddTo(services, _ => true);
+            StoreStartup.AddTo(services);
         }
 
         services.AddSingleton(this);
@@ -53,6 +56,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public void AddTo(IServiceCollection services, string key)
     {
         AddLog(services);
+        DoozerClock.AddTo(services);
         ExceptionSerialization.AddTo(services);
         services.AddKeyedSingleton(key, this);
         services.TryAddKeyedSingleton<IDoozer>(

@@ -60,10 +60,35 @@ public static class DoozerClientBuilderExtensions
             ? new NodeAddress(address, address)
             : throw new OrleansConfigurationException($"UseDoozerClustering: '{address}' is not a valid address: write "
                 + "host:port.")).ToList();
-        return nodes.Count > 0
-            ? builder.FindGateways(nodes, clusterName, identity)
-            : throw new OrleansConfigurationException(
+        if (nodes.Count == 0)
+        {
+            throw new OrleansConfigurationException(
                 "UseDoozerClustering: the address list is empty; specify at least one membership register as host:port.");
+        }
+
+        return builder.UseGateways(
+            services => new(
+                nodes, clusterName, (node, hello) => QuerySiloAsync(node, identity, hello),
+                services.GetRequiredService<ILogger<GatewayFinder>>(), TimeProvider.System),
+            clusterName,
+            identity);
+    }
+
+    /// <summary>Queries a silo's register. Its rejection recommends variables that this kind of client does not read.</summary>
+    private static async Task<ClusterTable> QuerySiloAsync(NodeAddress node, ClusterIdentity? identity, Action onHello)
+    {
+        try
+        {
+            return await MembershipRegisterClient.QueryAsync(node, identity, onHello).ConfigureAwait(false);
+        }
+        catch (StrangerException exception)
+        {
+            var cause = identity is null ? "it requires credentials" : exception.Message;
+            throw new StrangerException(
+                $"{cause}; this client does not read DOOZER_SECRET: match the silos' credentials with 'identity:' in "
+                    + "UseDoozerClustering, or with Orleans:Clustering:Secret",
+                exception);
+        }
     }
 
     private static IClientBuilder FindGateways(

@@ -104,6 +104,7 @@ public static class DoozerHostingExtensions
             throw new ArgumentException("HealthCheckInterval must be positive and less than a day.", nameof(configure));
         }
 
+        DoozerClock.AddTo(services);
         return services.AddWorker(provider => ActivatorUtilities.CreateInstance<EndpointAnnouncer>(
             provider, announcement, Prerequisites.RequireClient(provider, nameof(AnnounceDoozerEndpoint))));
     }

@@ -72,12 +72,13 @@ public static class DoozerServiceCollectionExtensions
         {
             GetShutdownReason = ApplicationHostState.ObserveShutdown(provider),
             IsUnstarted = ApplicationHostState.ObserveStartup(provider),
+            Startup = provider.GetRequiredService<StoreStartup>(),
             ClientPorts = provider.GetService<ClientPorts>(),
         });
 
         // The filter depends on client-only services. A factory keeps service validation from failing in a silo.
         services.AddSingleton<IClientConnectionRetryFilter>(
-            provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider));
+            provider => ActivatorUtilities.CreateInstance<ConnectionRetry>(provider, DoozerClock.Of(provider)));
         return services.AddSingleton<GatewayCountChangedHandler>(
             provider => (_, gateways) => provider.GetRequiredService<ClusterConnection>().OnGatewayCountChanged(gateways));
     }
@@ -89,7 +90,7 @@ public static class DoozerServiceCollectionExtensions
             provider.GetRequiredService<IGrainFactory>,
             provider.GetRequiredService<IOptions<DoozerClientOptions>>().Value,
             provider.GetRequiredService<ClusterConnection>(),
-            provider.GetService<TimeProvider>(),
+            DoozerClock.Of(provider),
             loggers: provider.GetService<ILoggerFactory>());
     }
 
@@ -97,5 +98,5 @@ public static class DoozerServiceCollectionExtensions
         uri,
         provider.GetRequiredService<IOptionsMonitor<DoozerClientOptions>>().Get(name),
         provider.GetService<ILoggerFactory>(),
-        provider.GetService<TimeProvider>());
+        DoozerClock.Of(provider));
 }

@@ -16,7 +16,8 @@ internal sealed partial class JobService(
     ILogger<JobService> logger,
     IHostApplicationLifetime? application = null,
     IHostEnvironment? environment = null,
-    TimeProvider? clock = null)
+    TimeProvider? clock = null,
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? leaseClock = null)
     : BackgroundService, IClusterWorker
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -26,6 +27,7 @@ internal sealed partial class JobService(
     // This limits how long it takes to notice that the machine was suspended.
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(30);
     private readonly TimeProvider _clock = clock ?? TimeProvider.System;
+    private readonly TimeProvider _leaseClock = leaseClock ?? clock ?? TimeProvider.System;
     private readonly Dictionary<string, ScheduledJob> _jobs = all.ToDictionary(job => job.Directory);
 
     // These updates are applied to the scheduler before each decision.
@@ -296,13 +298,14 @@ internal sealed partial class JobService(
     {
         // A shutdown waits briefly for the response, so that the claim can be released. Otherwise the other processes would have
         // to wait for its lease to expire.
-        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _clock);
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _leaseClock);
         var registration = stop.UnsafeRegister(
             static source => ((CancellationTokenSource)source!).CancelAfter(ReleaseTimeout.Duration), timeout);
         await using var _ = registration.ConfigureAwait(false);
         step = step with { TimeLimit = _jobs[step.Name].TimeLimit };
         var claim = await JobClaim
-            .TryAcquireAsync(doozer, step, _storeClock.Now, client.Value.LeaseTime, client.Value.Owner, _clock, timeout.Token)
+            .TryAcquireAsync(
+                    doozer, step, _storeClock.Now, client.Value.LeaseTime, client.Value.Owner, _leaseClock, timeout.Token)
             .ConfigureAwait(false);
         if (claim is null)
         {

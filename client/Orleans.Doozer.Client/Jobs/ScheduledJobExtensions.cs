@@ -91,6 +91,7 @@ public static class ScheduledJobExtensions
                 .Validate(settings => settings.RunsAtOnce > 0, $"{nameof(ScheduledJobsOptions.RunsAtOnce)} must be at least 1");
             services.AddSingleton(provider => ActivatorUtilities.CreateInstance<JobService>(
                 provider, Prerequisites.RequireClient(provider, nameof(AddScheduledJob))));
+            DoozerClock.AddTo(services);
             services.AddWorker(provider => provider.GetRequiredService<JobService>());
         }
 

@@ -50,6 +50,9 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Gets the function that returns whether the host of the silo or Orleans client is yet to be started.</summary>
     public Func<bool> IsUnstarted { get; init; } = () => false;
 
+    /// <summary>Gets the startup of the host that carries the calls, or null if the client has its own connection.</summary>
+    public StoreStartup? Startup { get; init; }
+
     /// <summary>Gets a clause for error messages if the host has not been started; otherwise, null.</summary>
     public string? UnstartedReason => IsUnstarted()
         ? "this application's host is not started, and calls go through its own silo or Orleans client; "

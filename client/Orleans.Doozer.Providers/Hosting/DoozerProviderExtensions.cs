@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -98,14 +99,17 @@ public static class DoozerProviderExtensions
 
     private static ISiloBuilder AddReminderTable(ISiloBuilder builder, ProviderCluster cluster, bool loadsAtStart)
     {
+        var store = cluster.AddStore(
+            builder.Services, provider => provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store);
         builder.AddReminders().Services
             .RemoveAll<IReminderTable>()
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
-                cluster.GetClient(provider, provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store),
+                store.GetClient(provider),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
                 provider.GetRequiredService<ILogger<DoozerReminderTable>>())
             {
                 LoadsAtStart = loadsAtStart,
+                Stopping = provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default,
             });
         return builder;
     }
@@ -117,15 +121,21 @@ public static class DoozerProviderExtensions
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<
             IPostConfigureOptions<DoozerGrainStorageOptions>,
             DefaultStorageProviderSerializerOptionsConfigurator<DoozerGrainStorageOptions>>());
+        var store = cluster.AddStore(
+            builder.Services,
+            provider => provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name).Store);
         builder.Services.AddGrainStorage(name, (provider, storage) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
             return new DoozerGrainStorage(
-                cluster.GetClient(provider, options.Store),
+                store.GetClient(provider),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
                 options.GrainStorageSerializer,
                 provider.GetRequiredService<IActivatorProvider>(),
-                provider.GetService<TimeProvider>() ?? TimeProvider.System);
+                DoozerClock.Of(provider))
+            {
+                Rejections = new(storage, provider.GetRequiredService<ILogger<DoozerGrainStorage>>(), DoozerClock.Of(provider)),
+            };
         });
         return builder;
     }

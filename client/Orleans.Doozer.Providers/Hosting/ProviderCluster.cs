@@ -15,6 +15,7 @@ internal sealed class ProviderCluster
     {
         _uri = uri;
         _getUsualClient = getUsualClient;
+        DoozerClock.AddTo(services);
         services.TryAddKeyedSingleton(KeyedService.AnyKey, (provider, key) => Connect(provider, (StoreAddress)key!));
     }
 
@@ -26,8 +27,16 @@ internal sealed class ProviderCluster
     public static ProviderCluster OfApplication(IServiceCollection services, string method) =>
         new(services, null, provider => Prerequisites.RequireClient(provider, method));
 
+    /// <summary>Registers the store of a provider, so that a starting silo can wait for it.</summary>
+    public ProviderStore AddStore(IServiceCollection services, Func<IServiceProvider, string?> getName)
+    {
+        var store = new ProviderStore(provider => GetClient(provider, getName(provider)));
+        services.AddSingleton(store);
+        return store;
+    }
+
     /// <summary>Returns the client of a store, or the cluster's usual client if no store is named.</summary>
-    public IDoozer GetClient(IServiceProvider provider, string? store)
+    private IDoozer GetClient(IServiceProvider provider, string? store)
     {
         var usual = _getUsualClient(provider);
         if (store is null || store == usual.Store)
@@ -45,7 +54,7 @@ internal sealed class ProviderCluster
     {
         var options = provider.GetRequiredService<IOptionsFactory<DoozerClientOptions>>().Create(Options.DefaultName);
         options.Store = address.Store;
-        var time = provider.GetService<TimeProvider>();
+        var time = DoozerClock.Of(provider);
         if (address.Uri is null)
         {
             return new(new DoozerClient(provider.GetRequiredService<IClusterClient>(), options, time));

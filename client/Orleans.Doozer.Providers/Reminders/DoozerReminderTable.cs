@@ -9,7 +9,11 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 {
     // This exceeds the request timeout, so that an outage is reported as an outage.
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private readonly ReminderCache _cache = new(doozer, files);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _lock = new();
+    private Task? _firstLoad;
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
     /// <summary>
@@ -17,11 +21,15 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     /// </summary>
     public bool LoadsAtStart { get; init; } = true;
 
+    /// <summary>Gets a token that is canceled when the application begins to stop.</summary>
+    public CancellationToken Stopping { get; init; }
+
     public Task StartAsync(CancellationToken cancellationToken) =>
         LoadsAtStart ? _cache.ReadAsync(Revision.Missing, cancellationToken) : Task.CompletedTask;
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
+        await EnsureLoadedAsync().ConfigureAwait(false);
         var newest = (await doozer.GetAsync(files.Changed).ConfigureAwait(false))?.Revision ?? Revision.Missing;
         try
         {
@@ -107,7 +115,45 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
-    public ValueTask DisposeAsync() => _cache.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _cache.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private Task EnsureLoadedAsync()
+    {
+        lock (_lock)
+        {
+            if (_firstLoad is null or { IsFaulted: true })
+            {
+                _firstLoad = LoadsAtStart ? Task.CompletedTask : EmptyContext.StartAsync(LoadAsync);
+            }
+
+            return _firstLoad;
+        }
+    }
+
+    /// <summary>Waits for the store. After two failed initial reads, Orleans would not try again for five minutes.</summary>
+    private async Task LoadAsync()
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, Stopping);
+        while (true)
+        {
+            try
+            {
+                await doozer.GetAsync(files.Changed, default, stop.Token).ConfigureAwait(false);
+                await _cache.ReadAsync(Revision.Missing, stop.Token).ConfigureAwait(false);
+                return;
+            }
+            catch (DoozerUnavailableException exception)
+            {
+                LogWaiting(exception.Message);
+            }
+
+            await Task.Delay(RetryDelay, stop.Token).ConfigureAwait(false);
+        }
+    }
 
     private ReminderTableData Read(IEnumerable<DoozerEntry> found)
     {
@@ -130,4 +176,7 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     [LoggerMessage(1, LogLevel.Error,
         "Skipping {Path}: it is not a valid reminder. {Problem} Delete the file, or register the reminder again.")]
     private partial void LogUnreadable(string path, string problem);
+
+    [LoggerMessage(2, LogLevel.Warning, "The reminders are waiting for the store, which needs a majority of its voters: {Reason}")]
+    private partial void LogWaiting(string reason);
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -9,6 +10,9 @@ internal sealed class DoozerGrainStorage(
     : IGrainStorage
 {
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
+
+    /// <summary>Gets the reporter of the writes that exceed a limit.</summary>
+    public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
@@ -44,10 +48,7 @@ internal sealed class DoozerGrainStorage(
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
-            throw new OrleansException(
-                $"The state '{stateName}' of grain {Shorten(grainId)} was not written: {exception.Message}. "
-                    + "Doozer is designed for small state. Use a database or blob storage provider for large state.",
-                exception);
+            throw Rejections.Report(stateName, grainId, exception);
         }
 
         grainState.RecordExists = true;

@@ -12,8 +12,8 @@ namespace Orleans.Doozer.Hosting;
 /// acceptors. A cluster with a store uses its voters instead.
 /// </summary>
 internal sealed class AcceptorReconciler(
-    RegisterNode register, IOptions<DoozerClusteringOptions> options, TimeProvider time, ILogger<AcceptorReconciler> logger,
-    IMembershipRegister shared, IServiceProvider silo)
+    RegisterNode register, IOptions<DoozerClusteringOptions> options, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
+    ILogger<AcceptorReconciler> logger, IMembershipRegister shared, IServiceProvider silo)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(1);

@@ -46,17 +46,18 @@ public static class DoozerClusteringExtensions
     {
         builder.Services.Configure(configure);
         builder.Services.AddOptions<DoozerClusteringOptions>().PostConfigure<IServiceProvider>(RestrictRoutingSilo);
-        builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<IConfigurationValidator, DoozerClusteringValidator>();
         builder.Services.AddSingleton(services => new RegisterNode(
             services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value,
             services.GetRequiredService<ILogger<RegisterNode>>()));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RegisterLifecycle>();
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, AcceptorReconciler>();
-        builder.Services.AddOptions<SiloOptions>().Configure<IOptions<DoozerClusteringOptions>>(
-            (silo, options) => silo.SiloName = options.Value.Self.Value);
-        builder.Services.AddOptions<ClusterOptions>().Configure<IOptions<DoozerClusteringOptions>>(
-            (cluster, options) => cluster.ClusterId = options.Value.ClusterName);
+        ClusteringSettings.AddTo(builder.Services, services =>
+        {
+            var options = services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value;
+            return (options.Self, options.ClusterName);
+        });
+        builder.Services.AddOptions<DoozerClusteringOptions>().PostConfigure<HostSettings>(ExplainCredentials);
         return builder.AddTable(services => services.GetRequiredService<IOptions<DoozerClusteringOptions>>().Value.Table);
     }
 
@@ -69,14 +70,27 @@ public static class DoozerClusteringExtensions
     {
         // The container does not dispose a service that is registered as an instance.
         builder.Services.AddSingleton(register);
-        builder.Services.Configure<SiloOptions>(silo => silo.SiloName = register.Self.Value);
-        builder.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = register.ClusterName);
+        ClusteringSettings.AddTo(builder.Services, _ => (register.Self, register.ClusterName));
+        builder.Services.Configure<ConnectionOptions>(connection => connection.OpenConnectionTimeout = TimeSpan.FromSeconds(1));
         builder.Services.Configure<ClusterMembershipOptions>(ConfigureFastFailureDetection);
 
         // By default each silo publishes its load every second, for the placement of application grains. There are none here.
         builder.Services.Configure<DeploymentLoadPublisherOptions>(
             load => load.DeploymentLoadPublisherRefreshTime = TimeSpan.FromSeconds(30));
         return builder.AddTable(_ => table ?? new DoozerTableOptions());
+    }
+
+    // Adopting the environment's secret would split a cluster during its upgrade.
+    private static void ExplainCredentials(DoozerClusteringOptions options, HostSettings host)
+    {
+        options.CredentialsRemedy = "give every silo the same Secret in its configuration section, or the same 'secret:' in "
+            + "UseDoozerClustering, which does not read DOOZER_SECRET";
+        var environment = IdentitySettings.FromEnvironment();
+        if (options.Identity is null && (environment.Secret ?? environment.SecretFile ?? environment.Certificate) is not null)
+        {
+            host.Warn(nameof(options.Identity), "The environment has Doozer credentials, but they do not protect Orleans' ports "
+                + $"or the membership register. During a full stop, {options.CredentialsRemedy}.");
+        }
     }
 
     private static void RestrictRoutingSilo(DoozerClusteringOptions options, IServiceProvider silo)
@@ -107,6 +121,7 @@ public static class DoozerClusteringExtensions
 
         builder.Services.AddSingleton<ISiloList>(services => services.GetRequiredService<RegisterNode>());
         builder.Services.AddSingleton<IMembershipRegister, MembershipRegister>();
+        DoozerClock.AddTo(builder.Services);
         SiloGeneration.Register(builder.Services);
         ExceptionSerialization.AddTo(builder.Services);
         builder.Services.RemoveAll<IMembershipTable>();
@@ -115,18 +130,12 @@ public static class DoozerClusteringExtensions
             var silo = services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>();
             return new DoozerMembershipTable(
                 services.GetRequiredService<RegisterNode>(), new SiloIdentity(silo.Name, silo.SiloAddress), table(services),
-                services.GetRequiredService<ILogger<DoozerMembershipTable>>(), services.GetService<TimeProvider>(),
+                services.GetRequiredService<ILogger<DoozerMembershipTable>>(), DoozerClock.Of(services),
                 leaving: services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default)
             {
                 // The service depends on this table, so it is resolved on use.
                 RefreshMembership = token => services.GetRequiredService<IClusterMembershipService>().Refresh(default, token).AsTask(),
             };
-        });
-        builder.Services.Configure<ClusterMembershipOptions>(ConfigureMembership);
-        builder.Services.Configure<ConnectionOptions>(connection =>
-        {
-            connection.OpenConnectionTimeout = TimeSpan.FromSeconds(1);
-            connection.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250);
         });
         return builder;
     }
@@ -158,18 +167,5 @@ public static class DoozerClusteringExtensions
         membership.MaxProbeTimeout = TimeSpan.FromSeconds(2);
         membership.NumMissedProbesLimit = 2;
         membership.DeathVoteExpirationTimeout = TimeSpan.FromSeconds(30);
-    }
-
-    private static void ConfigureMembership(ClusterMembershipOptions membership)
-    {
-        // A starting silo uses these heartbeats to distinguish live silos from killed ones. They cost no disk write.
-        membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(1);
-        membership.NumMissedTableIAmAliveLimit = 5;
-        membership.TableRefreshTimeout = TimeSpan.FromSeconds(5);
-        membership.MaxJoinAttemptTime = FailureEvidence.MaxJoinTime;
-
-        // Eviction uses the joining silo's clock, so a silo whose clock is minutes behind would be declared dead on arrival. The
-        // row of a silo that died while joining is marked dead by the next silo that joins.
-        membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
     }
 }

@@ -28,6 +28,9 @@ public sealed class RegisterClient(
     /// </summary>
     internal ConcurrentDictionary<string, string> Refusals { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Gets the advice for a failed authentication, or null if the usual one about DOOZER_SECRET applies.</summary>
+    internal string? Remedy { get; init; }
+
     /// <summary>Gets, by address, the id of the foreign cluster whose node answered there last.</summary>
     internal ConcurrentDictionary<string, string> ForeignClusters { get; } = new(StringComparer.Ordinal);
 
@@ -54,7 +57,14 @@ public sealed class RegisterClient(
             ObjectDisposedException.ThrowIf(_disposed, this);
             reply = await connection.CallAsync(new RequestFrame(clusterId, to, request), linked.Token);
             _clusters[address] = reply is RejectedReply ? "" : (reply as WelcomeReply)?.ClusterId ?? clusterId;
-            RecordRejection(address, reply is RejectedReply { Reason: Handshake.Wanted } ? Handshake.Wanted : null);
+            string? rejection = null;
+            if (reply is RejectedReply { Reason: Handshake.Wanted })
+            {
+                rejection = Remedy is null ? Handshake.Wanted : $"it requires credentials; {Remedy}";
+                reply = new RejectedReply(rejection);
+            }
+
+            RecordRejection(address, rejection);
         }
         catch (InvalidDataException exception)
         {
@@ -63,9 +73,15 @@ public sealed class RegisterClient(
         }
         catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
         {
-            RecordRejection(address, (exception as StrangerException)?.Message);
+            var rejection = (exception as StrangerException)?.Message;
+            if (rejection is not null && Remedy is not null)
+            {
+                rejection += $"; {Remedy}";
+            }
+
+            RecordRejection(address, rejection);
             ForeignClusters.TryRemove(address, out _);
-            throw new IOException($"{address}: {exception.Message}", exception);
+            throw new IOException($"{address}: {rejection ?? exception.Message}", exception);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

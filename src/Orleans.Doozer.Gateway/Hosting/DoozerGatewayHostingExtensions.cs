@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Orleans.Doozer;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Gateway.Hosting;
 using Orleans.Doozer.Runtime.Access;
@@ -26,6 +27,7 @@ public static class DoozerGatewayHostingExtensions
         ArgumentNullException.ThrowIfNull(services);
         services.AddMetrics();
         services.AddLogging();
+        DoozerClock.AddTo(services);
         var options = services.AddOptions<DoozerGatewayOptions>().ValidateOnStart();
         if (configure is not null)
         {

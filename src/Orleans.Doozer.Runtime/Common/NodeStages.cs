@@ -46,8 +46,13 @@ internal static class NodeStages
     /// <summary>Stop: the application's grains deactivate early if a store would not outlive them.</summary>
     public const int GrainDrain = Serving + 1;
 
+    /// <summary>Stop: the hooks that others have subscribed at <see cref="Replicas"/> run, and can still call grains.</summary>
+    public const int StopHooks = GrainDrain + 1;
+
     /// <summary>Stop: the votes move. This comes first, because the later steps depend on whether a quorum remains.</summary>
-    public const int Handover = GrainDrain + 1;
+    public const int Handover = StopHooks + 1;
+
+    private const string StepPrefix = "Doozer node: ";
 
     /// <summary>How long the startup waits for a store's first activation. Attempts continue afterward.</summary>
     public static readonly TimeSpan ActivationTimeout = TimeSpan.FromSeconds(30);
@@ -69,4 +74,10 @@ internal static class NodeStages
 
     /// <summary>How long calls may run after the silo has left. An election takes a third of it, so none is lost.</summary>
     public static readonly TimeSpan CallDrainTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Names a step of the node that stops at <see cref="Replicas"/> or above, so that it keeps its stage.</summary>
+    public static string Step(string name) => StepPrefix + name;
+
+    /// <summary>Determines whether a subscription's name comes from <see cref="Step"/>.</summary>
+    public static bool IsStep(string name) => name.StartsWith(StepPrefix, StringComparison.Ordinal);
 }

@@ -188,6 +188,10 @@ public sealed record NodeStatus
     [Id(40)]
     internal bool HasApplicationGrains { get; init; }
 
+    /// <summary>Gets whether the stopping silo's hooks may still call grains. Only peers receive it.</summary>
+    [Id(41)]
+    internal bool RunsStopHooks { get; init; }
+
     /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>, or the memory cannot hold more files.</summary>
     public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
 

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
@@ -19,7 +20,9 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// make <c>GetGrain</c> ambiguous.
 /// </remarks>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), Orleans.Placement.Immovable, Reentrant]
-internal sealed class DirectoryGrain(StoreHosts stores, NodeLocator nodes, TimeProvider time, ILogger<DirectoryGrain> logger)
+internal sealed class DirectoryGrain(
+    StoreHosts stores, NodeLocator nodes, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
+    ILogger<DirectoryGrain> logger)
     : Grain, IDirectoryGrain, IDirectoryLogGrain, IDisposable
 {
     private string _path = null!;

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -12,7 +13,8 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// <c>AddDoozer</c>, which is why its dependencies are optional.
 /// </summary>
 [StatelessWorker, Reentrant]
-internal sealed class StoreGrain(IStoreNodes? stores = null, NodeLocator? locator = null, TimeProvider? time = null)
+internal sealed class StoreGrain(
+    IStoreNodes? stores = null, NodeLocator? locator = null, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null)
     : Grain, IStoreGrain, IStoreWatchGrain
 {
     private IStoreNode? _node;

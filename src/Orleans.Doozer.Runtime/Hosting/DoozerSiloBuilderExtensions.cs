@@ -22,9 +22,12 @@ namespace Orleans.Hosting;
 /// <summary>Extension methods that host a Doozer store in an Orleans cluster.</summary>
 public static class DoozerSiloBuilderExtensions
 {
+    // doozerd exits with the same code after a fatal error.
+    private const int FailureExitCode = 2;
+
     /// <summary>
-    /// Makes this silo a node of a Doozer store. The silo's name becomes the node's id. Use the same call on every silo:
-    /// one silo bootstraps the store and the others join it.
+    /// Makes this silo a node of a Doozer store. The node's ID replaces the silo's name. Use the same call on every storage
+    /// silo: one silo bootstraps the store and the others join it.
     /// </summary>
     /// <exception cref="OrleansConfigurationException">Thrown at silo startup if an option is invalid.</exception>
     public static ISiloBuilder AddDoozer(this ISiloBuilder builder, Action<DoozerOptions> configure)
@@ -34,7 +37,7 @@ public static class DoozerSiloBuilderExtensions
         var services = builder.Services;
         services.Configure(configure);
         ExceptionSerialization.AddTo(services);
-        services.TryAddSingleton(TimeProvider.System);
+        DoozerClock.AddTo(services);
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<DoozerBackup>();
         services.AddSingleton<NodeLocator>();
@@ -53,8 +56,7 @@ public static class DoozerSiloBuilderExtensions
         }
 
         // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
-        services.TryAddSingleton(
-            provider => new NodeFault(() => provider.GetService<IHostApplicationLifetime>()?.StopApplication()));
+        services.TryAddSingleton(provider => new NodeFault(() => StopWithFailure(provider)));
         services.TryAddSingleton(provider => OpenIdentity(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.TryAddSingleton<DoozerMetrics>();
         services.TryAddSingleton<AuditTrail>();
@@ -63,7 +65,7 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreHosts>();
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
-        services.AddSingleton(provider => NodeServices.Create(provider, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => NodeServices.Create(provider, DoozerClock.Of(provider)));
         services.AddSingleton<StoreFactory>();
         services.AddSingleton<StoreOpener>();
         services.AddSingleton<NodeLifecycle>();
@@ -73,12 +75,16 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreShutdown>();
         services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());
+        FilteredLifecycle.Add(
+            services, provider => new StopHookFilter(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.AddSingleton<ShutdownDrain>();
         services.AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<ShutdownDrain>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShutdownDrain>());
 
         // Votes are counted by node id; the directory finds a node's silo by the same name.
-        services.AddOptions<SiloOptions>().PostConfigure<NodeIdentity>((silo, identity) => silo.SiloName = identity.Self.Value);
+        HostSettings.For<SiloOptions>(services).PostConfigure<NodeIdentity, HostSettings>(
+            (silo, identity, host) => silo.SiloName = host.ReplaceSiloName(silo.SiloName, identity.Self.Value));
+        KubernetesAgentFilter.AddTo(services, _ => true);
         services.AddSingleton<IIncomingGrainCallFilter, PublicGrainsOnlyFilter>();
         services.AddSingleton<IGrainReferenceActivatorProvider, UnknownObserverReferences>();
         builder.AddGrainDirectory<NodeGrainDirectory>(
@@ -116,6 +122,16 @@ public static class DoozerSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.Replace(ServiceDescriptor.Singleton<IQuorumPlacementPolicy, TPolicy>());
         return builder;
+    }
+
+    private static void StopWithFailure(IServiceProvider silo)
+    {
+        if (Environment.ExitCode == 0)
+        {
+            Environment.ExitCode = FailureExitCode;
+        }
+
+        silo.GetService<IHostApplicationLifetime>()?.StopApplication();
     }
 
     private static GrainType StoreTypeOf(IServiceProvider silo) =>

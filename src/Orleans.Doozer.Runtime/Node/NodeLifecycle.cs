@@ -22,8 +22,8 @@ internal sealed class NodeLifecycle(
     {
         services.Metrics.ExpectedStores = services.Options.Stores;
         lifecycle.Subscribe(nameof(StoreHosts), NodeStages.Stores, OpenAsync, _ => DisposeAsync().AsTask());
-        lifecycle.Subscribe(nameof(NodeAgent), NodeStages.Replicas, StartAsync, LeaveAsync);
-        lifecycle.Subscribe(nameof(StoreDeparture), NodeStages.Handover, _ => Task.CompletedTask, HandOverAsync);
+        lifecycle.Subscribe(NodeStages.Step(nameof(NodeAgent)), NodeStages.Replicas, StartAsync, LeaveAsync);
+        lifecycle.Subscribe(NodeStages.Step(nameof(StoreDeparture)), NodeStages.Handover, _ => Task.CompletedTask, HandOverAsync);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
@@ -10,7 +11,8 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// is not identified, because two silos share one connection and the accepting side does not learn here which silo opened it.
 /// It also closes a connection that has stalled.
 /// </summary>
-internal sealed partial class SiloConnections(TimeProvider time, ILogger<SiloConnections> logger)
+internal sealed partial class SiloConnections(
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time, ILogger<SiloConnections> logger)
 {
     /// <summary>Occurs after Orleans has noticed the close, so any later message needs a new connection.</summary>
     public event Action? Closed;

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Runtime.Diagnostics;
@@ -9,7 +10,8 @@ namespace Orleans.Doozer.Server;
 /// Logs each of the <see cref="SecurityWarnings"/> when it appears and daily after that, because a certificate can expire while
 /// a node runs.
 /// </summary>
-internal sealed partial class SecurityMonitor(NodeSettings settings, TimeProvider time, ILogger<SecurityMonitor> logger)
+internal sealed partial class SecurityMonitor(
+    NodeSettings settings, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time, ILogger<SecurityMonitor> logger)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);

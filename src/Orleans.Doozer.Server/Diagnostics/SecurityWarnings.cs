@@ -13,7 +13,11 @@ internal static class SecurityWarnings
         if (settings.IsInsecure)
         {
             yield return "INSECURE: anyone who can reach the nodes' ports can read and change everything; "
-                + "set DOOZER_SECRET on all nodes and clients";
+                + settings.SecurityRemedy;
+        }
+        else if (settings.Protection?.FindGap(settings) is { } gap)
+        {
+            yield return $"INSECURE: {gap}";
         }
 
         if (settings.Identity is not { } identity)

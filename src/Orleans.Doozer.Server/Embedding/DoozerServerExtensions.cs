@@ -86,6 +86,6 @@ public static class DoozerServerExtensions
         var store = provider.GetRequiredService<IOptions<DoozerOptions>>().Value;
         store.SiloEndpoint ??= provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
-        return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity);
+        return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity, PortProtection.Of(provider));
     }
 }

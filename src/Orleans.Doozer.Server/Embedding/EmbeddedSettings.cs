@@ -15,8 +15,10 @@ internal static class EmbeddedSettings
     /// <param name="options">The endpoints' options.</param>
     /// <param name="store">The node's options, with the address that the node publishes.</param>
     /// <param name="clustering">The credentials of the membership register, or null.</param>
+    /// <param name="protection">How the silo protects its other ports.</param>
     /// <exception cref="OrleansConfigurationException">An option is invalid.</exception>
-    public static NodeSettings Read(DoozerEndpointOptions options, DoozerOptions store, ClusterIdentity? clustering)
+    public static NodeSettings Read(
+        DoozerEndpointOptions options, DoozerOptions store, ClusterIdentity? clustering, PortProtection? protection = null)
     {
         var listen = ReadListen(options);
         var published = ServerAddress.TryParse(store.Address, out var address) ? address : new(Environment.MachineName, 0);
@@ -25,6 +27,7 @@ internal static class EmbeddedSettings
         {
             Identity = hasPort ? ReadIdentity(options, clustering) : null,
             OrleansIdentity = clustering,
+            Protection = protection,
             Web = ReadWeb(options, published.Host),
             ReadWriteSecret = options.ReadWriteSecret,
             ReadOnlySecret = options.ReadOnlySecret,
@@ -34,8 +37,8 @@ internal static class EmbeddedSettings
         };
         if (settings.IsInsecure && !options.Insecure)
         {
-            throw Invalid($"Listen {listen} lets other machines connect without authentication. Set DOOZER_SECRET on all silos "
-                + "and clients ('doozer secret' generates one), or set Insecure on a trusted network.");
+            throw Invalid($"Listen {listen} lets other machines connect without authentication. To protect all ports, "
+                + $"{settings.SecurityRemedy} ('doozer secret' generates a secret). On a trusted network, set Insecure.");
         }
 
         return settings;

@@ -19,6 +19,12 @@ internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
     /// <summary>Gets the identity that protects Orleans' ports, or null. In an embedded silo, it can be another one.</summary>
     public ClusterIdentity? OrleansIdentity { get; init; }
 
+    /// <summary>Gets how an embedded silo protects its other ports. In doozerd, all ports have one identity.</summary>
+    public PortProtection? Protection { get; init; }
+
+    /// <summary>Gets the settings that protect all ports of the node.</summary>
+    public string SecurityRemedy => Protection?.Remedy ?? "set DOOZER_SECRET on all nodes and clients";
+
     /// <summary>Gets the web UI's settings, or null if it is disabled.</summary>
     public WebSettings? Web { get; init; }
 

@@ -125,8 +125,8 @@ internal sealed class NodeAssembly : IAsyncDisposable
 
             // The listener's tasks must not inherit the lifecycle's single-threaded scheduler.
             lifecycle.Subscribe(
-                nameof(ClientListener), NodeStages.Serving, token => Task.Run(() => node.ServeAsync(silo, token), token),
-                node._clients.StopAsync);
+                NodeStages.Step(nameof(ClientListener)), NodeStages.Serving,
+                token => Task.Run(() => node.ServeAsync(silo, token), token), node._clients.StopAsync);
         }
 
         private Task Report(CancellationToken cancellationToken)

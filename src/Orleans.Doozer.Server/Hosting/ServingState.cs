@@ -16,7 +16,7 @@ internal sealed class ServingState(NodeSettings settings, ViewerNode viewer, ISe
     }
 
     public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(ServingState), NodeStages.Serving, Serve, Stop);
+        lifecycle.Subscribe(NodeStages.Step(nameof(ServingState)), NodeStages.Serving, Serve, Stop);
 
     private Task Serve(CancellationToken cancellationToken)
     {

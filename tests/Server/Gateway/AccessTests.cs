@@ -132,7 +132,8 @@ public sealed class AccessTests
     {
         Skip.If(OperatingSystem.IsMacOS(), "macOS has only one IPv4 loopback address");
         var time = new FakeTimeProvider();
-        await using var host = await GatewayHost.StartAsync(WithSecrets, services: services => services.AddSingleton<TimeProvider>(time));
+        await using var host = await GatewayHost.StartAsync(
+            WithSecrets, services: services => services.AddKeyedSingleton<TimeProvider>(DoozerClock.ServiceKey, time));
         for (var guesses = 0; guesses < AuthenticationThrottle.FailuresPerSecond; guesses += 4)
         {
             await using var guesser = await host.ConnectAsync();

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Server;
 
@@ -43,6 +44,41 @@ public sealed class EmbeddedSettingsTests
         Assert.NotNull(EmbeddedSettings.Read(new() { Listen = "0.0.0.0:8046", Identity = Secret }, new(), null).Identity);
         var insecure = EmbeddedSettings.Read(new() { Listen = "0.0.0.0:8046", Insecure = true }, new(), null);
         Assert.StartsWith("INSECURE", Assert.Single(NodeNotices.Of(insecure, store: null)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, false, true, false, "Orleans ports .* 'secret:'")]
+    [InlineData(true, false, false, false, "Orleans ports .* UseTls")]
+    [InlineData(true, false, true, true, "membership register .* 'secret:'")]
+    [InlineData(false, true, true, false, "endpoints .* Identity")]
+    [InlineData(true, false, false, true, "^$")]
+    [InlineData(true, true, true, false, "^$")]
+    [InlineData(false, false, true, false, "^$")]
+    public void Notices_OnlySomePortsHaveCredentials_NameTheOpenOnesAndTheirSetting(
+        bool endpointsHaveSecret, bool clusteringHasSecret, bool hasRegister, bool usesTls, string expected)
+    {
+        var settings = EmbeddedSettings.Read(
+            new() { Listen = "127.0.0.1:8046", Identity = endpointsHaveSecret ? Secret : new() }, new(),
+            clusteringHasSecret ? Secret.Open() : null, new(hasRegister, usesTls));
+
+        Assert.Matches(expected, string.Concat(NodeNotices.Of(settings, store: null)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void PortProtection_InThisOrleans_RecognizesUseTls(bool usesTls)
+    {
+        using var host = new HostBuilder().UseOrleans(silo =>
+        {
+            silo.UseLocalhostClustering();
+            if (usesTls)
+            {
+                silo.UseTls(tls => tls.LocalServerCertificateSelector = (_, _) => throw new NotSupportedException());
+            }
+        }).Build();
+
+        Assert.Equal(new(HasRegister: false, usesTls), PortProtection.Of(host.Services));
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _options = options;
         _logger = logger ?? NullLogger<RegisterNode>.Instance;
         _time = time ??= TimeProvider.System;
-        _client = new RegisterClient(options.ConnectTimeout, options.CallTimeout, time, options.Identity);
+        _client = new(options.ConnectTimeout, options.CallTimeout, time, options.Identity) { Remedy = options.CredentialsRemedy };
         _peers = new KnownPeers(options.Self, time);
         _acceptor = new DurableAcceptor(options.Self, options.Storage, _logger);
         _calls = new AcceptorCalls(_peers, _acceptor, _client, options.CallTimeout, time, _stopping.Token);

@@ -69,6 +69,9 @@ public class RegisterNodeOptions
     /// </summary>
     public ClusterIdentity? Identity { get; set; }
 
+    /// <summary>Gets or sets how to correct <see cref="Identity"/>, or null if it comes from doozerd's settings.</summary>
+    internal string? CredentialsRemedy { get; set; }
+
     /// <summary>Gets or sets the storage of the node's votes.</summary>
     public IRegisterStorage Storage { get; set; } = new MemoryRegisterStorage();
 

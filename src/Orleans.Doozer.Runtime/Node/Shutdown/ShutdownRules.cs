@@ -18,8 +18,8 @@ internal enum PeerPhase
     ShuttingDown,
 }
 
-/// <summary>Another silo, and whether it may have application grains.</summary>
-internal sealed record PeerSilo(NodeId Node, PeerPhase Phase, bool HasGrains);
+/// <summary>Another silo, and whether it may have application grains, or stop hooks that call grains.</summary>
+internal sealed record PeerSilo(NodeId Node, PeerPhase Phase, bool HasGrains, bool RunsStopHooks = false);
 
 /// <summary>Decides how a silo stops, from the voters of each store and the state of the other silos.</summary>
 internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<NodeId>> stores, IReadOnlyList<PeerSilo> peers)
@@ -33,6 +33,10 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
     /// <summary>Gets whether no store has a majority without this silo and the others that are stopping.</summary>
     public bool AreAllStoresLost => stores.All(
         voters => voters.Count > 0 && !HasQuorum(voters, NodesIn(PeerPhase.Serving, PeerPhase.Silent)));
+
+    /// <summary>Determines whether another silo's stop hooks may call grains here, which the drain would reject.</summary>
+    public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) =>
+        MustDrain && elapsed < limit / 2 && peers.Any(peer => peer.RunsStopHooks);
 
     /// <summary>Determines whether another silo's grains still need this silo's vote.</summary>
     public bool MustWait(TimeSpan elapsed) => stores.Any(voters => voters.Contains(self) && IsAtRisk(voters))

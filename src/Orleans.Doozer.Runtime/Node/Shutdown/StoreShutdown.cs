@@ -2,7 +2,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
@@ -35,27 +34,41 @@ internal sealed partial class StoreShutdown(
     {
         if (options.Value.HasApplication)
         {
-            lifecycle.Subscribe(nameof(StoreShutdown), NodeStages.GrainDrain, _ => Task.CompletedTask, StopAsync);
+            lifecycle.Subscribe(NodeStages.Step(nameof(StoreShutdown)), NodeStages.GrainDrain, _ => Task.CompletedTask, StopAsync);
             lifecycle.Subscribe(nameof(StoreShutdown), NodeStages.Membership, _ => Task.CompletedTask, CloseAsync);
         }
     }
 
     /// <summary>Adds this silo's progress to a status for a peer.</summary>
-    public NodeStatus AddProgress(NodeStatus status) => status with
+    public NodeStatus AddProgress(NodeStatus status)
     {
-        IsStopping = _isStopping || host?.ApplicationStopping.IsCancellationRequested == true,
-        HasApplicationGrains = application.AreActive,
-    };
+        var runsStopHooks =
+            options.Value.HasApplication && !_isStopping && host?.ApplicationStopping.IsCancellationRequested == true;
+        return status with
+        {
+            IsStopping = _isStopping || host?.ApplicationStopping.IsCancellationRequested == true,
+            RunsStopHooks = runsStopHooks,
+            HasApplicationGrains = application.AreActive || runsStopHooks,
+        };
+    }
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
         _isStopping = true;
         var started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(NodeStages.GrainDrainTimeout - stages.HandoverTime);
+        var limit = NodeStages.GrainDrainTimeout - stages.HandoverTime;
+        timeout.CancelAfter(limit);
         try
         {
-            if (!(await SurveyAsync(timeout.Token)).MustDrain)
+            var rules = await SurveyAsync(timeout.Token);
+            while (rules.MustDelayDrain(_time.GetElapsedTime(started), limit))
+            {
+                await Task.Delay(PollInterval, _time, timeout.Token);
+                rules = await SurveyAsync(timeout.Token);
+            }
+
+            if (!rules.MustDrain)
             {
                 return;
             }
@@ -124,7 +137,7 @@ internal sealed partial class StoreShutdown(
             var services = stores.GetStore(store).Services;
             var status = await services.Peers.Get(store, node).GetStatusAsync(services.Envelope);
             var phase = status.IsStopping || status.IsLeaving ? PeerPhase.Stopping : PeerPhase.Serving;
-            return new(node, phase, status.HasApplicationGrains);
+            return new(node, phase, status.HasApplicationGrains, status.RunsStopHooks);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Grains;
 
@@ -18,7 +19,7 @@ public sealed partial class AuditTrail
     private readonly Quota _denials;
 
     /// <summary>Creates an audit trail. If <paramref name="time"/> is null, it uses the system clock.</summary>
-    public AuditTrail(ILoggerFactory loggers, TimeProvider? time = null)
+    public AuditTrail(ILoggerFactory loggers, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null)
     {
         _logger = loggers.CreateLogger(Category);
         _changes = new(ChangesPerMinute, time ?? TimeProvider.System, (who, count) => MoreChanges(_logger, who, count));

@@ -12,7 +12,7 @@ internal static class StableCluster
         {
             options.OnDisk = onDisk;
             options.StartTimeout = TestTimes.Hang;
-            options.ConfigureSilo = silo => silo.Services.AddSingleton(time ?? TimeProvider.System);
+            options.ConfigureSilo = silo => silo.Services.AddKeyedSingleton(DoozerClock.ServiceKey, time ?? TimeProvider.System);
             options.ConfigureNode = (index, node) =>
             {
                 node.Times = TestTimes.LongElections;

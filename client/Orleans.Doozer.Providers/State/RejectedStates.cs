@@ -1,0 +1,60 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Providers;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Explains why a limit has rejected a grain's state. The error is also logged, because Orleans retries the writes of event logs
+/// and transactions without reporting it.
+/// </summary>
+internal sealed partial class RejectedStates(string storage, ILogger logger, TimeProvider time)
+{
+    private const int GrainsPerInterval = 20;
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<GrainId> _logged = [];
+    private long _since = time.GetTimestamp();
+
+    /// <summary>Creates the error, and logs it at most once a minute for each grain.</summary>
+    public OrleansException Report(string stateName, GrainId grain, DoozerException rejection)
+    {
+        var message = $"The state '{stateName}' of grain {DoozerPath.Shorten(grain.ToString())} was not written: "
+            + $"{rejection.Message}. {DescribeRemedy(grain)}";
+        if (IsNew(grain))
+        {
+            LogRejected(logger, message);
+        }
+
+        return new(message, rejection);
+    }
+
+    private string DescribeRemedy(GrainId grain)
+    {
+        // Orleans prefers a storage that is named after the stream provider, if there is one.
+        if (storage == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME || grain.Type == GrainType.Create("pubsubrendezvous"))
+        {
+            return "This state holds all subscriptions of one stream, and about 1,800 fit in 1 MiB. Use implicit subscriptions, "
+                + $"spread the subscribers over several streams, or use another provider for {storage}.";
+        }
+
+        return "Doozer is designed for small state. Use a database or blob storage provider for large state, such as an event log.";
+    }
+
+    private bool IsNew(GrainId grain)
+    {
+        lock (_lock)
+        {
+            if (time.GetElapsedTime(_since) >= Interval)
+            {
+                _since = time.GetTimestamp();
+                _logged.Clear();
+            }
+
+            return _logged.Count < GrainsPerInterval && _logged.Add(grain);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "{Rejection}")]
+    private static partial void LogRejected(ILogger logger, string rejection);
+}

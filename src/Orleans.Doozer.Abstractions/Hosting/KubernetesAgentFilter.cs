@@ -1,0 +1,43 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Keeps the agent of <c>UseKubernetesHosting</c> from running in a cluster whose silos are named after their node IDs. The agent
+/// declares every silo dead whose name is not that of a pod.
+/// </summary>
+internal sealed partial class KubernetesAgentFilter(IServiceCollection registered, IServiceProvider silo) : ILifecycleFilter
+{
+    // This is the name of the agent's class and of its subscription. Doozer does not depend on its package.
+    private const string Agent = "KubernetesClusterAgent";
+
+    public bool IsNeeded => registered.Any(service => !service.IsKeyedService && service.ImplementationType?.Name == Agent)
+        && silo.GetServices<Condition>().Any(condition => condition.Holds(silo));
+
+    /// <summary>Omits the agent if <paramref name="hasNodeNames"/> returns true when the silo is created.</summary>
+    public static void AddTo(IServiceCollection services, Func<IServiceProvider, bool> hasNodeNames)
+    {
+        services.AddSingleton(new Condition(hasNodeNames));
+        FilteredLifecycle.Add(services, provider => new KubernetesAgentFilter(services, provider));
+    }
+
+    public IDisposable Subscribe(string name, int stage, ILifecycleObserver observer, LifecycleSubscriber next)
+    {
+        var subscription = next(name, stage, observer);
+        if (name == Agent)
+        {
+            subscription.Dispose();
+            LogOmitted(silo.GetRequiredService<ILogger<KubernetesAgentFilter>>());
+        }
+
+        return subscription;
+    }
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "Doozer has disabled the agent of UseKubernetesHosting, which would declare every silo dead that is named after its "
+        + "node ID instead of its pod. The package's address settings still apply; pod labels and DeleteDefunctSiloPods do not.")]
+    private static partial void LogOmitted(ILogger logger);
+
+    private sealed record Condition(Func<IServiceProvider, bool> Holds);
+}

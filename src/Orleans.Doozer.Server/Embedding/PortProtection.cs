@@ -1,0 +1,58 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Connections.Security;
+using Orleans.Doozer.Clustering;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>How an application protects the ports of its silo that <c>AddDoozerEndpoints</c> does not open.</summary>
+/// <param name="HasRegister">Whether the silo calls <c>UseDoozerClustering</c>.</param>
+/// <param name="UsesTls">Whether the silo calls Orleans' <c>UseTls</c>.</param>
+internal sealed record PortProtection(bool HasRegister, bool UsesTls)
+{
+    /// <summary>Gets the settings that protect all ports of such a silo.</summary>
+    public string Remedy => HasRegister
+        ? "pass the same 'secret:' to UseDoozerClustering on all silos, and 'identity:' on Orleans clients"
+        : "call Orleans' UseTls with client certificates on all silos and Orleans clients, and set DOOZER_SECRET for the endpoints";
+
+    public static PortProtection Of(IServiceProvider silo)
+    {
+        // UseTls registers no service and no options of its own, only this callback.
+        var usesTls = silo.GetServices<IConfigureOptions<SiloConnectionOptions>>()
+            .OfType<ConfigureNamedOptions<SiloConnectionOptions>>()
+            .Any(configure => configure.Action?.Method.Module == typeof(TlsOptions).Module);
+        return new(silo.GetService<RegisterNode>() is not null, usesTls);
+    }
+
+    /// <summary>Describes the ports that need no credentials although others do, or returns null if there are none.</summary>
+    public string? FindGap(NodeSettings node)
+    {
+        if (node is { Listen: null, Web: null })
+        {
+            return null;
+        }
+
+        var hasSecret = node.OrleansIdentity is { AsksOthers: true };
+        var protectsOrleans = hasSecret || UsesTls;
+        var protectsEndpoints = node.Identity is { AsksOthers: true } || !string.IsNullOrEmpty(node.ReadWriteSecret);
+        if (protectsEndpoints && !protectsOrleans)
+        {
+            return $"the Orleans ports of {node.Name} admit clients without authentication, which can read and change "
+                + $"everything; {Remedy}";
+        }
+
+        if (UsesTls && HasRegister && !hasSecret)
+        {
+            return $"the membership register of {node.Name} admits clients without authentication; instead of UseTls, {Remedy}";
+        }
+
+        if (protectsOrleans && !protectsEndpoints)
+        {
+            return $"the endpoints of {node.Name} admit clients without authentication, unlike its Orleans ports; "
+                + "give Identity a secret in AddDoozerEndpoints";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,27 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Storage;
+
+namespace Orleans.Doozer.Integration.Tests.Embedding;
+
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class StateLimitTests
+{
+    [Theory]
+    [InlineData("events", "such as an event log")]
+    [InlineData("PubSubStore", "all subscriptions of one stream")]
+    public async Task Write_TooLargeAndRetried_IsLoggedOnceWithItsGrainAndRemedy(string name, string remedy)
+    {
+        using var log = new LogLines();
+        await using var cluster = await TestCluster.StartAsync(1, options =>
+            options.ConfigureSilo = silo => silo.AddDoozerGrainStorage(name).Services.AddSingleton<ILoggerProvider>(log));
+        var storage = cluster.Node(0).Services.GetRequiredKeyedService<IGrainStorage>(name);
+        Task WriteAsync() => storage.WriteStateAsync("log", GrainId.Parse("list/7"), new GrainState<string>(new('x', 1 << 20)));
+
+        await Assert.ThrowsAsync<OrleansException>(WriteAsync);
+        var failure = await Assert.ThrowsAsync<OrleansException>(WriteAsync);
+
+        Assert.Matches($"list/7 .*MaxValueBytes.*{remedy}", failure.Message);
+        Assert.Equal(failure.Message, Assert.Single(log.Of(typeof(DoozerGrainStorage).FullName!)));
+    }
+}
