@@ -14,9 +14,24 @@ namespace Orleans.Doozer.Integration.Tests.Embedding;
 public sealed class HostChangeTests
 {
     [Theory]
-    [InlineData("routing", "")]
-    [InlineData("storage", "")]
-    [InlineData("clustering", "")]
+    [InlineData("routing", """
+        filter:outgoing service:IGrainDirectoryResolver service:IHostedService service:ISiloLifecycleSubject
+        """)]
+    [InlineData("storage", """
+        filter:incoming filter:outgoing grain:acceptor grain:directory grain:doozer.heartbeat grain:keystore grain:store
+        grain:watch option:GrainTypeOptions.Classes option:SiloConnectionOptions option:SiloOptions.SiloName
+        service:IActivationWorkingSetObserver service:IConfigurationValidator service:IGrainDirectoryResolver
+        service:IGrainPropertiesProvider service:IGrainReferenceActivatorProvider service:IHostedService
+        service:ILifecycleParticipant`1 service:ISiloLifecycleSubject
+        """)]
+    [InlineData("clustering", """
+        option:ClusterMembershipOptions.EvictWhenMaxJoinAttemptTimeExceeded
+        option:ClusterMembershipOptions.IAmAliveTablePublishTimeout option:ClusterMembershipOptions.MaxJoinAttemptTime
+        option:ClusterMembershipOptions.NumMissedTableIAmAliveLimit option:ClusterMembershipOptions.TableRefreshTimeout
+        option:ClusterOptions.ClusterId option:ConnectionOptions.ConnectionRetryDelay option:SiloConnectionOptions
+        option:SiloOptions.SiloName service:IConfigurationValidator service:ILifecycleParticipant`1 service:ILocalSiloDetails
+        service:IMembershipTable service:ISiloLifecycleSubject
+        """)]
     public void Silo_WithAndWithoutDoozer_DiffersOnlyAsListed(string role, string listed)
     {
         var ports = TestPorts.Take(2);
@@ -59,6 +74,18 @@ public sealed class HostChangeTests
             line => Assert.Contains("SiloName 'shop-1'", line, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Validate_ApplicationSetNothing_LogsNoReplacement()
+    {
+        using var log = new LogLines();
+        using var host = ApplicationSilo.Build(silo => silo.AddRole("storage"), log);
+        _ = host.Services.GetRequiredService<ILocalSiloDetails>();
+
+        host.Services.GetServices<IConfigurationValidator>().ToList().ForEach(validator => validator.ValidateConfiguration());
+
+        Assert.Empty(log.Of(typeof(HostSettings).FullName!));
+    }
+
     [Theory]
     [InlineData("storage", true, false)]
     [InlineData("storage", false, false)]
@@ -81,7 +108,8 @@ public sealed class HostChangeTests
                 options.GetType().GetRuntimeProperties().Single(property => property.Name == name).SetValue(options, "shop");
             }
         }));
-        using var host = ApplicationSilo.Build(isDoozerFirst ? doozer + kubernetes : kubernetes + doozer);
+        using var log = new LogLines();
+        using var host = ApplicationSilo.Build(isDoozerFirst ? doozer + kubernetes : kubernetes + doozer, log);
         if (runs)
         {
             // The agent would wait for the API server, so this silo is not started.
@@ -92,6 +120,7 @@ public sealed class HostChangeTests
         await host.StartAsync().WaitAsync(TestTimes.Hang);
         await host.StopAsync();
 
+        Assert.Single(log.Of(typeof(KubernetesAgentFilter).FullName!));
         Assert.False(api.Pending());
     }
 

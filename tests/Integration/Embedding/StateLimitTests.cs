@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.Integration.Tests.Embedding;
@@ -23,5 +24,18 @@ public sealed class StateLimitTests
 
         Assert.Matches($"list/7 .*MaxValueBytes.*{remedy}", failure.Message);
         Assert.Equal(failure.Message, Assert.Single(log.Of(typeof(DoozerGrainStorage).FullName!)));
+    }
+
+    [Fact]
+    public void Report_SubscriptionsInAStorageOfAnotherName_RecognizesOrleansGrain()
+    {
+        using var host = ApplicationSilo.Build(silo => silo.AddMemoryStreams("events"));
+        var type = host.Services.GetRequiredService<IClusterManifestProvider>().LocalGrainManifest.Grains
+            .Single(grain => grain.Value.Properties.ContainsValue("PubSubRendezvousGrain")).Key;
+
+        var failure = new RejectedStates("events", NullLogger.Instance, TimeProvider.System)
+            .Report("state", GrainId.Create(type, "1"), new(DoozerErrorCode.LimitExceeded, "too large"));
+
+        Assert.Contains("all subscriptions of one stream", failure.Message, StringComparison.Ordinal);
     }
 }
