@@ -14,6 +14,7 @@ using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.GrainReferences;
+using Orleans.Metadata;
 using Orleans.Runtime.Hosting;
 
 namespace Orleans.Hosting;
@@ -21,9 +22,12 @@ namespace Orleans.Hosting;
 /// <summary>Extension methods that host a Doozer store in an Orleans cluster.</summary>
 public static class DoozerSiloBuilderExtensions
 {
+    // doozerd exits with the same code after a fatal error.
+    private const int FailureExitCode = 2;
+
     /// <summary>
-    /// Makes this silo a node of a Doozer store. The silo's name becomes the node's id. Use the same call on every silo:
-    /// one silo bootstraps the store and the others join it.
+    /// Makes this silo a node of a Doozer store. The node's ID replaces the silo's name. Use the same call on every storage
+    /// silo: one silo bootstraps the store and the others join it.
     /// </summary>
     /// <exception cref="OrleansConfigurationException">Thrown at silo startup if an option is invalid.</exception>
     public static ISiloBuilder AddDoozer(this ISiloBuilder builder, Action<DoozerOptions> configure)
@@ -33,12 +37,16 @@ public static class DoozerSiloBuilderExtensions
         var services = builder.Services;
         services.Configure(configure);
         ExceptionSerialization.AddTo(services);
-        services.TryAddSingleton(TimeProvider.System);
+        DoozerClock.AddTo(services);
         services.AddSingleton<IConfigurationValidator, DoozerOptionsValidator>();
         services.AddSingleton<DoozerBackup>();
         services.AddSingleton<NodeLocator>();
-        services.AddSingleton<Metadata.IGrainPropertiesProvider, StorageSiloProperties>();
-        services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver, StoreGrainDirectory>();
+        services.AddSingleton<IGrainPropertiesProvider>(provider => new StorageSiloProperties(
+            StoreTypeOf(provider), provider.GetRequiredService<NodeIdentity>(),
+            provider.GetRequiredService<IOptions<DoozerOptions>>()));
+        services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver>(
+            provider => new StoreGrainDirectory(StoreTypeOf(provider), provider.GetRequiredService<NodeLocator>()));
+        GrainNameMonitor.AddTo(services);
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()
             .Configure<SiloConnections>((options, connections) => connections.Watch(options));
@@ -48,8 +56,7 @@ public static class DoozerSiloBuilderExtensions
         }
 
         // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
-        services.TryAddSingleton(
-            provider => new NodeFault(() => provider.GetService<IHostApplicationLifetime>()?.StopApplication()));
+        services.TryAddSingleton(provider => new NodeFault(() => StopWithFailure(provider)));
         services.TryAddSingleton(provider => OpenIdentity(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.TryAddSingleton<DoozerMetrics>();
         services.TryAddSingleton<AuditTrail>();
@@ -58,7 +65,7 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreHosts>();
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
-        services.AddSingleton(provider => NodeServices.Create(provider, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => NodeServices.Create(provider, DoozerClock.Of(provider)));
         services.AddSingleton<StoreFactory>();
         services.AddSingleton<StoreOpener>();
         services.AddSingleton<NodeLifecycle>();
@@ -68,12 +75,16 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreShutdown>();
         services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());
+        FilteredLifecycle.Add(
+            services, provider => new StopHookFilter(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.AddSingleton<ShutdownDrain>();
         services.AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<ShutdownDrain>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShutdownDrain>());
 
         // Votes are counted by node id; the directory finds a node's silo by the same name.
-        services.AddOptions<SiloOptions>().PostConfigure<NodeIdentity>((silo, identity) => silo.SiloName = identity.Self.Value);
+        HostSettings.For<SiloOptions>(services).PostConfigure<NodeIdentity, HostSettings>(
+            (silo, identity, host) => silo.SiloName = host.ReplaceSiloName(silo.SiloName, identity.Self.Value));
+        KubernetesAgentFilter.AddTo(services, _ => true);
         services.AddSingleton<IIncomingGrainCallFilter, PublicGrainsOnlyFilter>();
         services.AddSingleton<IGrainReferenceActivatorProvider, UnknownObserverReferences>();
         builder.AddGrainDirectory<NodeGrainDirectory>(
@@ -87,6 +98,21 @@ public static class DoozerSiloBuilderExtensions
         return builder;
     }
 
+    /// <summary>
+    /// Gives Doozer's grain types the prefix <c>doozer.</c>, which frees the names <c>store</c>, <c>directory</c>, <c>watch</c>,
+    /// <c>keystore</c> and <c>acceptor</c> for the application's grains.
+    /// </summary>
+    /// <remarks>
+    /// Make this call on all storage silos or on none. It also works without <c>AddDoozer</c>; routing silos and clients do not
+    /// need it. An existing cluster switches during a full stop, after all silos have been upgraded, and keeps its data.
+    /// </remarks>
+    public static ISiloBuilder UseDoozerGrainPrefix(this ISiloBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IGrainTypeProvider, PrefixedGrainTypes>());
+        return builder;
+    }
+
     /// <summary>Replaces <see cref="BalancedPlacementPolicy"/>, which chooses the voters and the preferred leader of each store.
     /// Use the same policy on every silo; rebalancing pauses while they differ.</summary>
     public static ISiloBuilder UseDoozerPlacementPolicy<
@@ -97,6 +123,19 @@ public static class DoozerSiloBuilderExtensions
         builder.Services.Replace(ServiceDescriptor.Singleton<IQuorumPlacementPolicy, TPolicy>());
         return builder;
     }
+
+    private static void StopWithFailure(IServiceProvider silo)
+    {
+        if (Environment.ExitCode == 0)
+        {
+            Environment.ExitCode = FailureExitCode;
+        }
+
+        silo.GetService<IHostApplicationLifetime>()?.StopApplication();
+    }
+
+    private static GrainType StoreTypeOf(IServiceProvider silo) =>
+        silo.GetRequiredService<GrainTypeResolver>().GetGrainType(typeof(StoreGrain));
 
     private static NodeIdentity OpenIdentity(DoozerOptions options) =>
         DoozerOptionsValidator.Describe(options) is { } problem
