@@ -41,10 +41,11 @@ public sealed class DoozerResource(string name, string workingDirectory, Paramet
 
     internal IEnumerable<string> Addresses => Ports.Select(port => $"127.0.0.1:{port}");
 
-    /// <summary>Gets or sets the persistent data directory; null if the data is discarded between runs.</summary>
+    /// <summary>Gets or sets the full path of the persistent data; null if the data is discarded between runs.</summary>
     internal string? DataDirectory { get; set; }
 
-    internal string DataDirectoryOf(int port) => Path.Combine(WorkingDirectory, DataDirectory ?? Path.Combine("obj", "doozer"), $"{port}");
+    /// <summary>Returns the directory for data that lasts one run. The port keeps concurrent runs of a project apart.</summary>
+    internal string TemporaryDirectoryOf(int port) => Path.Combine(WorkingDirectory, "obj", "doozer", $"{port}");
 
     /// <summary>
     /// Deletes the previous run's data. The application host cannot do so at shutdown, because the nodes exit after it.
@@ -52,7 +53,7 @@ public sealed class DoozerResource(string name, string workingDirectory, Paramet
     internal void DeletePreviousData()
     {
         // Ports in use are skipped, because another application host of the same project may be running nodes on them.
-        foreach (var old in Ports.Where(PortReservations.AreFree).Select(DataDirectoryOf).Where(Directory.Exists))
+        foreach (var old in Ports.Where(PortReservations.AreFree).Select(TemporaryDirectoryOf).Where(Directory.Exists))
         {
             Directory.Delete(old, recursive: true);
         }

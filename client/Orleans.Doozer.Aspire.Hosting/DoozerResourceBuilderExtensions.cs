@@ -92,7 +92,7 @@ public static class DoozerResourceBuilderExtensions
         return builder;
     }
 
-    /// <summary>Persists the cluster's data between runs of the application host.</summary>
+    /// <summary>Persists the cluster's data between runs of the application host, under the resource's name.</summary>
     /// <param name="builder">The cluster.</param>
     /// <param name="directory">The data directory. A relative path starts at the application host's project directory.</param>
     public static IResourceBuilder<DoozerResource> WithDataDirectory(
@@ -100,7 +100,8 @@ public static class DoozerResourceBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(directory);
-        builder.Resource.DataDirectory = directory;
+        builder.Resource.DataDirectory =
+            Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.Combine(builder.Resource.WorkingDirectory, directory)));
         return builder;
     }
 
@@ -144,9 +145,18 @@ public static class DoozerResourceBuilderExtensions
             ? first + cluster.Ports.Count
             : cluster.Reserved!.Reserve([.. builder.Resources.OfType<DoozerResource>().SelectMany(other => other.Ports)]);
         var web = port + PortReservations.WebOffset;
+        var index = cluster.Ports.Count;
         cluster.Ports.Add(port);
         return builder.AddResource(node)
-            .OnBeforeResourceStarted((_, _, stop) => cluster.Unpacking!.Value.WaitAsync(stop))
+            .OnBeforeResourceStarted(async (_, start, stop) =>
+            {
+                await cluster.Unpacking!.Value.WaitAsync(stop).ConfigureAwait(false);
+                if (cluster.DataDirectory is not null)
+                {
+                    var logger = start.Services.GetRequiredService<ResourceLoggerService>().GetLogger(node);
+                    await DataDirectories.WaitUntilFreeAsync(FindDirectory(), logger, stop).ConfigureAwait(false);
+                }
+            })
             .WithHttpEndpoint(port: web, targetPort: web, name: Web, isProxied: false)
             .WithHttpHealthCheck("/readyz", endpointName: Web)
             .WithEnvironment(SecretVariable, cluster.Secret)
@@ -154,11 +164,19 @@ public static class DoozerResourceBuilderExtensions
             .WithArgs("-l", $"127.0.0.1:{port}", "-w", $"127.0.0.1:{web}")
             .WithArgs(context =>
             {
-                // These arguments are not known until all nodes have been added.
-                context.Args.Add("-a");
-                context.Args.Add(string.Join(',', cluster.Addresses));
+                // These arguments are not known until all nodes have been added. A single node bootstraps without a list.
+                if (cluster.Ports.Count > 1)
+                {
+                    context.Args.Add("-a");
+                    context.Args.Add(string.Join(',', cluster.Addresses));
+                }
+
                 context.Args.Add("-d");
-                context.Args.Add(cluster.DataDirectoryOf(port));
+                context.Args.Add(FindDirectory());
             });
+
+        string FindDirectory() => cluster.DataDirectory is null
+            ? cluster.TemporaryDirectoryOf(port)
+            : DataDirectories.Find(cluster, index, builder.Resources.OfType<DoozerResource>());
     }
 }

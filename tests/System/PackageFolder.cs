@@ -90,12 +90,13 @@ public sealed class PackageFolder : IAsyncLifetime
     /// <param name="name">The name of the project and of its folder.</param>
     /// <param name="items">The project's references.</param>
     /// <param name="code">The content of Program.cs.</param>
-    internal void WriteProject(string name, IEnumerable<string> items, string? code = null)
+    /// <param name="sdk">The project's SDK.</param>
+    internal void WriteProject(string name, IEnumerable<string> items, string? code = null, string sdk = "Microsoft.NET.Sdk")
     {
         var directory = Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
         File.WriteAllText(Path.Combine(directory, "Program.cs"), code);
         File.WriteAllText(Path.Combine(directory, $"{name}.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk">
+            <Project Sdk="{sdk}">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
                 <OutputType>{(code is null ? "Library" : "Exe")}</OutputType>
@@ -161,7 +162,8 @@ public sealed class PackageFolder : IAsyncLifetime
         return (Path.Combine(_root, "native", Path.GetFileNameWithoutExtension(name)), string.Join('\n', warnings));
     }
 
-    private string VersionOf(string package)
+    /// <summary>Returns the version of a package that this repository builds or uses.</summary>
+    internal string VersionOf(string package)
     {
         if (package.StartsWith("Orleans.Doozer.", StringComparison.Ordinal))
         {

@@ -21,7 +21,7 @@ public sealed class DoozerResourceTests
         {
             var (command, _) = await ReadAsync((IResourceWithArgs)_host.Resources.Single(resource => resource.Name == name));
 
-            var data = Path.Combine("/data", $"{port}");
+            var data = Path.GetFullPath($"/data/coordination/{port - 9000 + 1}");
             Assert.StartsWith($"tool exec doozerd --version {PackageVersion.Find()} --yes -- ", command, StringComparison.Ordinal);
             Assert.EndsWith(
                 $" -- -l 127.0.0.1:{port} -w 127.0.0.1:{port + 5000} -a 127.0.0.1:9000,127.0.0.1:9001,127.0.0.1:9002 -d {data}",
@@ -32,6 +32,15 @@ public sealed class DoozerResourceTests
         Assert.Equal(
             "doozer:?ca=127.0.0.1:9000&ca=127.0.0.1:9001&ca=127.0.0.1:9002",
             await ((IResourceWithConnectionString)cluster.Resource).GetConnectionStringAsync());
+    }
+
+    /// <summary>A node refuses a list that names only itself.</summary>
+    [Fact]
+    public async Task Cluster_WithOneNode_GivesItNoList()
+    {
+        var (command, _) = await ReadAsync(_host.AddDoozer("coordination", port: 9000).Resource);
+
+        Assert.Contains(" -- -l 127.0.0.1:9000 -w 127.0.0.1:14000 -d ", command, StringComparison.Ordinal);
     }
 
     /// <summary>Processes that unpack the tool concurrently interfere with each other.</summary>
