@@ -5,6 +5,7 @@ public sealed class SdkVersionTests
 {
     [Theory]
     [InlineData("silo/Dockerfile")]
+    [InlineData("client/Samples/EmbeddedSilo/Dockerfile")]
     public void Dockerfile_BuildStage_UsesTheSdkOfTheWorkflows(string dockerfile)
     {
         var version = File.ReadLines(Path.Combine(Programs.Root, ".github/actions/sdk/action.yml"))

@@ -1,32 +1,15 @@
-using System.Net;
+using Orders;
 using Orleans.Doozer;
 using Orleans.Doozer.Grains;
 
-// One of three silos: dotnet run -- --silo 1, dotnet run -- --silo 2, dotnet run -- --silo 3
 var builder = WebApplication.CreateBuilder(args);
-var number = builder.Configuration.GetValue<int>("silo");
-string[] silos = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
-builder.Host.UseOrleans(silo => silo
-    .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7000 + number, gatewayPort: 7050 + number)
-    .UseDoozerClustering(listen: silos[number - 1], silos, directory: null)     // membership without a database
-    .AddDoozer(store => store.DataDirectory = $"data/{number}")                 // the store
-    .AddDoozerEndpoints(endpoints =>
-    {
-        endpoints.Listen = $"127.0.0.1:{7300 + number}";                        // for the doozer CLI
-        endpoints.Web = $"127.0.0.1:{7400 + number}";                           // the web UI
-    }));
-builder.Services.AddDoozerClient();                                             // registers IDoozer
-builder.Services.AddHealthChecks().AddDoozerNode();
-
-if (builder.Configuration.GetValue<bool>("memory"))
-{
-    // A system test also runs this sample in memory.
-    builder.Services.PostConfigure<DoozerOptions>(store => (store.DataDirectory, store.InMemory) = (null, true));
-}
+builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
 
 var app = builder.Build();
-app.MapHealthChecks("/health");
+app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
+app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
+app.MapGet("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).CountAsync());
 
 // The directory as a grain: list it, then follow its changes from the revision of the list.
 app.MapGet("/orders", async (IGrainFactory grains) =>
@@ -43,14 +26,4 @@ app.MapGet("/orders/from/{revision}", (long revision, IGrainFactory grains, Http
         changes => response.WriteAsync(string.Concat(changes.Select(change => $"{change.Path} {change.Text}\n")), aborted),
         aborted));
 
-app.Run($"http://127.0.0.1:{7200 + number}");
-
-internal interface IShopGrain : IGrainWithStringKey
-{
-    Task<long> OrderAsync();
-}
-
-internal sealed class ShopGrain(IDoozer doozer) : Grain, IShopGrain
-{
-    public Task<long> OrderAsync() => new Counter(doozer, $"/orders/{this.GetPrimaryKeyString()}").AddAsync(1);
-}
+app.Run();

@@ -27,7 +27,13 @@ internal static class Programs
     public static string Demo { get; } = Find("client/Samples/Demo", "demo");
 
     /// <summary>The sample application with the store inside its silos.</summary>
-    public static string Orders { get; } = Find("client/Samples/EmbeddedSilo", "orders");
+    public static string EmbeddedSample { get; } = Find("client/Samples/EmbeddedSilo", "orders");
+
+    /// <summary>The Orleans client of that sample.</summary>
+    public static string EmbeddedSampleClient { get; } = Find("client/Samples/EmbeddedSilo.Client", "orders-client");
+
+    /// <summary>A silo that embeds the store with the individual calls.</summary>
+    public static string Orders { get; } = Find("tests/OrdersSilo", "orders-silo");
 
     /// <summary>
     /// Gets whether this client process uses the TCP transport instead of Orleans. About half of a drill's clients do.

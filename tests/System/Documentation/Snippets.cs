@@ -40,21 +40,4 @@ internal static class Snippets
             changes => Console.Out.WriteLineAsync($"{changes.Count} routes changed"),
             stopping);
     }
-
-    public static void UseEmbeddedStores(ISiloBuilder silo)
-    {
-        silo.Configure<ClusterOptions>(ids => ids.ServiceId = "orders")
-            .Configure<DoozerOptions>(store => store.Stores.Add("prices"))
-            .AddDoozerGrainStorageAsDefault()
-            .UseDoozerReminderService();
-        silo.Services.AddKeyedSingleton(
-            "prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
-    }
-}
-
-[GenerateSerializer]
-internal sealed class ShopState
-{
-    [Id(0)]
-    public long Orders { get; set; }
 }

@@ -7,7 +7,13 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 /// <summary>The command and the environment of a pod's only container, with folders in place of its volumes.</summary>
 internal sealed partial record Container(string[] Command, Dictionary<string, string> Environment)
 {
-    private const string EntryPoint = "doozerd";
+    // A container without a command runs the program that has its name.
+    private static readonly Dictionary<string, string[]> EntryPoints = new()
+    {
+        ["doozerd"] = [Programs.Doozerd],
+        ["doozer"] = [Programs.Doozer],
+        ["orders"] = [Programs.EmbeddedSample, $"--contentRoot={Path.GetDirectoryName(Programs.EmbeddedSample)}"],
+    };
 
     /// <summary>Resolves the pod's references, or returns null while one of its claims is missing.</summary>
     public static async Task<Container?> ReadAsync(ControlPlane api, JsonNode pod)
@@ -15,7 +21,7 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
         var objects = $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}";
         var container = pod["spec"]!["containers"]!.AsArray().Single()!;
         var environment = await ReadEnvironmentAsync(api, objects, pod, container);
-        var words = ItemsOf(container["command"] ?? new JsonArray(EntryPoint)).Concat(ItemsOf(container["args"]))
+        var words = ItemsOf(container["command"] ?? new JsonArray($"{container["name"]}")).Concat(ItemsOf(container["args"]))
             .Select(word => Expand($"{word}", environment)).ToList();
         foreach (var mount in ItemsOf(container["volumeMounts"]))
         {
@@ -29,11 +35,12 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
             // A claim that is deleted and created again has a new ID, and therefore an empty folder.
             var folder =
                 Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
-            words = words.ConvertAll(word => Regex.Replace(word, $"(?<=^|=){mount["mountPath"]}(?=/|$)", folder));
+            var path = new Regex($"(?<=^|=){mount["mountPath"]}(?=/|$)");
+            words = words.ConvertAll(word => path.Replace(word, folder));
+            environment = environment.ToDictionary(variable => variable.Key, variable => path.Replace(variable.Value, folder));
         }
 
-        words[0] = words[0] == EntryPoint ? Programs.Doozerd : Programs.Doozer;
-        return new([.. words], environment);
+        return new([.. EntryPoints[words[0]], .. words.Skip(1)], environment);
     }
 
     private static async Task<Dictionary<string, string>> ReadEnvironmentAsync(

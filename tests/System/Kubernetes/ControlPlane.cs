@@ -10,7 +10,7 @@ internal sealed class ControlPlane : IDisposable
 {
     // The node controllers are left out, because they would evict the pods of a node that sends no heartbeats.
     private const string Controllers =
-        "statefulset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
+        "statefulset,deployment,replicaset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
     private readonly string _token = Guid.NewGuid().ToString("N");
     private readonly int[] _ports = TestPorts.Take(3);
     private readonly List<Process> _processes = [];

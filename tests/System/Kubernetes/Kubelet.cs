@@ -10,18 +10,21 @@ internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Contai
     /// <summary>Gets or sets the status that was last reported.</summary>
     public string? Status { get; set; }
 
+    public bool IsReady { get; set; }
+
     public bool IsStopping { get; set; }
 }
 
 /// <summary>
 /// Stands in for the scheduler and the kubelet of one namespace. It runs each pod as a process in a network namespace with a new
-/// address, and reports its readiness. It enforces no security context, runs no liveness probe and restarts nothing.
+/// address, and reports its readiness. It enforces no security context, and acts on no liveness probe.
 /// </summary>
 internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space) : IDisposable
 {
     private const string Node = "drill";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private readonly ConcurrentDictionary<string, RunningPod> _pods = new();
+    private readonly Dictionary<string, Sandbox> _sandboxes = [];
 
 #pragma warning disable CA5359 // A kubelet does not verify the certificate of a probed pod.
     private readonly HttpClient _probes = new(
@@ -33,7 +36,10 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
 
     public IEnumerable<RunningPod> Pods => _pods.Values.Where(pod => !pod.Process.HasExited && !pod.IsStopping);
 
-    /// <summary>Runs pods until canceled. It fails if a node exits unexpectedly.</summary>
+    /// <summary>Gets the callback for a container that exited and is restarted. Without it, an exit fails the test.</summary>
+    public Action<RunningPod>? OnRestart { get; init; }
+
+    /// <summary>Runs pods until canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         await api.SendAsync(HttpMethod.Post, "/api/v1/nodes", $$"""{"metadata": {"name": "{{Node}}"} }""");
@@ -49,6 +55,13 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         }
     }
 
+    /// <summary>Runs a probe of a pod's container, such as <c>livenessProbe</c>.</summary>
+    public async Task<bool> ProbeAsync(RunningPod running, string kind)
+    {
+        var pod = await api.GetAsync($"/api/v1/namespaces/{space}/pods/{running.Name}");
+        return await ProbeAsync(pod!, running.Sandbox.Address, kind);
+    }
+
     public void Dispose() => _probes.Dispose();
 
     private async Task SyncAsync(JsonNode pod)
@@ -57,23 +70,43 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         var path = $"/api/v1/namespaces/{space}/pods/{name}";
         if (pod["metadata"]!["deletionTimestamp"] is not null)
         {
-            await DeleteAsync(id, path);
+            await DeleteAsync(id, path, pod["metadata"]!["deletionTimestamp"]!.GetValue<DateTimeOffset>());
         }
         else if (_pods.TryGetValue(id, out var running))
         {
             await ReportAsync(pod, running, path);
+            if (running.Process.HasExited && OnRestart is not null)
+            {
+                OnRestart(running);
+                _pods[id] = Start(pod, name, running.Sandbox, running.Container);
+            }
         }
-        else if (await Container.ReadAsync(api, pod) is { } container)
+        else
         {
-            var binding = $$"""{"metadata": {"name": "{{name}}"}, "target": {"name": "{{Node}}"} }""";
-            await api.SendAsync(HttpMethod.Post, $"{path}/binding", binding);
-            _pods[id] = Start(pod, name, container);
+            await CreateAsync(pod, name, id, path);
         }
     }
 
-    private RunningPod Start(JsonNode pod, string name, Container container)
+    private async Task CreateAsync(JsonNode pod, string name, string id, string path)
     {
-        var sandbox = network.Add(space);
+        if (!_sandboxes.TryGetValue(id, out var sandbox))
+        {
+            sandbox = network.Add(space);
+            _sandboxes[id] = sandbox;
+        }
+
+        // The container's variables may refer to its address.
+        pod["status"]!["podIP"] = sandbox.Address;
+        if (await Container.ReadAsync(api, pod) is { } container)
+        {
+            var binding = $$"""{"metadata": {"name": "{{name}}"}, "target": {"name": "{{Node}}"} }""";
+            await api.SendAsync(HttpMethod.Post, $"{path}/binding", binding);
+            _pods[id] = Start(pod, name, sandbox, container);
+        }
+    }
+
+    private RunningPod Start(JsonNode pod, string name, Sandbox sandbox, Container container)
+    {
         var fullName = pod["spec"]!["subdomain"] is { } subdomain ? $"{name}.{subdomain}.{space}.svc.cluster.local " : "";
         sandbox.WriteHosts($"{sandbox.Address} {fullName}{name}");
         WriteExecScript(name, sandbox, container);
@@ -94,7 +127,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
             Path.Combine(api.Root, $"{name}.exec"), $"exec {string.Join(' ', words.Select(word => $"'{word}'"))} \"$@\"\n");
     }
 
-    private async Task DeleteAsync(string id, string path)
+    private async Task DeleteAsync(string id, string path, DateTimeOffset deadline)
     {
         if (_pods.TryGetValue(id, out var running) && !running.Process.HasExited)
         {
@@ -103,13 +136,18 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
                 running.IsStopping = true;
                 await Programs.RunAsync("kill", [$"{running.Process.Id}"]);
             }
+            else if (TimeProvider.System.GetUtcNow() > deadline)
+            {
+                running.Process.Kill();
+            }
 
             return;
         }
 
-        if (_pods.TryRemove(id, out var stopped))
+        _pods.TryRemove(id, out _);
+        if (_sandboxes.Remove(id, out var sandbox))
         {
-            network.Remove(stopped.Sandbox);
+            network.Remove(sandbox);
         }
 
         await api.SendAsync(HttpMethod.Delete, path, $$"""{"gracePeriodSeconds": 0, "preconditions": {"uid": "{{id}}"} }""");
@@ -118,7 +156,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     private async Task ReportAsync(JsonNode pod, RunningPod running, string path)
     {
         var phase = "Running";
-        if (running.Process.HasExited)
+        if (running.Process.HasExited && OnRestart is null)
         {
             var isFinishedJob = $"{pod["spec"]!["restartPolicy"]}" == "Never" && running.Process.ExitCode == 0;
             Assert.True(isFinishedJob, $"{running.Name} exited with {running.Process.ExitCode}; logs in {api.Root}");
@@ -126,10 +164,10 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         }
 
         var address = running.Sandbox.Address;
-        var isReady = phase == "Running" && await ProbeAsync(pod["spec"]!["containers"]![0]!, address);
+        running.IsReady = phase == "Running" && await ProbeAsync(pod, address, "readinessProbe");
         var status = $$"""
             {"status": {"phase": "{{phase}}", "podIP": "{{address}}", "podIPs": [{"ip": "{{address}}"}],
-                        "conditions": [{"type": "Ready", "status": "{{isReady}}"}] } }
+                        "conditions": [{"type": "Ready", "status": "{{running.IsReady}}"}] } }
             """;
         if (status != running.Status && await api.SendAsync(HttpMethod.Patch, $"{path}/status", status) is not null)
         {
@@ -137,9 +175,10 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         }
     }
 
-    private async Task<bool> ProbeAsync(JsonNode container, string address)
+    private async Task<bool> ProbeAsync(JsonNode pod, string address, string kind)
     {
-        if (container["readinessProbe"]?["httpGet"] is not { } probe)
+        var container = pod["spec"]!["containers"]![0]!;
+        if (container[kind]?["httpGet"] is not { } probe)
         {
             return true;
         }

@@ -7,6 +7,7 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 /// <summary>
 /// Follows the Kubernetes page with the shipped files, on a real control plane, under a load of counted writes.
 /// </summary>
+[Collection(nameof(ControlPlane))]
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class KubernetesDrillTests(ITestOutputHelper output) : IDisposable
 {

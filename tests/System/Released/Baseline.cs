@@ -11,7 +11,7 @@ internal static class Baseline
         "src/Orleans.Doozer.Abstractions", "client/Orleans.Doozer.Client", "src/Orleans.Doozer.Security", "src/Orleans.Doozer.TestingHost",
         "client/Orleans.Doozer.Aspire.Hosting", "src/Orleans.Doozer.Consensus", "src/Orleans.Doozer.Runtime", "src/Orleans.Doozer.Clustering",
         "src/Orleans.Doozer.Gateway", "src/Orleans.Doozer.Viewer", "client/Orleans.Doozer.Providers",
-        "client/Orleans.Doozer.DataProtection", "src/Orleans.Doozer.Server",
+        "client/Orleans.Doozer.DataProtection", "src/Orleans.Doozer.Server", "src/Orleans.Doozer.Embedded",
     ];
 
     /// <summary>Gets the released commits. Each has a folder of that name.</summary>

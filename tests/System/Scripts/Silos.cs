@@ -5,7 +5,7 @@ using System.Globalization;
 namespace Orleans.Doozer.SystemTests.Scripts;
 
 /// <summary>
-/// Runs three silos with an embedded store (client/Samples/EmbeddedSilo) while a client places orders. Each disk is lost in turn,
+/// Runs three silos with an embedded store (tests/OrdersSilo) while a client places orders. Each disk is lost in turn,
 /// all silos restart in any order, and new versions are rolled out. Order numbers are sequential, so a second store or a lost
 /// order produces a duplicate. In memory, every stop loses the data, so the silos are never all down.
 /// </summary>

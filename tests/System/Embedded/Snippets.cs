@@ -1,0 +1,28 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Orleans.Doozer.SystemTests.Embedded;
+
+/// <summary>Code samples of the embedding guide, kept here so that they compile.</summary>
+internal static class Snippets
+{
+    public static void UseIndividualCalls(ISiloBuilder silo, string secret)
+    {
+        string[] silos = ["10.0.0.1:23046", "10.0.0.2:23046", "10.0.0.3:23046"];
+        silo.ConfigureEndpoints(IPAddress.Parse("10.0.0.1"), siloPort: 18046, gatewayPort: 28046)
+            .UseDoozerClustering(listen: "10.0.0.1:23046", silos, directory: null, secret)
+            .AddDoozer(store => store.DataDirectory = "/var/lib/orders/doozer")
+            .AddDoozerEndpoints(endpoints => endpoints.Listen = "10.0.0.1:8046")
+            .AddDoozerGrainStorageAsDefault()
+            .UseDoozerReminderService();
+        silo.Services.AddDoozerClient();
+        silo.Services.AddHealthChecks().AddDoozerNode();
+    }
+
+    public static void AddStore(ISiloBuilder silo)
+    {
+        silo.Configure<DoozerOptions>(store => store.Stores.Add("prices"));
+        silo.Services.AddKeyedSingleton(
+            "prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
+    }
+}

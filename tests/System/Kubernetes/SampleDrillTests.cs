@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using Orleans.Doozer.SystemTests.Documentation;
+using Xunit.Abstractions;
+
+namespace Orleans.Doozer.SystemTests.Kubernetes;
+
+/// <summary>Follows the embedding guide with the sample's Kubernetes files, on a real control plane and under load.</summary>
+[Collection(nameof(ControlPlane))]
+[Trait(Tier.Name, Tier.Scheduled)]
+public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
+{
+    private const string Namespace = "orders";
+    private const string Sample = "client/Samples/EmbeddedSilo";
+    private const string Uri = "doozer:?ca=storage-0.storage&ca=storage-1.storage&ca=storage-2.storage";
+    private const int StorageSilos = 3;
+    private readonly string _root = Directory.CreateTempSubdirectory("doozer-sample-").FullName;
+    private readonly CancellationTokenSource _stop = new();
+
+    public void Dispose() => _stop.Dispose();
+
+    [SkippableFact]
+    public async Task Sample_ScaledUpdatedKilledAndDeleted_LosesNoOrder()
+    {
+        Skip.If(ControlPlane.Tools is null, "DOOZER_TEST_KUBERNETES must name the folder of kube-apiserver; see .ci/scheduled");
+        Skip.IfNot(Environment.IsPrivilegedProcess, "network namespaces need root");
+        output.WriteLine($"logs in {_root}");
+        using (var network = new PodNetwork(_root))
+        using (var api = new ControlPlane(_root))
+        using (var kubelet = new Kubelet(api, network, Namespace) { OnRestart = ReportRestart })
+        using (var load = new ShopLoad(kubelet))
+        {
+            await api.StartAsync(network.Gateway);
+            var client = network.Add(Namespace);
+            var running = kubelet.RunAsync(_stop.Token);
+            var drill = RunAsync(new Operator(api, Namespace), kubelet, load, client);
+            var first = await Task.WhenAny(running, drill, load.RunAsync(_stop.Token));
+            await _stop.CancelAsync();
+            await running;
+            await first;
+        }
+
+        Directory.Delete(_root, recursive: true);
+    }
+
+    private static string CommandsOf(string heading) =>
+        Assert.Single(Manual.Blocks(Manual.Section("docs/guides/embedding.md", heading), "sh"));
+
+    private void ReportRestart(RunningPod pod) => output.WriteLine($"{pod.Name} exited with {pod.Process.ExitCode} and restarts");
+
+    private async Task RunAsync(Operator person, Kubelet kubelet, ShopLoad load, Sandbox client)
+    {
+        const string Create = $"kubectl create namespace {Namespace}";
+        const string Restrict = $"kubectl label namespace {Namespace} pod-security.kubernetes.io/enforce=restricted";
+        await person.ShellAsync($"mkdir -p {Sample} && cp -r {Programs.Root}/{Sample}/kubernetes {Sample}/");
+        await StepAsync("install", 1, CommandsOf("Install").Replace(Create, $"{Create}; {Restrict}", StringComparison.Ordinal));
+        await RequireClientOrderAsync(kubelet, client, 1);
+
+        await StepAsync("scale out", 3, CommandsOf("Scale"));
+        await StepAsync("scale in", 1, $"kubectl -n {Namespace} scale deployment routing --replicas=1");
+
+        await person.ShellAsync($"sed -i 's/newTag: local/newTag: next/' {Sample}/kubernetes/kustomization.yaml");
+        await ReplaceAllAsync("rolling update", CommandsOf("Update"));
+
+        var killed = kubelet.Pods.Single(pod => pod.Name == "storage-0").Process;
+        killed.Kill();
+        await killed.WaitForExitAsync(_stop.Token);
+        await StepAsync("killed container", 1, "");
+
+        await ReplaceAllAsync("all pods deleted", $"kubectl -n {Namespace} delete pods --all");
+        await RequireClientOrderAsync(kubelet, client, 2);
+        await Wait.UntilAsync(
+            async () => (await RunAsync(kubelet, client, Programs.Doozer, "get", "/orders/north")).Output.Trim() == "2",
+            "the reminder has reported the client's orders", TimeSpan.FromMinutes(2), _stop.Token);
+        var status = await RunAsync(kubelet, client, Programs.Doozer, "status", "--wait");
+        Assert.Contains("3 of 3 voters reachable", status.Output, StringComparison.Ordinal);
+        foreach (var pod in kubelet.Pods)
+        {
+            Assert.True(await kubelet.ProbeAsync(pod, "startupProbe"), $"{pod.Name} fails its startup probe");
+            Assert.True(await kubelet.ProbeAsync(pod, "livenessProbe"), $"{pod.Name} fails its liveness probe");
+        }
+
+        async Task ReplaceAllAsync(string name, string commands)
+        {
+            var before = kubelet.Pods.Select(pod => pod.Sandbox.Address).ToList();
+            await StepAsync(name, 1, commands);
+            Assert.Empty(kubelet.Pods.Select(pod => pod.Sandbox.Address).Intersect(before));
+        }
+
+        async Task StepAsync(string name, int routingSilos, string commands)
+        {
+            var watch = Stopwatch.StartNew();
+            await person.ShellAsync(commands);
+            await Wait.UntilAsync(
+                () => Task.FromResult(kubelet.Pods.Count(pod => pod.IsReady) == StorageSilos + routingSilos),
+                $"all pods are ready after the step '{name}'", TimeSpan.FromMinutes(4), _stop.Token);
+            await load.WaitForOrdersAsync(_stop.Token);
+            output.WriteLine($"{name}: {watch.Elapsed.TotalSeconds:0} s; so far {load}");
+        }
+    }
+
+    private static async Task RequireClientOrderAsync(Kubelet kubelet, Sandbox client, int number)
+    {
+        var result = await RunAsync(kubelet, client, Programs.EmbeddedSampleClient);
+        Assert.True(result.Output.Contains($"Placed order {number}.", StringComparison.Ordinal), $"the client failed: {result}");
+    }
+
+    private static Task<ProgramResult> RunAsync(Kubelet kubelet, Sandbox client, params string[] command)
+    {
+        var secret = kubelet.Pods.First().Container.Environment.Where(variable => variable.Key == "DOOZER_SECRET");
+        return Programs.RunAsync(
+            client.Wrapper[0], [.. client.Wrapper[1..], .. command], uri: Uri, environment: secret.ToDictionary(), seconds: 120);
+    }
+}
