@@ -30,12 +30,17 @@ public sealed class InjectedBugTests
         [InjectedBug.ClosedConnectionNotReported] = (nameof(ConnectionCheck), "did not reach a healthy node"),
         [InjectedBug.SentWriteReportedAsUnsent] = (nameof(ConnectionCheck), "was applied, although"),
         [InjectedBug.ClusterIdIgnored] = (nameof(ConnectionCheck), "mixes the clusters"),
+        [InjectedBug.RoutesNeverSpread] = (nameof(Scenario), "have not left a hanging node"),
+        [InjectedBug.RetriesUnlimited] = (nameof(Scenario), "retries sustain the overload"),
         [InjectedBug.RetryNotDelayed] = (nameof(RetryCheck), "before its backoff"),
         [InjectedBug.RetryNotStored] = (nameof(RetryCheck), "was not retried"),
         [InjectedBug.CancellationIgnored] = (nameof(RetryCheck), "ignored its cancellation"),
         [InjectedBug.ItemTakenUnconditionally] = (nameof(RecipeCheck), "was delivered twice"),
         [InjectedBug.AdditionRepeated] = (nameof(RecipeCheck), "the counter is"),
         [InjectedBug.PageEndsTransaction] = (nameof(StateCheck), "saw a part of the transaction"),
+        [InjectedBug.OwnEntryNotVerified] = (nameof(GrantCheck), "was deleted while it waited"),
+        [InjectedBug.BarrierIgnoresLostLease] = (nameof(Scenario), "still blocked at a barrier"),
+        [InjectedBug.PausedRunNotRepeated] = (nameof(TurnCheck), "is still pending"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

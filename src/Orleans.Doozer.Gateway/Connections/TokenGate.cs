@@ -3,8 +3,7 @@ using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Requests;
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Gateway.Connections;
@@ -59,7 +58,7 @@ internal sealed class TokenGate(Session session, X509Certificate2 certificate, s
             while (FindUnchangedRevision() is { } revision)
             {
                 session.InputClosed.ThrowIfCancellationRequested();
-                var reply = await session.Node.WatchForAsync(
+                var reply = await session.Node.WatchAsync(
                     WatchOwner.Node, new(_path, revision.Next, session.Options.MaxWait, 1), session.InputClosed);
                 if (reply.Events.Length > 0 || reply.Status.Error is not (DoozerErrorCode.None or DoozerErrorCode.TooLate))
                 {

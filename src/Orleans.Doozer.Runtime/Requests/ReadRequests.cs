@@ -1,6 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Runtime.Watches;
+using Orleans.Doozer.Runtime.Directories;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -50,7 +50,11 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         var limit = request.Limit <= 0 ? NamesPerPage : Math.Min(request.Limit, NamesPerPage);
         if (request.Before is { } name)
         {
-            var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false);
+            var before = new ListReply(status, [.. view.ListBefore(request.Path, name, limit)], false)
+            {
+                // The name is not validated, so it is compared instead of being used in a path.
+                BeforeExists = view.ListBefore(request.Path, name + '\0', 1) is [var last] && last == name,
+            };
             return request.WaitMs > 0 && request.Read.Consistency == ReadConsistency.AtLeast
                 ? await WaitForFewerAsync(owner, request with { Limit = limit }, before, cancellationToken).ConfigureAwait(false)
                 : before;
@@ -135,7 +139,7 @@ internal sealed class ReadRequests(IStoreNode node, TimeProvider time)
         {
             var glob = DoozerPath.Combine(request.Path, request.Limit == 1 ? list.Names[0] : "*");
             var watch = new WatchRequest(glob, list.Status.Revision.Next, remaining, 1);
-            var changed = await node.WatchForAsync(owner, watch, cancellationToken).ConfigureAwait(false);
+            var changed = await node.WatchAsync(owner, watch, cancellationToken).ConfigureAwait(false);
             list = await ListAsync(request with { Read = DoozerRead.Local }, cancellationToken).ConfigureAwait(false);
             if (changed.Events.Length == 0)
             {

@@ -50,6 +50,12 @@ internal enum InjectedBug
     /// <summary>The policy does not learn a node's cluster.</summary>
     ClusterIdIgnored,
 
+    /// <summary>The client keeps its first grain keys, wherever Orleans has pinned them.</summary>
+    RoutesNeverSpread,
+
+    /// <summary>The retry budget allows every resend.</summary>
+    RetriesUnlimited,
+
     /// <summary>A failed run is retried immediately.</summary>
     RetryNotDelayed,
 
@@ -67,4 +73,13 @@ internal enum InjectedBug
 
     /// <summary>The end of each page of a watch counts as the end of a transaction.</summary>
     PageEndsTransaction,
+
+    /// <summary>A lock's waiter assumes that its own entry still exists.</summary>
+    OwnEntryNotVerified,
+
+    /// <summary>A double barrier does not learn that its lease has ended.</summary>
+    BarrierIgnoresLostLease,
+
+    /// <summary>A paused job does not repeat an interrupted manual run.</summary>
+    PausedRunNotRepeated,
 }
