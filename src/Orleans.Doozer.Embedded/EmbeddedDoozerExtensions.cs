@@ -47,6 +47,11 @@ public static class EmbeddedDoozerExtensions
             AddStore(builder, plan);
         }
 
+        if (settings.GrainPrefix)
+        {
+            builder.UseDoozerGrainPrefix();
+        }
+
         builder.Services.AddDoozerClient();
         AddMissingProviders(builder);
         return builder;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Doozer.Security;
+using Orleans.Metadata;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
@@ -34,6 +35,17 @@ public sealed class SingleCallTests : IDisposable
         var error = Assert.Throws<OrleansConfigurationException>(() => CreateBuilder([], silo => silo.UseLocalhostClustering()));
 
         Assert.Contains("already has a membership provider", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("doozer.store")]
+    [InlineData("store", "GrainPrefix=false")]
+    public async Task GrainTypes_UnlessTurnedOff_HaveThePrefix(string expected, params string[] settings)
+    {
+        await using var services = CreateBuilder([$"DataDirectory={_root}", .. settings]).Services.BuildServiceProvider();
+        var grain = typeof(DoozerOptions).Assembly.GetTypes().Single(type => type.Name == "StoreGrain");
+
+        Assert.Equal(expected, services.GetRequiredService<GrainTypeResolver>().GetGrainType(grain).ToString());
     }
 
     [Fact]
