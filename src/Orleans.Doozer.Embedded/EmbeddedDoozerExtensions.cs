@@ -24,15 +24,13 @@ public static class EmbeddedDoozerExtensions
     /// <param name="builder">The silo.</param>
     /// <param name="sectionName">The configuration section with the settings, which are read during this call.</param>
     /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
-    public static ISiloBuilder UseEmbeddedDoozer(this ISiloBuilder builder, string sectionName = "Doozer")
+    public static ISiloBuilder UseEmbeddedDoozer(this ISiloBuilder builder, string sectionName = "Orleans:Doozer")
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(sectionName);
         if (Has<IMembershipTable>(builder))
         {
-            throw new OrleansConfigurationException(
-                "UseEmbeddedDoozer: the silo already has a membership provider. Remove it, for example UseLocalhostClustering or "
-                    + "the section Orleans:Clustering. To keep it, call AddDoozer instead.");
+            throw MembershipValidator.CreateError();
         }
 
         var settings = new SiloSection(builder.Configuration.GetSection(sectionName));
@@ -60,6 +58,7 @@ public static class EmbeddedDoozerExtensions
     private static void AddMembership(ISiloBuilder builder, SiloPlan plan)
     {
         var identity = Open(plan.Credentials);
+        builder.Services.AddSingleton<IConfigurationValidator, MembershipValidator>();
         builder.Configure<EndpointOptions>(endpoints =>
         {
             endpoints.AdvertisedIPAddress = plan.Advertised;

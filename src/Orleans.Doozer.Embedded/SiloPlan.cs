@@ -41,6 +41,15 @@ internal sealed record SiloPlan(
         var credentials = ChooseCredentials(advertised, settings, machine);
         if (peers.Count == 0)
         {
+            // A routing silo that lacks its peers must not accept writes in a store of its own.
+            if (settings.DataDirectory is null && !IPAddress.IsLoopback(advertised))
+            {
+                throw settings.Invalid(
+                    nameof(settings.Peers),
+                    "is not set, so this silo would create its own store. List the storage silos. To run alone, set "
+                        + "DataDirectory to a directory on a persistent disk.");
+            }
+
             return new(self, advertised, [self], settings.DataDirectory ?? DevelopmentDirectory, credentials);
         }
 

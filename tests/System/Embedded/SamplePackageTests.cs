@@ -27,7 +27,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
     {
         var url = $"http://127.0.0.1:{httpPort}";
         using var silo = Programs.Start(
-            program, [$"--Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}"], Path.GetDirectoryName(program)!);
+            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}"], Path.GetDirectoryName(program)!);
         try
         {
             var line = "";

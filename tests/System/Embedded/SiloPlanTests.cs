@@ -43,6 +43,7 @@ public sealed class SiloPlanTests
     [InlineData("Address=app1:45536", "The highest port is 45535")]
     [InlineData("Address=unknown", "Doozer:Address 'unknown' cannot be resolved")]
     [InlineData("Address=10.0.0.1", "Doozer:Secret is not set")]
+    [InlineData("Address=10.0.0.1 Secret=s", "Doozer:Peers is not set")]
     [InlineData("Peers=app2", "Doozer:Secret is not set")]
     [InlineData("Peers=app2 Address=laptop Secret=s", "only one of them is on loopback")]
     [InlineData("Peers=localhost", "Doozer:DataDirectory is not set")]

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
+using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
 using Orleans.Metadata;
 using Orleans.Storage;
@@ -34,7 +35,18 @@ public sealed class SingleCallTests : IDisposable
     {
         var error = Assert.Throws<OrleansConfigurationException>(() => CreateBuilder([], silo => silo.UseLocalhostClustering()));
 
-        Assert.Contains("already has a membership provider", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has another membership provider", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Membership_RegisteredLater_IsAnError()
+    {
+        var builder = CreateBuilder([$"DataDirectory={_root}"]);
+        builder.UseOrleans(silo => silo.UseLocalhostClustering());
+        await using var services = builder.Services.BuildServiceProvider();
+        var validator = services.GetServices<IConfigurationValidator>().OfType<MembershipValidator>().Single();
+
+        Assert.Throws<OrleansConfigurationException>(validator.ValidateConfiguration);
     }
 
     [Theory]
@@ -79,7 +91,7 @@ public sealed class SingleCallTests : IDisposable
     private static HostApplicationBuilder CreateBuilder(string[] settings, Action<ISiloBuilder>? before = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddCommandLine([.. settings.Select(setting => $"Doozer:{setting}")]);
+        builder.Configuration.AddCommandLine([.. settings.Select(setting => $"Orleans:Doozer:{setting}")]);
         builder.UseOrleans(silo =>
         {
             before?.Invoke(silo);

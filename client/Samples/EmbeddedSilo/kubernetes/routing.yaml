@@ -38,9 +38,9 @@ spec:
                 fieldRef: { fieldPath: metadata.namespace }
             - name: DOMAIN
               value: storage.$(NAMESPACE).svc.$(CLUSTER_DOMAIN)
-            - name: Doozer__Peers
+            - name: Orleans__Doozer__Peers
               value: storage-0.$(DOMAIN),storage-1.$(DOMAIN),storage-2.$(DOMAIN)
-            - name: Doozer__Address
+            - name: Orleans__Doozer__Address
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }
             - name: DOOZER_SECRET

@@ -61,15 +61,15 @@ spec:
                 fieldRef: { fieldPath: metadata.namespace }
             - name: DOMAIN
               value: storage.$(NAMESPACE).svc.$(CLUSTER_DOMAIN)
-            - name: Doozer__Peers
+            - name: Orleans__Doozer__Peers
               value: storage-0.$(DOMAIN),storage-1.$(DOMAIN),storage-2.$(DOMAIN)
             - name: NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
             # The full name is in the pod's /etc/hosts. For another, a name server may return the previous pod's address.
-            - name: Doozer__Address
+            - name: Orleans__Doozer__Address
               value: $(NAME).$(DOMAIN)
-            - name: Doozer__DataDirectory
+            - name: Orleans__Doozer__DataDirectory
               value: /data/doozer
             - name: DOOZER_SECRET
               valueFrom:
