@@ -1,11 +1,18 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Code samples of the embedding guide, kept here so that they compile.</summary>
+/// <summary>Code samples of the README and the embedding guide, kept here so that they compile.</summary>
 internal static class Snippets
 {
+    public static void HostTheStore(IHostApplicationBuilder builder)
+    {
+        // In a silo: host the store. Grains inject IDoozer or GrainDoozer.
+        builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
+    }
+
     public static void UseIndividualCalls(ISiloBuilder silo, string secret)
     {
         string[] silos = ["10.0.0.1:23046", "10.0.0.2:23046", "10.0.0.3:23046"];
