@@ -24,6 +24,9 @@ public interface IJournal : IAsyncDisposable
     /// <summary>Gets a description of a disk problem that does not yet prevent writes, or null if none is known.</summary>
     string? Problem => null;
 
+    /// <summary>Gets a warning that says nothing about the disk, and so affects neither votes nor readiness.</summary>
+    string? Notice => null;
+
     /// <summary>Gets why the node could not restart from this journal, or null. Meanwhile writes wait, as on a full disk, and
     /// <see cref="Problem"/> has the same text.</summary>
     string? Suspension => null;

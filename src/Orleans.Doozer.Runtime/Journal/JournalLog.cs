@@ -19,6 +19,9 @@ internal static partial class JournalLog
             + "Use a local disk or a block volume")]
     public static partial void OnNetworkVolume(ILogger logger, string path);
 
+    [LoggerMessage(EventId = 2009, Level = LogLevel.Warning, Message = "{Notice}")]
+    public static partial void Unverified(ILogger logger, string notice);
+
     [LoggerMessage(EventId = 2002, Level = LogLevel.Warning,
         Message = "Journal '{Path}': a commit took {Milliseconds} ms; writes are slow while the disk is this slow")]
     public static partial void SlowSync(ILogger logger, string path, long milliseconds);

@@ -48,7 +48,7 @@ internal sealed class JournalWriter(
     public TimeSpan CommitTime => _latency.CommitTime;
 
     /// <summary>See <see cref="IJournal.Problem"/>.</summary>
-    public string? Problem => Suspension ?? storage.Problem ?? _latency.Problem ?? Scrubber?.Problem;
+    public string? Problem => Suspension ?? storage.Problem ?? _latency.Problem;
 
     /// <summary>See <see cref="IJournal.Suspension"/>.</summary>
     public string? Suspension => _lostFile ?? Scrubber?.Failure;

@@ -43,7 +43,7 @@ public sealed class SqliteJournal : IJournal
             storage = new SqliteStorage(connection, directory.Path, options, _pins);
             storage.SyncEarlierCommits();
             _scrubber = new JournalScrubber(
-                directory.Path, options, storage.EvictCache,
+                directory.Path, options, logger, storage.EvictCache,
                 (store, damage) => _repairs.GetValueOrDefault(store)?.Invoke(damage));
             _writer = new JournalWriter(storage, directory.Path, options, logger, faulted) { Scrubber = _scrubber };
             if (options.GetSpaceLevel() == SpaceLevel.Enough)
@@ -92,6 +92,9 @@ public sealed class SqliteJournal : IJournal
 
     /// <inheritdoc/>
     public string? Problem => _writer.Problem;
+
+    /// <inheritdoc/>
+    public string? Notice => _scrubber.Notice;
 
     /// <inheritdoc/>
     public string? Suspension => _writer.Suspension;

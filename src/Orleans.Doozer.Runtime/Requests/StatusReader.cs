@@ -54,6 +54,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             DiskProblem = damage ?? services.Journal.Problem,
             IsDiskDamaged = damage is not null,
             IsDiskHung = services.Journal.CommitTime.TotalMilliseconds >= DiskHealth.HungMs,
+            Notices = services.Journal.Notice is { } notice ? [$"{services.Options.Address}: {notice}"] : null,
             IsRepairing = repair.Damage is not null,
             Repairs = repair.Count,
             VotersWanted = services.Options.Voters,

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 
@@ -8,17 +9,15 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <summary>
 /// Rereads a running node's journal slowly, so that damage is found while the other copies are intact. Whenever one of its own
 /// reads or any other fails, it verifies the database. If only decided data is affected, it reports that for repair. Other damage
-/// sets <see cref="Failure"/>, and any other error <see cref="Problem"/>, until a verification succeeds. It has its own thread,
+/// sets <see cref="Failure"/>, and any other error <see cref="Notice"/>, until a verification succeeds. It has its own thread,
 /// because it blocks on the disk.
 /// </summary>
 internal sealed class JournalScrubber(
-    string directory, JournalOptions options, Action evictCache, Action<string, DamagedData> repair) : IAsyncDisposable
+    string directory, JournalOptions options, ILogger logger, Action evictCache, Action<string, DamagedData> repair)
+    : IAsyncDisposable
 {
     private const int PageBytes = 128 << 10;
     private const int MaxRetryDoublings = 6;
-
-    // The leader replaces a voter whose problem lasts, so the end of a shortage must be noticed within seconds.
-    private const int MaxUnverifiedDoublings = 2;
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<string, DamagedData> _suspects = new(StringComparer.Ordinal);
 
@@ -27,13 +26,13 @@ internal sealed class JournalScrubber(
     private volatile bool _mustVerify;
     private volatile bool _isStopping;
     private volatile string? _failure;
-    private volatile string? _problem;
+    private volatile string? _notice;
 
     /// <summary>Gets why the node could not restart from its journal, or null.</summary>
     public string? Failure => _failure;
 
     /// <summary>Gets why the last verification reached no verdict, or null.</summary>
-    public string? Problem => _problem;
+    public string? Notice => _notice;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-scrubber" }.UnsafeStart();
 
@@ -147,7 +146,7 @@ internal sealed class JournalScrubber(
             for (var attempt = 0; _mustVerify && !_isStopping; attempt++)
             {
                 Verify();
-                BackOff(_failure is null ? Math.Min(attempt, MaxUnverifiedDoublings) : attempt);
+                BackOff(attempt);
             }
         }
 
@@ -173,7 +172,7 @@ internal sealed class JournalScrubber(
         }
 
         _failure = null;
-        _problem = null;
+        _notice = null;
         foreach (var store in _suspects.Keys)
         {
             _suspects.TryRemove(store, out var damage);
@@ -188,9 +187,10 @@ internal sealed class JournalScrubber(
         {
             _failure = JournalErrors.From(error, directory).Message;
         }
-        else
+        else if (_notice is null)
         {
-            _problem = JournalErrors.DescribeUnverified(directory, error);
+            _notice = JournalErrors.DescribeUnverified(directory, error);
+            JournalLog.Unverified(logger, _notice);
         }
     }
 

@@ -62,11 +62,15 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
     }
 
     /// <summary>Returns this node's status, including its disk usage and the information from its host.</summary>
-    public NodeStatus ReadStatus() => DiskSpace.AddTo(node.Status, services.Identity.Directory?.Path) with
+    public NodeStatus ReadStatus()
     {
-        Notices = hooks is null ? null : [.. hooks.Notices()],
-        RegisterKeepers = hooks is null ? null : [.. hooks.RegisterAcceptors()],
-    };
+        var status = DiskSpace.AddTo(node.Status, services.Identity.Directory?.Path);
+        return hooks is null ? status : status with
+        {
+            Notices = [.. status.Notices ?? [], .. hooks.Notices()],
+            RegisterKeepers = [.. hooks.RegisterAcceptors()],
+        };
+    }
 
     /// <summary>Returns this node's protocol events.</summary>
     public ProtocolPage ReadProtocol(long after, int limit)

@@ -102,7 +102,7 @@ public sealed class JournalScrubberTests : IDisposable
     }
 
     [UnixFact("unprivileged symbolic links")]
-    public async Task Scrub_FileCannotBeOpened_ReportsAProblemAndKeepsVoting()
+    public async Task Scrub_FileCannotBeOpened_WarnsAndKeepsVoting()
     {
         await using var open = await FillAsync(Scrubbing);
         var bound = _scratch.Below(BoundFile.Name);
@@ -117,7 +117,7 @@ public sealed class JournalScrubberTests : IDisposable
         File.Delete(bound);
         Assert.True(SpinWait.SpinUntil(() => !IsUnverified(), TestTimes.Hang));
 
-        bool IsUnverified() => open.Journal.Problem?.Contains("could not be verified", StringComparison.Ordinal) == true;
+        bool IsUnverified() => open.Journal.Notice?.Contains("could not be verified", StringComparison.Ordinal) == true;
     }
 
     [Fact]
