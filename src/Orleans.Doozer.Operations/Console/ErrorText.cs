@@ -9,7 +9,7 @@ internal static partial class ErrorText
     internal static string Sanitize(string message) => string.Concat(
         Password().Replace(message, "***").Select(character => char.IsControl(character) ? ' ' : character));
 
-    // The match extends to the end of the word, because a password may contain an unescaped separator.
-    [GeneratedRegex("""(?<=[?&;,:/][sS][kK]=)\S+?(?=(['"][.,:;]?)?(\s|$))""")]
+    // The match extends to the end of the quotation or clause, because a password may contain an unescaped space or separator.
+    [GeneratedRegex("""(?<=[?&;,:][sS][kK]=).+?(?=['"][.,:;]?(\s|$)|; |$)""", RegexOptions.Singleline)]
     private static partial Regex Password();
 }

@@ -10,6 +10,7 @@ public sealed class ErrorTextTests
     [Theory]
     [InlineData("runs on \e[2Jweb\r\nError: \u009b1mß", "runs on  [2Jweb  Error:  1mß")]
     [InlineData("unknown 'doozer:?ca=a&sk=x'y&z'; try again", "unknown 'doozer:?ca=a&sk=***'; try again")]
+    [InlineData("unknown: doozer:?sk=correct horse; see /a/sk=b", "unknown: doozer:?sk=***; see /a/sk=b")]
     [InlineData("/disk=1 lacks it (sk=), so check sk=", "/disk=1 lacks it (sk=), so check sk=")]
     public void WriteError_AnyText_PrintsOneLineWithoutControlsOrPasswords(string message, string expected)
     {
