@@ -31,7 +31,7 @@ public static class VoteEligibility
 
         return predecessor.IsNone
             ? ControlFiles.Voters(view).All(voter => IsInMemory(view, voter))
-            : !IsKnownDurable(view, predecessor);
+            : IsInMemory(view, predecessor) || SeemsInMemory(view, predecessor, node);
     }
 
     /// <summary>Determines whether a node is not stopping and can persist a vote.</summary>
@@ -56,7 +56,11 @@ public static class VoteEligibility
     internal static bool IsInMemory(StoreView view, NodeId node) =>
         view.Get(ControlFiles.NodeFile(node, NodeFileNames.InMemory)).Revision.IsFile;
 
-    // Older versions do not publish their storage. A cluster without disks must be able to replace them during its upgrade.
+    // Older versions do not publish their storage, but their in-memory voters must be replaced during an upgrade.
+    private static bool SeemsInMemory(StoreView view, NodeId voter, NodeId successor) => !IsKnownDurable(view, voter)
+        && (ControlFiles.Address(view, voter) == ControlFiles.Address(view, successor)
+            || !ControlFiles.Voters(view).Any(other => IsKnownDurable(view, other)));
+
     private static bool IsKnownDurable(StoreView view, NodeId node) =>
         !IsInMemory(view, node) && StoreFormat.Of(view, node) >= StoreFormat.Handover;
 }

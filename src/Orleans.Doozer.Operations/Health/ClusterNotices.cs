@@ -13,6 +13,10 @@ internal static class ClusterNotices
         "The quorum depends on in-memory voters, so it would not survive their restart although the cluster has disks. "
         + "Move their votes to nodes with disks ('doozer members').";
 
+    private const string FollowersInMemory =
+        "The cluster has too few voters, because in-memory nodes get no new vote while a voter has a disk. "
+        + "Add nodes with disks, or assign the votes with 'doozer members add'.";
+
     /// <summary>Returns the distinct notices of all nodes, then those about the cluster.</summary>
     internal static IEnumerable<string> Of(ClusterState state)
     {
@@ -20,6 +24,12 @@ internal static class ClusterNotices
         if (DependsOnMemory(state))
         {
             notices = notices.Append(QuorumInMemory);
+        }
+
+        if (state.Voters.Count < state.VotersWanted && state.VoterNodes.Any(node => !node.IsInMemory)
+            && state.Nodes.Any(node => node is { Role: NodeRole.Follower, IsInMemory: true }))
+        {
+            notices = notices.Append(FollowersInMemory);
         }
 
         int versions = state.Nodes.Select(node => node.Version).Where(version => version.Length > 0).Distinct().Count();

@@ -41,6 +41,19 @@ public sealed class VoteEligibilityTests
     }
 
     [Theory]
+    [InlineData("D", "ABC")]
+    [InlineData("C", "ABD")]
+    public void Plan_OlderVoterAmongDisks_IsReplacedFromMemoryOnlyAtItsAddress(string addressOfD, string expected)
+    {
+        Register("ABC", inMemory: "DE", older: "C");
+        _store.Apply(Set("/ctl/node/D/addr", addressOfD));
+
+        Run(Options, down: "C");
+
+        Assert.Equal(expected, Voters());
+    }
+
+    [Theory]
     [InlineData("A", "", "ABC")]
     [InlineData("AB.", "C", "ABD")]
     [InlineData("ABC", "C", "ABC")]

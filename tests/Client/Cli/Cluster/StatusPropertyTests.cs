@@ -35,6 +35,20 @@ public sealed class StatusPropertyTests
         Assert.Equal(warns, summary.Remedy.Contains("in-memory voters", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(5, true)]
+    public void Notices_InMemoryFollower_ExplainWhyVotersAreMissing(int wanted, bool explains)
+    {
+        ClusterState state = States.Of(four: true, change: report =>
+        {
+            report.VotersWanted = wanted;
+            report.Journal = report.Votes ? "sqlite" : "memory";
+        });
+
+        Assert.Equal(explains, state.Notices.Any(notice => notice.Contains("'doozer members add'", StringComparison.Ordinal)));
+    }
+
     private static async Task CheckAsync(ClusterCondition cluster)
     {
         await using var store = new MemberStore();
