@@ -27,6 +27,26 @@ public sealed class SeveralStoresTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task NewStore_OnlyADiscardedNewNodeListedIt_IsCreatedByTheRollout()
+    {
+        await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
+        await cluster.StartNodesAsync();
+        var plan = ClusterPlan.OnLoopback(1) with { Options = ["-a", $"{cluster.Nodes[0].Address}", "--stores", "default,state"] };
+        await using (var canary = new DoozerdCluster(plan))
+        {
+            await canary.Nodes[0].StartAsync();
+            await canary.Nodes[0].StopAsync();
+        }
+
+        await cluster.Nodes[0].KillAsync();
+        cluster.Replace(0, "--stores", "default,state");
+        await cluster.Nodes[0].StartAsync();
+
+        await PutAsync(cluster.Uri, "state");
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task FiveStores_OnFiveNodes_AreSpreadEvenlyAndSurviveRestoreAndRecovery()
     {
         var web = TestPorts.Take(1)[0];

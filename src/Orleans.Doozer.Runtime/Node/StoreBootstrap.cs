@@ -25,7 +25,7 @@ internal sealed class StoreBootstrap(
     private const string NewcomerRecord = "newcomer";
     private const int InitialSilos = 3;
 
-    private readonly bool _isFirstStart = identity.ClusterId is null;
+    private readonly bool _hadNoCluster = identity.ClusterId is null;
     private readonly GrainPeers _peers = new(grains, locator);
     private Task _previous = Task.CompletedTask;
     private MembershipTableData? _lastRows;
@@ -41,6 +41,15 @@ internal sealed class StoreBootstrap(
 
     /// <summary>Gets the records in which a new silo notes its stores, so that a restart does not let it create them.</summary>
     public INodeRecords? Records { get; init; }
+
+    /// <summary>Gets whether the journal had no store when the silo started.</summary>
+    public bool StartedEmpty { get; init; }
+
+    // A new doozerd node already has a cluster, which it learns from the membership register before its silo starts.
+    private bool IsFirstStart => _hadNoCluster || StartedEmpty;
+
+    // In doozerd, FirstVoters follows from the node list, and a new node's list may name a single peer.
+    private int SilosOfNewStore => options is { HasApplication: true, FirstVoters: { } voters } ? voters : InitialSilos;
 
     /// <summary>Finds or inserts the row of a store, waiting for as long as the table is unavailable.</summary>
     /// <param name="store">The store.</param>
@@ -102,7 +111,7 @@ internal sealed class StoreBootstrap(
 
             if (step == StoreStep.Open)
             {
-                if (row is null && isNewcomer && _isFirstStart && Records is { } records
+                if (row is null && isNewcomer && IsFirstStart && Records is { } records
                     && records.GetRecord(NewcomerRecord) is null)
                 {
                     var stores = Encoding.UTF8.GetBytes(string.Join('/', options.Stores));
@@ -118,7 +127,7 @@ internal sealed class StoreBootstrap(
         StoreFacts OwnFacts() => new(identity.Self, identity.ClusterId, hasState, options.MustJoin(store) && !isBootstrapNode)
         {
             HasOpenedStore = _hasOpenedStore,
-            RequiredSilos = isNewcomer ? options.FirstVoters ?? InitialSilos : 0,
+            RequiredSilos = isNewcomer ? SilosOfNewStore : 0,
             Abandoned = options.AbandonedStores.TryGetValue(store, out var lost) ? lost : null,
         };
 
@@ -197,7 +206,7 @@ internal sealed class StoreBootstrap(
         rows.Members.Any(row => row.Item1.SiloName == node.Value && row.Item1.Status == SiloStatus.Dead);
 
     private bool HasJoinedWith(string store) =>
-        _isFirstStart || Encoding.UTF8.GetString(Records?.GetRecord(NewcomerRecord) ?? []).Split('/').Contains(store);
+        IsFirstStart || Encoding.UTF8.GetString(Records?.GetRecord(NewcomerRecord) ?? []).Split('/').Contains(store);
 
     private async Task<MembershipTableData> ReadAsync(string store, CancellationToken cancellationToken)
     {

@@ -14,7 +14,11 @@ internal sealed class StoreOpener(
     private const int ConcurrentOpens = 8;
 
     private readonly StoreBootstrap _bootstrap =
-        new(table, services.Identity, grains, locator, services.Options, services.Time, services.Logger) { Records = journal };
+        new(table, services.Identity, grains, locator, services.Options, services.Time, services.Logger)
+        {
+            Records = journal,
+            StartedEmpty = services.Journal.ListStores().Count == 0,
+        };
 
     /// <summary>Adds the stores to the table, and returns them.</summary>
     public async Task<List<OpenStore>> OpenAllAsync(CancellationToken cancellationToken)

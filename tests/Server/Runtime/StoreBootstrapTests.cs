@@ -104,6 +104,22 @@ public sealed class StoreBootstrapTests
         Assert.Equal(canary.Self, (await DecideAsync(canary, "new"))!.BootstrapNode);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Decide_OnlyOneDoozerdNodeListsANewStore_CreatesItUnlessTheNodeIsNew(bool isNew)
+    {
+        var node = Node();
+        await node.AdoptClusterAsync((await BootstrapAsync(Node())).ClusterId, default);
+        _active["OLD"] = null;
+        var options = new DoozerOptions { HasApplication = false, JoinsDefaultStore = true, FirstVoters = 1 };
+
+        var row = await Create(_table, node, options, null, NullLogger.Instance, startedEmpty: isNew)
+            .DecideAsync("new", hasState: false, isBootstrapNode: false, default);
+
+        Assert.Equal(isNew, row is null);
+    }
+
     [Fact]
     public async Task Decide_StoreIsAbandoned_IsCreatedOnceUnlessASiloHasItAndItsCreatorIsRefused()
     {
@@ -215,7 +231,9 @@ public sealed class StoreBootstrapTests
         TimeProvider? time = null) =>
         Create(_table, node, options ?? new(), time, NullLogger.Instance).DecideAsync(store, hasState, isBootstrapNode, CancellationToken.None);
 
-    private StoreBootstrap Create(IMembershipTable table, NodeIdentity node, DoozerOptions options, TimeProvider? time, ILogger logger)
+    private StoreBootstrap Create(
+        IMembershipTable table, NodeIdentity node, DoozerOptions options, TimeProvider? time, ILogger logger,
+        bool startedEmpty = false)
     {
         var silos = _active.Keys.Select((name, port) => new ClusterMember(SiloAddress.New(IPAddress.Loopback, port + 1, 1), SiloStatus.Active, name));
         var membership = DispatchProxy.Create<IClusterMembershipService, Others>();
@@ -223,7 +241,10 @@ public sealed class StoreBootstrapTests
         var grains = DispatchProxy.Create<IGrainFactory, Others>();
         ((Others)(object)grains).Active = _active;
         ((Others)(object)grains).Silent = _silent;
-        return new(table, node, grains, new NodeLocator(membership), options, time ?? TimeProvider.System, logger);
+        return new(table, node, grains, new NodeLocator(membership), options, time ?? TimeProvider.System, logger)
+        {
+            StartedEmpty = startedEmpty,
+        };
     }
 
     private sealed record SiloList(int Count) : ISiloList;
