@@ -40,7 +40,7 @@ spec:
                 readOnlyRootFilesystem: true
                 capabilities:
                   drop: [ALL]
-              command: [doozer, backup, --keep, "30", /backups]
+              command: [doozer, backup, --all, --keep, "30", /backups]
               env:
                 - name: DOOZER_URI
                   value: doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer

@@ -36,6 +36,15 @@ public sealed class ManifestTests
         Assert.Equal("0.0.0.0:8000", given.Text(doozerd::Doozer.Silo.Web.WebCommandLine.Web, Setting.Web));
     }
 
+    /// <summary>A job that omits stores still succeeds, and a restore from its backup starts them empty.</summary>
+    [Fact]
+    public void Manifest_NightlyBackup_SavesAllStores()
+    {
+        var manifest = File.ReadAllText(Path.Combine(Programs.Root, "silo/kubernetes/base/backup.yaml"));
+
+        Assert.Contains("command: [doozer, backup, --all,", manifest, StringComparison.Ordinal);
+    }
+
     /// <summary>Users who write their own manifest rely on the manual.</summary>
     [Fact]
     public void Manual_AboutKubernetes_NamesWhatTheManifestNeeds()
