@@ -127,6 +127,42 @@ public sealed class ReplicaRestartTests : IAsyncLifetime, IResumeCheck
     }
 
     [Fact]
+    public async Task Close_StepIsUnfinished_WaitsForIt()
+    {
+        var mayResume = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _mayResume = mayResume.Task;
+        await RestartAsync();
+        var action = new ActionInput((_, _, _) => { });
+        Host.Post(action);
+
+        var closing = Host.Holder.CloseAsync();
+
+        var hasWaited = !closing.IsCompleted;
+        mayResume.SetResult(true);
+        await closing.WaitAsync(TestTimes.Hang);
+        Assert.True(hasWaited);
+        Assert.True(action.HasRun.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Close_SaveOutlastsTheLastStep_WaitsForIt()
+    {
+        var runner = Host.RequiredRunner;
+        runner.Snapshots.BeginSave(Host.RequiredMachine.CaptureAt(Slot.Zero), []);
+
+        // A waiting read fails after the last step, so only the save can still delay the close.
+        var read = Host.Reads.WaitAsync(default);
+        runner.Close();
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => read);
+
+        var closing = Host.Holder.CloseAsync();
+
+        Assert.False(closing.IsCompleted);
+        _journal.Saved.SetResult();
+        await closing.WaitAsync(TestTimes.Hang);
+    }
+
+    [Fact]
     public async Task Dispose_LoadIsUnfinished_LeavesItsResultToTheNextActivation()
     {
         using var disk = new ManualResetEventSlim();
