@@ -96,15 +96,16 @@ internal static class Departures
             return changes;
         }
 
-        var guards = changes.Where(change => !change.Write.Value.IsEmpty)
-            .Select(change => NodeId.Parse(Encoding.UTF8.GetString(change.Write.Value.Span)))
+        var guards = changes.SelectMany(change => change.Transaction.Then).Where(write => !write.Value.IsEmpty)
+            .Select(write => NodeId.Parse(Encoding.UTF8.GetString(write.Value.Span)))
             .SelectMany(node => new[] { MarkOf(node), ControlFiles.NodeFile(node, NodeFileNames.Standby) })
             .Select(path => Unchanged(view, path)).ToList();
         return changes.ConvertAll(change =>
         {
             var conditions = change.Transaction.If;
             var all = conditions.Take(1).Concat(guards).Concat(conditions.Skip(1));
-            return new Command(null, new([.. all.Take(DoozerTransaction.MaxParts - 1)], change.Transaction.Then, []));
+            var writes = change.Transaction.Then;
+            return new Command(null, new([.. all.Take(DoozerTransaction.MaxParts - writes.Length)], writes, []));
         });
     }
 

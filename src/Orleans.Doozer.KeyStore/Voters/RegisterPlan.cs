@@ -74,6 +74,12 @@ public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, 
         // bootstrap node while a majority of the voters still has all data.
         var count = acceptorCount ?? (voters.Count == 1 && voterCount >= 3 ? 3 : voters.Count);
         var eligible = _members.FindAll(node => voters.Contains(node) || VoteEligibility.Qualifies(view, node));
+        if (voters.Count == 1 && voterCount >= 3 && eligible.Except(voters).ToList() is [var second])
+        {
+            var third = _members.Except(eligible).Where(node => VoteEligibility.MayJoin(view, [second, node]));
+            eligible = [.. eligible, .. third.OrderBy(node => (!isActive(node), !IsAcceptor(node))).Take(1)];
+        }
+
         if (count != voters.Count && count > eligible.Count)
         {
             count = eligible.Count - 1 + (eligible.Count % 2);

@@ -4,8 +4,8 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Decides which node may get a vote automatically, in a store and in the membership register.</summary>
 /// <remarks>
-/// An in-memory node returns as a new node, so its vote does not survive a power failure. A store with a durable voter therefore
-/// never gains an in-memory vote, and durable voters that form a quorum continue to do so. Only an operator overrides this.
+/// An in-memory node returns as a new node, so its vote does not survive a power failure. A durable vote therefore never
+/// moves into memory, and durable voters that form a quorum continue to do so. Only an operator overrides this.
 /// </remarks>
 public static class VoteEligibility
 {
@@ -16,10 +16,19 @@ public static class VoteEligibility
     public static bool MayTake(StoreView view, NodeId node, NodeId predecessor = default) =>
         Qualifies(view, node, predecessor) && IsAvailable(view, node);
 
+    /// <summary>Determines whether nodes may together take new slots, which never held a durable vote.</summary>
+    internal static bool MayJoin(StoreView view, IReadOnlyList<NodeId> nodes) =>
+        nodes.All(node => IsCandidate(view, node) && IsAvailable(view, node))
+        && new VotingConfiguration(ControlFiles.Voters(view).Concat(nodes)).IsQuorum(node => !IsInMemory(view, node));
+
+    /// <summary>Determines whether a node is a member that no operator has excluded from voting.</summary>
+    internal static bool IsCandidate(StoreView view, NodeId node) =>
+        ControlFiles.Address(view, node) is not null && !ControlFiles.IsStandby(view, node);
+
     /// <summary>Applies the part of <see cref="MayTake"/> that neither a restart nor a disk's recovery changes.</summary>
     internal static bool Qualifies(StoreView view, NodeId node, NodeId predecessor = default)
     {
-        if (ControlFiles.Address(view, node) is null || ControlFiles.IsStandby(view, node))
+        if (!IsCandidate(view, node))
         {
             return false;
         }

@@ -73,6 +73,11 @@ internal static class VoterPlan
             writes.Add(Assign(new VoterSlot(FreePath(taken), Revision.Missing, NodeId.None, true), waiting.Dequeue()));
         }
 
+        if (writes.Count == 0 && lost.Count == 0 && answering.Count == slots.Count)
+        {
+            return GrowIntoMemory(view, slots, candidates, room);
+        }
+
         return writes;
     }
 
@@ -87,6 +92,27 @@ internal static class VoterPlan
             .Select(slot => new DoozerCompare(slot.Path, CompareKind.At, slot.Revision))],
         [new(WriteKind.Set, slots.First(slot => slot.Voter == from).Path, Encoding.UTF8.GetBytes(to.Value))],
         []));
+
+    /// <summary>
+    /// Completes a healthy store with in-memory voters when there are too few disks. The change is one transaction, because a
+    /// part of it could leave the durable voters without a quorum.
+    /// </summary>
+    private static List<Command> GrowIntoMemory(
+        StoreView view, IReadOnlyList<VoterSlot> slots, IReadOnlyList<NodeId> candidates, int room)
+    {
+        var needed = 1 + (slots.Count % 2);
+        var joining = candidates.Take(Math.Min(needed, room)).ToList();
+        if (joining.Count < needed || !VoteEligibility.MayJoin(view, joining))
+        {
+            return [];
+        }
+
+        var taken = new SortedSet<string>(slots.Select(slot => slot.Path), StringComparer.Ordinal);
+        var writes = joining.ConvertAll(
+            node => new DoozerWrite(WriteKind.Set, FreePath(taken), Encoding.UTF8.GetBytes(node.Value)));
+        var unchanged = taken.Select(path => new DoozerCompare(path, CompareKind.At, view.Get(path).Revision));
+        return [new(null, new([.. unchanged], [.. writes], []))];
+    }
 
     /// <summary>How many empty slots to fill and how many slots to add.</summary>
     /// <param name="voters">How many voters there are, the newcomers that replace one included.</param>

@@ -118,12 +118,14 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         var silent = voters.Where(voter => voter != self && ShouldLoseVote(view, voter, registered, nowMs)).ToList();
         var candidates = registered
             .Where(node => node != self && !voters.Contains(node))
-            .Where(node => silent.Prepend(NodeId.None).Any(predecessor => VoteEligibility.MayTake(view, node, predecessor)))
+            .Where(node => VoteEligibility.IsCandidate(view, node) && VoteEligibility.IsAvailable(view, node))
             .Where(node => IsReady(view, node, silent, SteadyMs(voters.Count), nowMs))
             .ToList();
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
-        var ordered = planner.Choose(stay, candidates, candidates.Count, _ => 0);
+        var ordered = candidates.GroupBy(node => VoteEligibility.IsInMemory(view, node)).OrderBy(group => group.Key)
+            .SelectMany(group => planner.Choose(stay, [.. group], candidates.Count, _ => 0))
+            .ToList();
         var writes = Departures.Guard(view, VoterPlan.Make(view, slots, answering, silent, ordered, options.Count));
         if (writes.Count == 0)
         {

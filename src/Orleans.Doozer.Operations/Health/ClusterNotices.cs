@@ -14,7 +14,7 @@ internal static class ClusterNotices
         + "Move their votes to nodes with disks ('doozer members').";
 
     private const string FollowersInMemory =
-        "The cluster has too few voters, because in-memory nodes get no new vote while a voter has a disk. "
+        "The cluster has too few voters, because in-memory nodes neither replace nor outnumber voters with disks. "
         + "Add nodes with disks, or assign the votes with 'doozer members add'.";
 
     /// <summary>Returns the distinct notices of all nodes, then those about the cluster.</summary>

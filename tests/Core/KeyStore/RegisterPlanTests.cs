@@ -20,11 +20,12 @@ public sealed class RegisterPlanTests
 
     [Theory]
     [InlineData("A", "BCDE", "", "A", null, "")]
+    [InlineData("A", "CDE", "", "A", null, "ABC")]
     [InlineData("A", "ABCDE", "", "A", null, "ABC")]
     [InlineData("ABC", "DE", "", "ABC", 5, "")]
     [InlineData("A", "DE", "B", "ABC", 3, "")]
     [InlineData("ABC", "BDE", "A", "A", 1, "AC C")]
-    public void NextStep_InMemoryNodes_BecomeAcceptorsOnlyWithoutDisks(
+    public void NextStep_InMemoryNodes_NeverDisplaceOrOutnumberDisks(
         string voters, string inMemory, string stopped, string before, int? count, string expected) =>
         Assert.Equal(expected, Steps("ABCDE", voters, stopped, before, count, inMemory));
 

@@ -11,12 +11,15 @@ public sealed class VoteEligibilityTests
 
     [Theory]
     [InlineData("A", "BCDE", "", "A")]
+    [InlineData("A", "BCD", "", "AEB")]
+    [InlineData("AB", "CDE", "", "ABC")]
+    [InlineData("A..", "CDE", "", "A")]
     [InlineData("A", "BC", "", "ADE")]
     [InlineData("AB.", "CDE", "", "AB")]
     [InlineData("ABC", "DE", "C", "ABC")]
     [InlineData("ABC", "D", "C", "ABE")]
     [InlineData("ABCDE", "DE", "BC", "ABCDE")]
-    public void Plan_StoreWithDisks_GivesInMemoryNodesNoMoreWeight(string slots, string inMemory, string down, string expected)
+    public void Plan_StoreWithDisks_KeepsItsDurableVotesAndTheirQuorum(string slots, string inMemory, string down, string expected)
     {
         Register(slots, inMemory);
 

@@ -153,7 +153,7 @@ internal sealed class Liveness(World world, Operator @operator)
         var gone = voters.Count(voter => world.Find(voter)!.Gone);
         if (gone > 0 && world.Options.VoterSilenceMs == 0)
         {
-            return IsVoterChangeInForce();
+            return IsVoterChangeInForce() && !MayBeGivenAVote();
         }
 
         var live = Live().Count(node => voters.Contains(node.Id) || node is { IsInMemory: false, IsStandby: false });

@@ -63,11 +63,12 @@ internal sealed class Rebalancing(World world)
     {
         foreach (var (bytes, outcome) in BatchCodec.Decode(entry.Batch).Zip(outcomes))
         {
-            // A move is the only command of a node that compares several slots.
+            // A move is the only command of a node that compares several slots and replaces a voter.
             if (outcome.Error == DoozerErrorCode.None
                 && CommandCodec.Decode(bytes, World.Newer)
                     is { Request: null, Transaction: { If: var conditions, Then: [var write] } }
                 && conditions.Count(condition => ModelTree.IsVote(condition.Path)) > 1
+                && !conditions.Any(condition => condition.Path == write.Path && condition.Revision == Revision.Missing)
                 && ModelTree.IsVote(write.Path))
             {
                 SimFailure.Require(

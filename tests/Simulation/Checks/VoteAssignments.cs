@@ -19,8 +19,9 @@ internal sealed class VoteAssignments(World world)
 
         var former = ControlFiles.Voters(before);
         var current = ControlFiles.Voters(after);
+        var newSlots = ControlFiles.VoterSlots(after).Count - ControlFiles.VoterSlots(before).Count;
         SimFailure.Require(
-            current.Count(IsInMemory) <= former.Count(IsInMemory) && 2 * current.Count(IsInMemory) < current.Count,
+            current.Count(IsInMemory) <= former.Count(IsInMemory) + newSlots && 2 * current.Count(IsInMemory) < current.Count,
             "durable votes",
             $"{current.Count(IsInMemory)} of {current.Count} votes are in memory, after {former.Count(IsInMemory)} of {former.Count}");
         foreach (var node in current.Except(former))
