@@ -40,8 +40,10 @@ internal sealed partial class StartupCallFilter(StoreStartup startup, IServicePr
 
         if (context.IsDoozerCall())
         {
-            // Only the application addresses a directory grain by its path alone.
-            return DirectoryGrainKeys.IsPath($"{target.Key}") ? _ownStore.Value : null;
+            // A routing silo reads the voters' directory in order to reach the store at all.
+            var isApplicationCall = context.InterfaceMethod.DeclaringType == typeof(IDirectoryGrain)
+                && !$"{target.Key}".EndsWith(ControlPaths.Voters, StringComparison.Ordinal);
+            return isApplicationCall ? _ownStore.Value : null;
         }
 
         var assembly = context.InterfaceMethod?.DeclaringType?.Assembly.GetName().Name;

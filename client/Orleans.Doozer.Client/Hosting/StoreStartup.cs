@@ -36,6 +36,12 @@ internal sealed partial class StoreStartup : IDisposable
 
         _active = services.GetRequiredService<IServiceLifecycle>().Started.Token;
         _limit = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value.MaxJoinAttemptTime;
+        if (services.GetService<GrainNameMonitor>() is { } names)
+        {
+            names.Failed += conflict => _ended.TrySetException(conflict);
+            Ended.Ignore();
+        }
+
         host.ApplicationStopping.Register(Cancel);
         host.ApplicationStarted.Register(() =>
         {
@@ -48,7 +54,7 @@ internal sealed partial class StoreStartup : IDisposable
     public bool IsWaiting =>
         !Ended.IsCompleted && _active.IsCancellationRequested && Stopwatch.GetElapsedTime(_begunAt.Value) < _limit;
 
-    /// <summary>Gets a task that completes when the host has started, and is canceled if it stops first.</summary>
+    /// <summary>Gets a task that completes when the host has started, and fails or is canceled if it will not.</summary>
     public Task Ended => _ended.Task;
 
     public static void AddTo(IServiceCollection services)

@@ -15,8 +15,14 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
 {
     private IClusterManifestProvider? _manifests;
 
-    public static void AddTo(IServiceCollection services) =>
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, GrainNameMonitor>());
+    /// <summary>Occurs when a conflict keeps the silo from reaching the store, so that waiting for it is pointless.</summary>
+    public event Action<Exception>? Failed;
+
+    public static void AddTo(IServiceCollection services)
+    {
+        services.TryAddSingleton<GrainNameMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<GrainNameMonitor>());
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -77,7 +83,7 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
         return null;
     }
 
-    private static async Task WatchAsync(IClusterManifestProvider manifests, ILogger logger, CancellationToken stopping)
+    private async Task WatchAsync(IClusterManifestProvider manifests, ILogger logger, CancellationToken stopping)
     {
         Conflict? logged = null;
         await foreach (var cluster in manifests.Updates.WithCancellation(stopping).ConfigureAwait(false))
@@ -86,6 +92,10 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
             if (conflict is not null && conflict != logged)
             {
                 LogConflict(logger, conflict.Message);
+                if (conflict.IsFatal)
+                {
+                    Failed?.Invoke(new OrleansConfigurationException(conflict.Message));
+                }
             }
 
             logged = conflict;

@@ -83,7 +83,15 @@ public sealed class GrainPrefixTests
                 silo => configure(silo).ConfigureServices(GrainNameMonitor.AddTo)
                     .Configure<DevelopmentClusterMembershipOptions>(
                         table => table.PrimarySiloEndpoint = new(IPAddress.Loopback, ports[0]))
-                    .AddStartupTask((_, _) => log.UntilAsync(line => line.Contains("GrainPrefix()", StringComparison.Ordinal))),
+                    .AddStartupTask(async (provider, _) =>
+                    {
+                        await log.UntilAsync(line => line.Contains("GrainPrefix()", StringComparison.Ordinal));
+                        if (provider.GetService<StoreStartup>() is { } startup)
+                        {
+                            await Assert.ThrowsAsync<OrleansConfigurationException>(
+                                () => startup.Ended.WaitAsync(TestTimes.Hang, CancellationToken.None));
+                        }
+                    }),
                 log);
             var failure = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
             await host.StopAsync();

@@ -28,6 +28,7 @@ public sealed class LifetimeTests : IDisposable
         var calls = 0;
         Task WorkAsync(IServiceProvider silo) => Task.WhenAll(
             silo.GetRequiredService<IDoozer>().CreateAsync("/direct", "1"),
+            ReadDirectoryAsync(silo),
             InGrainAsync(silo, grain => grain.Doozer.Client.CreateAsync($"/grain{Interlocked.Increment(ref calls)}", "1")));
         _configure = silo => Observe(isHostedService
             ? silo.ConfigureServices(services => services.AddHostedService(provider => new Starter(() => WorkAsync(provider))))
@@ -129,6 +130,15 @@ public sealed class LifetimeTests : IDisposable
         await Task.WhenAll(Enumerable.Range(0, nodes).Select(cluster.StopNodeAsync));
 
         Assert.Equal(15, writes);
+    }
+
+    private static async Task ReadDirectoryAsync(IServiceProvider silo)
+    {
+        var directory = await silo.GetRequiredService<IGrainFactory>().GetDirectoryAsync("/ctl/node");
+
+        // A local read needs no majority, so only the hold delays it until the second silo is active.
+        await directory.Walk(DoozerRead.Local, null);
+        Assert.Equal(2, silo.GetRequiredService<Runtime.Placement.NodeLocator>().ActiveNodes().Count);
     }
 
     private static Task InGrainAsync(IServiceProvider silo, Func<ScriptedGrain, Task> run) =>

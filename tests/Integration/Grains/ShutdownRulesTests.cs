@@ -7,6 +7,19 @@ namespace Orleans.Doozer.Integration.Tests.Grains;
 public sealed class ShutdownRulesTests
 {
     [Theory]
+    [InlineData("Stopping", true, 9, true)]
+    [InlineData("Stopping", true, 10, false)]
+    [InlineData("Stopping", false, 0, false)]
+    [InlineData("Silent", false, 1, true)]
+    [InlineData("Silent", false, 2, false)]
+    public void MustDelayDrain_PeerMayRunStopHooks_WaitsWithinItsLimit(string phase, bool runsHooks, int seconds, bool expected)
+    {
+        var rules = new ShutdownRules(Node('A'), [[Node('A')]], [new(Node('B'), Enum.Parse<PeerPhase>(phase), true, runsHooks)]);
+
+        Assert.Equal(expected, rules.MustDelayDrain(TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(20)));
+    }
+
+    [Theory]
     [InlineData("A", "", "drain lost")]
     [InlineData("ABC", "Serving+ Serving+", "")]
     [InlineData("ABC", "Stopping Stopping", "drain lost")]

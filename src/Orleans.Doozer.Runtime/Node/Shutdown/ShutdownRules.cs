@@ -35,8 +35,9 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
         voters => voters.Count > 0 && !HasQuorum(voters, NodesIn(PeerPhase.Serving, PeerPhase.Silent)));
 
     /// <summary>Determines whether another silo's stop hooks may call grains here, which the drain would reject.</summary>
-    public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) =>
-        MustDrain && elapsed < limit / 2 && peers.Any(peer => peer.RunsStopHooks);
+    /// <remarks>A routing silo is silent about its progress, so it gets only the <see cref="Grace"/>.</remarks>
+    public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) => MustDrain && elapsed < limit / 2
+        && peers.Any(peer => peer.RunsStopHooks || (peer is { Phase: PeerPhase.Silent, HasGrains: true } && elapsed < Grace));
 
     /// <summary>Determines whether another silo's grains still need this silo's vote.</summary>
     public bool MustWait(TimeSpan elapsed) => stores.Any(voters => voters.Contains(self) && IsAtRisk(voters))
