@@ -33,7 +33,7 @@ public static class EmbeddedDoozerExtensions
             throw MembershipValidator.CreateError();
         }
 
-        var settings = new SiloSection(builder.Configuration.GetSection(sectionName));
+        var settings = new SiloSection(builder.Configuration, sectionName);
         var plan = SiloPlan.Create(settings, Machine.Read());
         AddMembership(builder, plan);
         if (plan.DataDirectory is null)

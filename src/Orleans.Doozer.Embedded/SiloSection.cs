@@ -4,10 +4,13 @@ namespace Orleans.Doozer.Embedded;
 
 /// <summary>Reads the settings of <c>UseEmbeddedDoozer</c>. A misspelled or empty one is an error, because ignoring it could start
 /// a second cluster with an empty store.</summary>
-internal sealed class SiloSection(IConfigurationSection section)
+internal sealed class SiloSection(IConfiguration configuration, string name)
 {
+    private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
     private static readonly string[] Keys =
         [nameof(Peers), nameof(Address), nameof(DataDirectory), nameof(Secret), nameof(GrainPrefix)];
+
+    private readonly IConfigurationSection _section = configuration.GetSection(name);
 
     public List<SiloAddresses> Peers
     {
@@ -15,7 +18,7 @@ internal sealed class SiloSection(IConfigurationSection section)
         {
             // A variable or an argument with the whole list overrides an array in a file.
             var items = Read(nameof(Peers))?.Split(',')
-                ?? section.GetSection(nameof(Peers)).GetChildren().Select(item => item.Value ?? "");
+                ?? _section.GetSection(nameof(Peers)).GetChildren().Select(item => item.Value ?? "");
             return [.. items.Select(item => Parse(nameof(Peers), item)).Distinct()];
         }
     }
@@ -32,19 +35,24 @@ internal sealed class SiloSection(IConfigurationSection section)
 
     public void RequireKnownKeys()
     {
-        var unknown = section.GetChildren().Select(child => child.Key).Except(Keys, StringComparer.OrdinalIgnoreCase);
+        var unknown = _section.GetChildren().Select(child => child.Key).Except(Keys, StringComparer.OrdinalIgnoreCase);
         if (unknown.FirstOrDefault() is { } key)
         {
             throw Invalid(key, $"is not a setting. Use {string.Join(", ", Keys)}, or pass the name of another section.");
         }
+
+        if (Peers.Count == 0 && Array.Find(MisplacedPeers, other => configuration.GetSection(other).Exists()) is { } misplaced)
+        {
+            throw Invalid(nameof(Peers), $"is not set, and {misplaced} is not read. Move the settings to the section {name}.");
+        }
     }
 
     public OrleansConfigurationException Invalid(string key, string problem) =>
-        new($"UseEmbeddedDoozer: {section.Path}:{key} {problem}");
+        new($"UseEmbeddedDoozer: {name}:{key} {problem}");
 
     private string? Read(string key)
     {
-        var text = section[key]?.Trim();
+        var text = _section[key]?.Trim();
         return text is "" ? throw Invalid(key, "is empty. Give it a value, or remove it.") : text;
     }
 

@@ -55,6 +55,18 @@ public sealed class SiloPlanTests
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Doozer:Peers")]
+    [InlineData("DOOZER_PEERS")]
+    public void Peers_OutsideTheSection_FailInsteadOfRunningAlone(string key)
+    {
+        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine([$"{key}=app2"]).Build(), "Orleans:Doozer");
+
+        var error = Assert.Throws<OrleansConfigurationException>(() => SiloPlan.Create(settings, App1));
+
+        Assert.Contains($"{key} is not read", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Credentials_OfTheEnvironment_SufficeOnlyIfTheyAuthenticatePeers()
     {
@@ -71,8 +83,9 @@ public sealed class SiloPlanTests
 
     private static SiloPlan Plan(string settings, Machine machine)
     {
-        var arguments = settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => $"Doozer:{setting}");
+        var arguments = settings.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(setting => $"Orleans:Doozer:{setting}");
         var configuration = new ConfigurationBuilder().AddCommandLine([.. arguments]).Build();
-        return SiloPlan.Create(new(configuration.GetSection("Doozer")), machine);
+        return SiloPlan.Create(new(configuration, "Orleans:Doozer"), machine);
     }
 }
