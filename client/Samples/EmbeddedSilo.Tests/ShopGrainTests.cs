@@ -1,6 +1,4 @@
-using Orleans.Doozer;
 using Orleans.Doozer.TestingHost;
-using Orleans.Hosting;
 
 namespace Orders.Tests;
 

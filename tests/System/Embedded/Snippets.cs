@@ -21,6 +21,7 @@ internal static class Snippets
             .AddDoozer(store => store.DataDirectory = "/var/lib/orders/doozer")
             .AddDoozerEndpoints(endpoints => endpoints.Listen = "10.0.0.1:8046")
             .AddDoozerGrainStorageAsDefault()
+            .AddDoozerGrainStorage("PubSubStore")
             .UseDoozerReminderService();
         silo.Services.AddDoozerClient();
         silo.Services.AddHealthChecks().AddDoozerNode();
@@ -30,6 +31,6 @@ internal static class Snippets
     {
         silo.Configure<DoozerOptions>(store => store.Stores.Add("prices"));
         silo.Services.AddKeyedSingleton(
-            "prices", (services, _) => services.GetRequiredService<IGrainFactory>().GetDoozer("prices"));
+            "prices", (services, _) => services.GetRequiredService<IClusterClient>().GetDoozer("prices"));
     }
 }
