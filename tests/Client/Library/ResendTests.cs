@@ -76,9 +76,14 @@ public sealed class ResendTests
         var reads = ExhaustBudget(new TaskCompletionSource<ReadStatus>().Task);
         _store.OnPosition = () => Task.FromResult(Status);
 
+        // The reads learn of the loss on the thread pool. Skipping their pauses until then could reach their deadline, so the
+        // clock stops after the pauses that have already begun.
+        _time.PausesInRealTime = true;
+        _time.Advance(RetrySchedule.Default.Longest);
+
         _client.Connection.OnGatewayLost();
 
-        Assert.All(await _time.RunAsync(reads), revision => Assert.Equal(Status.Revision, revision));
+        Assert.All(await reads.WaitAsync(TestTimes.Hang), revision => Assert.Equal(Status.Revision, revision));
     }
 
     [Fact]

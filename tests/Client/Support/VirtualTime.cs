@@ -19,10 +19,10 @@ internal sealed class VirtualTime : TimeProvider
     private volatile bool _hasPaused;
 
     /// <summary>
-    /// Gets whether pauses elapse in real time, without advancing this clock. Tests with sockets need that, because they cannot
-    /// tell how many retries an operation takes. Timeouts still expire only when the test advances the clock.
+    /// Gets or sets whether pauses elapse in real time, without advancing this clock. Tests with sockets need that, because they
+    /// cannot tell how many retries an operation takes. Timeouts still expire only when the test advances the clock.
     /// </summary>
-    public bool PausesInRealTime { get; init; }
+    public bool PausesInRealTime { get; set; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
