@@ -43,7 +43,7 @@ public static class DoozerProviderExtensions
     public static ISiloBuilder UseDoozerReminderService(this ISiloBuilder builder, string cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return AddReminderTable(builder, ProviderCluster.At(builder.Services, cluster), loadsAtStart: true);
+        return AddReminderTable(builder, ProviderCluster.At(builder.Services, cluster), waitsAtStart: true);
     }
 
     /// <summary>Stores reminders through the application's own <see cref="IDoozer"/>, such as that of an embedded store.
@@ -54,7 +54,7 @@ public static class DoozerProviderExtensions
 
         // An embedded store serves only after the silos have started, so their start must not wait for it.
         return AddReminderTable(
-            builder, ProviderCluster.OfApplication(builder.Services, nameof(UseDoozerReminderService)), loadsAtStart: false);
+            builder, ProviderCluster.OfApplication(builder.Services, nameof(UseDoozerReminderService)), waitsAtStart: false);
     }
 
     /// <summary>Adds a default grain storage for small state that uses the application's own <see cref="IDoozer"/>, such as
@@ -97,7 +97,7 @@ public static class DoozerProviderExtensions
         return AddStorage(builder, name, ProviderCluster.At(builder.Services, cluster), configure);
     }
 
-    private static ISiloBuilder AddReminderTable(ISiloBuilder builder, ProviderCluster cluster, bool loadsAtStart)
+    private static ISiloBuilder AddReminderTable(ISiloBuilder builder, ProviderCluster cluster, bool waitsAtStart)
     {
         var store = cluster.AddStore(
             builder.Services, provider => provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store);
@@ -108,7 +108,7 @@ public static class DoozerProviderExtensions
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
                 provider.GetRequiredService<ILogger<DoozerReminderTable>>())
             {
-                LoadsAtStart = loadsAtStart,
+                WaitsAtStart = waitsAtStart,
                 Stopping = provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default,
             });
         return builder;

@@ -7,54 +7,36 @@ namespace Orleans.Doozer;
 internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles files, ILogger<DoozerReminderTable> logger)
     : IReminderTable, IAsyncDisposable
 {
-    // This exceeds the request timeout, so that an outage is reported as an outage.
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
-    private readonly ReminderCache _cache = new(doozer, files);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private Task? _firstLoad;
+    private Task? _firstContact;
 
-    // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
-    /// <summary>
-    /// Gets whether the silo's start waits until the reminders are loaded. Otherwise, the first read loads them.
-    /// </summary>
-    public bool LoadsAtStart { get; init; } = true;
+    /// <summary>Gets whether the silo's start waits for the store. Otherwise, the first read of a range does.</summary>
+    public bool WaitsAtStart { get; init; } = true;
 
     /// <summary>Gets a token that is canceled when the application begins to stop.</summary>
     public CancellationToken Stopping { get; init; }
 
+    // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
     public Task StartAsync(CancellationToken cancellationToken) =>
-        LoadsAtStart ? _cache.ReadAsync(Revision.Missing, cancellationToken) : Task.CompletedTask;
+        WaitsAtStart ? WaitForStoreAsync(cancellationToken) : Task.CompletedTask;
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
-        await EnsureLoadedAsync().ConfigureAwait(false);
-        var newest = (await doozer.GetAsync(files.Changed).ConfigureAwait(false))?.Revision ?? Revision.Missing;
-        try
-        {
-            using var timeout = new CancellationTokenSource(CatchUpTimeout);
-            return Read((await _cache.ReadAsync(newest, timeout.Token).ConfigureAwait(false)).Between(begin, end));
-        }
-        catch (OperationCanceledException)
-        {
-            throw new DoozerUnavailableException(
-                $"The reminders in {files.Root} did not catch up to revision {newest} "
-                    + $"within {CatchUpTimeout.TotalSeconds:0} s. "
-                    + "Orleans will retry; reminders that are already loaded continue to fire.");
-        }
-    }
-
-    public async Task<ReminderTableData> ReadRows(GrainId grainId)
-    {
+        await EnsureStoreReachedAsync().ConfigureAwait(false);
+        var range = new HashRange(begin, end);
         var found = new List<DoozerEntry>();
-        await foreach (var file in doozer.WalkAsync(files.Of(grainId) + "/*").ConfigureAwait(false))
+        foreach (var prefix in range.Prefixes())
         {
-            found.Add(file);
+            await CollectAsync(prefix, found).ConfigureAwait(false);
         }
 
-        return Read(found);
+        return Read(found.Where(file => files.TryReadHash(file.Path, out var hash) && range.Contains(hash)));
     }
+
+    public async Task<ReminderTableData> ReadRows(GrainId grainId) =>
+        Read(await doozer.WalkAsync(files.Of(grainId) + "/*").ToListAsync().ConfigureAwait(false));
 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
         await doozer.GetAsync(files.Of(grainId, reminderName)).ConfigureAwait(false) is { } file
@@ -64,13 +46,13 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
     public async Task<string?> UpsertRow(ReminderEntry entry)
     {
         // The reminder is written first, so that a cache that has reached the marker file's revision also has the reminder.
-        var path = files.Of(entry.GrainId, entry.ReminderName);
         var written = await doozer.Transaction()
-            .Set(path, ReminderFiles.Format(entry))
+            .Set(files.Of(entry.GrainId, entry.ReminderName), ReminderFiles.Format(entry))
             .Set(files.Changed, default(ReadOnlyMemory<byte>))
-            .Read(path)
             .CommitAsync().ConfigureAwait(false);
-        return written.Found[0].Stat.Revision.ToString();
+
+        // Each write has its own revision, and the transaction reports the last one.
+        return new Revision(written.Revision.Value - 1).ToString();
     }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag)
@@ -93,7 +75,7 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
-            // A full store accepts only deletes. Without the marker, other silos see the change slightly later.
+            // A full store accepts only deletes. Without the marker, released silos see the change slightly later.
             return (await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false)).Succeeded;
         }
     }
@@ -115,35 +97,47 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(_stop.CancelAsync());
+
+    /// <summary>Adds the files of the grains whose hashes start with a prefix.</summary>
+    private async Task CollectAsync(string prefix, List<DoozerEntry> found)
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _cache.DisposeAsync().ConfigureAwait(false);
+        try
+        {
+            found.AddRange(await doozer.WalkAsync($"{files.Root}/{prefix}**").ToListAsync().ConfigureAwait(false));
+        }
+        catch (DoozerTooLateException) when (prefix.Length < HashRange.Digits)
+        {
+            // A busy store dropped the first page's revision from its history. A walk that fits into one page needs none.
+            foreach (var digit in "0123456789abcdef")
+            {
+                await CollectAsync(prefix + digit, found).ConfigureAwait(false);
+            }
+        }
     }
 
-    private Task EnsureLoadedAsync()
+    private Task EnsureStoreReachedAsync()
     {
         lock (_lock)
         {
-            if (_firstLoad is null or { IsFaulted: true })
+            if (_firstContact is null or { IsFaulted: true })
             {
-                _firstLoad = LoadsAtStart ? Task.CompletedTask : EmptyContext.StartAsync(LoadAsync);
+                _firstContact = WaitsAtStart ? Task.CompletedTask : EmptyContext.StartAsync(() => WaitForStoreAsync(Stopping));
             }
 
-            return _firstLoad;
+            return _firstContact;
         }
     }
 
     /// <summary>Waits for the store. After two failed initial reads, Orleans would not try again for five minutes.</summary>
-    private async Task LoadAsync()
+    private async Task WaitForStoreAsync(CancellationToken cancellationToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, Stopping);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, cancellationToken);
         while (true)
         {
             try
             {
                 await doozer.GetAsync(files.Changed, default, stop.Token).ConfigureAwait(false);
-                await _cache.ReadAsync(Revision.Missing, stop.Token).ConfigureAwait(false);
                 return;
             }
             catch (DoozerUnavailableException exception)

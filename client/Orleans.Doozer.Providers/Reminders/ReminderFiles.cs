@@ -7,15 +7,19 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Defines the layout of reminders under <c>/reminder/SERVICE</c>: a directory for each grain, with a file for each reminder. The
-/// directory's name starts with the grain's hash, by which silos partition the reminders. Each change also writes the file
-/// <c>changed</c>, whose revision shows whether a cache is current. The revision of a reminder's file is its ETag.
+/// directory's name starts with the grain's hash, by which silos partition the reminders. The revision of a reminder's file is
+/// its ETag.
 /// </summary>
 internal sealed class ReminderFiles(string serviceId)
 {
-    private const int HashLength = 8;
+    private const int HashLength = HashRange.Digits;
 
     public string Root { get; } = $"/reminder/{DoozerPath.Escape(serviceId, OrleansNames.MaxLength)}";
 
+    /// <summary>
+    /// Gets the marker file that each change also writes. Released silos cache all reminders, and learn from its revision whether
+    /// their cache is current.
+    /// </summary>
     public string Changed => Root + "/changed";
 
     public string Of(GrainId grain) => $"{Root}/{grain.GetUniformHashCode():x8}-{OrleansNames.Of(grain)}";

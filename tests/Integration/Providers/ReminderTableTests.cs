@@ -1,4 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Integration.Tests;
 
 namespace Orleans.Doozer.Providers.Tests;
 
@@ -94,6 +97,44 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
             await other.RemoveRow(reminder.GrainId, "tick", etag!);
             Assert.Empty((await table.ReadRows(0, 0)).Reminders);
         }
+    }
+
+    [Fact]
+    public async Task Ranges_ThatDivideTheRing_ReturnEachReminderOnce()
+    {
+        await using var table = shared.Reminders(_service);
+        var reminders = Enumerable.Range(0, 200).Select(i => Reminder($"cart/{i}", "tick"))
+            .OrderBy(reminder => reminder.GrainId.GetUniformHashCode()).ToArray();
+        await Task.WhenAll(reminders.Select(table.UpsertRow));
+
+        var begin = reminders[^1].GrainId.GetUniformHashCode();
+        foreach (var share in reminders.Chunk(7))
+        {
+            var end = share[^1].GrainId.GetUniformHashCode();
+            Assert.Equal(Keys(share), Keys((await table.ReadRows(begin, end)).Reminders));
+            begin = end;
+        }
+    }
+
+    [Fact]
+    public async Task Range_RevisionLeavesTheHistoryBetweenPages_IsReadWhole()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(async call =>
+            {
+                await call.Invoke();
+                if (call.Result is WalkReply && call.Request.GetArgument(0) is WalkRequest { After: not null })
+                {
+                    call.Result = new WalkReply(new(DoozerErrorCode.TooLate, null, default, 0), [], false);
+                }
+            }));
+        await using var client = new DoozerClient(
+            cluster.GetService<IGrainFactory>(0), new() { PageSize = 2, RequestTimeout = TestTimes.Hang });
+        await using var table = new DoozerReminderTable(client, new(_service), NullLogger<DoozerReminderTable>.Instance);
+        var reminders = Enumerable.Range(0, 50).Select(i => Reminder($"cart/{i}", "tick")).ToArray();
+        await Task.WhenAll(reminders.Select(table.UpsertRow));
+
+        Assert.Equal(Keys(reminders), Keys((await table.ReadRows(0, 0)).Reminders));
     }
 
     [Fact]
