@@ -70,7 +70,9 @@ public sealed class PaxosGrainTests
             Assert.NotSame(replica, store.Host.Holder.Replica);
         }
 
-        var unknown = await Assert.ThrowsAnyAsync<Exception>(() => CallAsync(cluster, "unknown"));
+        // Fetch waits a minute for the activation's failure. The grain's other methods time out within seconds.
+        var unknown = await Assert.ThrowsAnyAsync<Exception>(
+            () => GetGrain(cluster, "unknown").Fetch(new(null, cluster.Node(0).Id), new(From: default)));
         Assert.Contains("there is no store 'unknown'", unknown.ToString(), StringComparison.Ordinal);
         Assert.Equal(3, cluster.GetService<StoreHosts>(0).All.Count);
 
@@ -90,7 +92,7 @@ public sealed class PaxosGrainTests
         await _activations.DeactivateAsync(cluster, 0);
         await slowPredecessor;
 
-        var failure = await Record.ExceptionAsync(() => CallAsync(cluster, "default"));
+        var failure = await Record.ExceptionAsync(() => GetGrain(cluster, "default").Status(new(null, cluster.Node(0).Id)));
         options.ActivationTimeout = TestTimes.Hang;
         store.Host.Holder.Release();
 
@@ -200,8 +202,8 @@ public sealed class PaxosGrainTests
     private static Task<WriteReply> WriteAsync(OpenStore store) =>
         store.Node.WriteAsync(new(store.Node.NewRequestId(), WriteKind.Nop, "/", default, default), default);
 
-    private static async Task CallAsync(DoozerTestCluster cluster, string store) => await cluster.GetService<IGrainFactory>(0)
-        .GetGrain<IKeyStoreGrain>($"{store}/{cluster.Node(0).Id}").Status(new(null, cluster.Node(0).Id));
+    private static IKeyStoreGrain GetGrain(DoozerTestCluster cluster, string store) =>
+        cluster.GetService<IGrainFactory>(0).GetGrain<IKeyStoreGrain>($"{store}/{cluster.Node(0).Id}");
 
     private Task<DoozerTestCluster> StartAsync(
         int nodes, Action<ISiloBuilder>? configureSilo = null, Action<DoozerOptions>? configureNode = null) =>

@@ -64,12 +64,21 @@ public sealed class LifetimeTests : IDisposable
     [Fact]
     public async Task Startup_ApplicationStopsDuringTheWait_Ends()
     {
+        var called = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var host = ApplicationSilo.Build(silo => Observe(silo).AddRole("routing").UseDoozerReminderService()
-            .AddStartupTask((provider, _) => Task.WhenAll(
-                Assert.ThrowsAnyAsync<OperationCanceledException>(() => InGrainAsync(provider, _ => Task.CompletedTask)),
-                Assert.ThrowsAsync<DoozerUnavailableException>(
-                    () => provider.GetRequiredService<IDoozer>().GetAsync("/a", default, CancellationToken.None)))));
+            .AddStartupTask((provider, _) =>
+            {
+                var calls = Task.WhenAll(
+                    Assert.ThrowsAnyAsync<OperationCanceledException>(() => InGrainAsync(provider, _ => Task.CompletedTask)),
+                    Assert.ThrowsAsync<DoozerUnavailableException>(
+                        () => provider.GetRequiredService<IDoozer>().GetAsync("/a", default, CancellationToken.None)));
+                called.SetResult();
+                return calls;
+            }));
         var starting = host.StartAsync();
+
+        // The reminder service can log the same line, so the line does not prove that the startup task has made its calls.
+        await called.Task.WaitAsync(TestTimes.Hang);
         await UntilLoggedAsync("Startup is waiting");
 
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();

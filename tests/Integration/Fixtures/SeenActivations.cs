@@ -6,22 +6,21 @@ using Orleans.Doozer.TestingHost;
 namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Finds the current activations of the grains that are pinned to a node, without calling them.</summary>
-internal sealed class SeenActivations : IIncomingGrainCallFilter
+/// <remarks>A call filter would miss a slow activation, because Orleans drops the call that has expired meanwhile.</remarks>
+internal sealed class SeenActivations : IActivationWorkingSetObserver
 {
     private readonly ConcurrentDictionary<GrainId, IGrainContext> _latest = [];
 
     public ICollection<IGrainContext> All => _latest.Values;
 
-    public void AddTo(ISiloBuilder silo) => silo.Services.AddSingleton<IIncomingGrainCallFilter>(this);
+    public void AddTo(ISiloBuilder silo) => silo.Services.AddSingleton<IActivationWorkingSetObserver>(this);
 
-    public Task Invoke(IIncomingGrainCallContext context)
+    public void OnAdded(IActivationWorkingSetMember member)
     {
-        if (context.Grain is NodeGrain)
+        if (member is IGrainContext { GrainInstance: NodeGrain } context)
         {
-            _latest[context.TargetId] = context.TargetContext;
+            _latest[context.GrainId] = context;
         }
-
-        return context.Invoke();
     }
 
     /// <summary>Waits until a store's <see cref="KeyStoreGrain"/> is active on a node, and deactivates it.</summary>
