@@ -7,31 +7,35 @@ namespace Orleans.Doozer;
 internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles files, ILogger<DoozerReminderTable> logger)
     : IReminderTable, IAsyncDisposable
 {
+    private const long ReportIntervalMs = 5_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private readonly CancellationTokenSource _stop = new();
-    private readonly Lock _lock = new();
-    private Task? _firstContact;
+    private volatile bool _hasReadRange;
+    private long _nextReportMs;
 
-    /// <summary>Gets whether the silo's start waits for the store. Otherwise, the first read of a range does.</summary>
+    /// <summary>Gets whether the silo's start waits for the store.</summary>
     public bool WaitsAtStart { get; init; } = true;
 
     /// <summary>Gets a token that is canceled when the application begins to stop.</summary>
     public CancellationToken Stopping { get; init; }
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
-    public Task StartAsync(CancellationToken cancellationToken) =>
-        WaitsAtStart ? WaitForStoreAsync(cancellationToken) : Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) => WaitsAtStart
+        ? WaitForStoreAsync(token => doozer.GetAsync(files.Changed, default, token), cancellationToken)
+        : Task.CompletedTask;
 
-    public async Task<ReminderTableData> ReadRows(uint begin, uint end)
+    public Task<ReminderTableData> ReadRows(uint begin, uint end) => ReadRows(begin, end, CancellationToken.None);
+
+    public async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
-        await EnsureStoreReachedAsync().ConfigureAwait(false);
         var range = new HashRange(begin, end);
-        var found = new List<DoozerEntry>();
-        foreach (var prefix in range.Prefixes())
-        {
-            await CollectAsync(prefix, found).ConfigureAwait(false);
-        }
 
+        // Orleans starts its initial reads together. If they failed twice, it would not try again for five minutes.
+        var reading = _hasReadRange
+            ? WalkAsync(range.Prefixes(), cancellationToken)
+            : WaitForStoreAsync(token => WalkAsync(range.Prefixes(), token), cancellationToken);
+        var found = await reading.ConfigureAwait(false);
+        _hasReadRange = true;
         return Read(found.Where(file => files.TryReadHash(file.Path, out var hash) && range.Contains(hash)));
     }
 
@@ -99,53 +103,55 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
 
     public ValueTask DisposeAsync() => new(_stop.CancelAsync());
 
-    /// <summary>Adds the files of the grains whose hashes start with a prefix.</summary>
-    private async Task CollectAsync(string prefix, List<DoozerEntry> found)
+    /// <summary>Reads the files of the grains whose hashes start with one of the prefixes.</summary>
+    private async Task<List<DoozerEntry>> WalkAsync(IEnumerable<string> prefixes, CancellationToken cancellationToken)
     {
-        try
+        var found = new List<DoozerEntry>();
+        foreach (var prefix in prefixes)
         {
-            found.AddRange(await doozer.WalkAsync($"{files.Root}/{prefix}**").ToListAsync().ConfigureAwait(false));
-        }
-        catch (DoozerTooLateException) when (prefix.Length < HashRange.Digits)
-        {
-            // A busy store dropped the first page's revision from its history. A walk that fits into one page needs none.
-            foreach (var digit in "0123456789abcdef")
+            try
             {
-                await CollectAsync(prefix + digit, found).ConfigureAwait(false);
+                var walk = doozer.WalkAsync($"{files.Root}/{prefix}**", default, cancellationToken);
+                found.AddRange(await walk.ToListAsync(cancellationToken).ConfigureAwait(false));
+            }
+            catch (DoozerTooLateException) when (prefix.Length < HashRange.Digits)
+            {
+                // A busy store dropped the first page's revision from its history. A walk of one page needs no history.
+                var narrower = "0123456789abcdef".Select(digit => prefix + digit);
+                found.AddRange(await WalkAsync(narrower, cancellationToken).ConfigureAwait(false));
             }
         }
+
+        return found;
     }
 
-    private Task EnsureStoreReachedAsync()
+    /// <summary>Repeats a read until the store answers or the silo stops.</summary>
+    private async Task<T> WaitForStoreAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
-        lock (_lock)
-        {
-            if (_firstContact is null or { IsFaulted: true })
-            {
-                _firstContact = WaitsAtStart ? Task.CompletedTask : EmptyContext.StartAsync(() => WaitForStoreAsync(Stopping));
-            }
-
-            return _firstContact;
-        }
-    }
-
-    /// <summary>Waits for the store. After two failed initial reads, Orleans would not try again for five minutes.</summary>
-    private async Task WaitForStoreAsync(CancellationToken cancellationToken)
-    {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, cancellationToken);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, Stopping, cancellationToken);
         while (true)
         {
             try
             {
-                await doozer.GetAsync(files.Changed, default, stop.Token).ConfigureAwait(false);
-                return;
+                return await read(stop.Token).ConfigureAwait(false);
             }
             catch (DoozerUnavailableException exception)
             {
-                LogWaiting(exception.Message);
+                ReportWait(exception);
             }
 
             await Task.Delay(RetryDelay, stop.Token).ConfigureAwait(false);
+        }
+    }
+
+    // Orleans reads 30 ranges at once, and one line stands for all of them.
+    private void ReportWait(Exception reason)
+    {
+        var nowMs = Environment.TickCount64;
+        var dueMs = Volatile.Read(ref _nextReportMs);
+        if (nowMs >= dueMs && Interlocked.CompareExchange(ref _nextReportMs, nowMs + ReportIntervalMs, dueMs) == dueMs)
+        {
+            LogWaiting(reason.Message);
         }
     }
 

@@ -138,6 +138,53 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
     }
 
     [Fact]
+    public async Task FirstRead_StoreFailsAfterItsFirstAnswer_WaitsUntilItSucceedsOrIsCanceled()
+    {
+        var recovered = new TaskCompletionSource();
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(async call =>
+            {
+                await call.Invoke();
+                if (call.Result is WalkReply { Entries: [_, ..] } && !recovered.Task.IsCompleted)
+                {
+                    call.Result = new WalkReply(new(DoozerErrorCode.Unavailable, null, default, 0), [], false);
+                }
+            }));
+        await using var writer = new DoozerReminderTable(cluster.Client, new(_service), NullLogger<DoozerReminderTable>.Instance);
+        await writer.UpsertRow(Reminder("cart/1", "tick"));
+        using var log = new LogLines();
+        using var stop = new CancellationTokenSource();
+        await using var client = new DoozerClient(
+            cluster.GetService<IGrainFactory>(0), new() { RequestTimeout = TimeSpan.FromMilliseconds(300) });
+        await using var table = new DoozerReminderTable(client, new(_service), log.CreateLogger<DoozerReminderTable>());
+
+        var read = table.ReadRows(0, 0);
+        var canceled = table.ReadRows(0, 0, stop.Token);
+        await log.UntilAsync(line => line.StartsWith("The reminders are waiting", StringComparison.Ordinal));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled.WaitAsync(TestTimes.Hang));
+        recovered.SetResult();
+
+        Assert.Single((await read.WaitAsync(TestTimes.Hang)).Reminders);
+    }
+
+    [Fact]
+    public async Task Changes_ForTheCachesOfReleasedSilos_AreFollowedByTheMarker()
+    {
+        await using var table = shared.Reminders(_service);
+        var files = new ReminderFiles(_service);
+        var reminder = Reminder("cart/1", "tick");
+
+        var etag = await table.UpsertRow(reminder);
+        var written = (await shared.Client.StatAsync(files.Of(reminder.GrainId, "tick"))).Revision;
+        var afterWrite = (await shared.Client.StatAsync(files.Changed)).Revision;
+        await table.RemoveRow(reminder.GrainId, "tick", etag!);
+
+        Assert.Equal((etag, afterWrite), (written.ToString(), written.Next));
+        Assert.True((await shared.Client.StatAsync(files.Changed)).Revision > afterWrite);
+    }
+
+    [Fact]
     public async Task Files_ThatHoldNoReminder_AreReportedAndDoNotAffectOthers()
     {
         using var log = new LogLines();
