@@ -52,7 +52,11 @@ internal sealed partial class StartupCallFilter(StoreStartup startup, IServicePr
 
     private async Task HoldAsync(IOutgoingGrainCallContext context, Task stores)
     {
-        await Task.WhenAny(stores, startup.Ended).Unwrap().WaitAsync(context.Request.GetCancellationToken()).ConfigureAwait(true);
+        await Task.WhenAny(stores, startup.Ended).WaitAsync(context.Request.GetCancellationToken()).ConfigureAwait(true);
+
+        // A failed or canceled start also ends the probe, so it takes precedence.
+        var outcome = startup.Ended.IsCompleted ? startup.Ended : stores;
+        await outcome.ConfigureAwait(true);
         await context.Invoke().ConfigureAwait(true);
     }
 

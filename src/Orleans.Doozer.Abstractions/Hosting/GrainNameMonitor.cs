@@ -14,6 +14,7 @@ namespace Orleans.Doozer;
 internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHostedLifecycleService
 {
     private IClusterManifestProvider? _manifests;
+    private volatile Conflict? _fatal;
 
     /// <summary>Occurs when a conflict keeps the silo from reaching the store, so that waiting for it is pointless.</summary>
     public event Action<Exception>? Failed;
@@ -40,7 +41,13 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (_manifests is not null && FindConflict(_manifests.LocalGrainManifest, _manifests.Current) is { IsFatal: true } found)
+        if (_manifests is null)
+        {
+            return Task.CompletedTask;
+        }
+
+        // A reported conflict still counts, because Orleans' manifest can briefly lose a silo during a membership change.
+        if ((_fatal ?? FindConflict(_manifests.LocalGrainManifest, _manifests.Current)) is { IsFatal: true } found)
         {
             throw new OrleansConfigurationException(found.Message);
         }
@@ -54,7 +61,10 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static Conflict? FindConflict(GrainManifest local, ClusterManifest cluster)
+    private static Conflict? FindConflict(GrainManifest local, ClusterManifest cluster) =>
+        ListConflicts(local, cluster).MaxBy(conflict => conflict.IsFatal);
+
+    private static IEnumerable<Conflict> ListConflicts(GrainManifest local, ClusterManifest cluster)
     {
         var own = SiloRoles.FindStoreType(local);
         foreach (var (silo, manifest) in cluster.Silos)
@@ -70,17 +80,14 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
                     + "Call UseDoozerGrainPrefix() on all storage silos or on none, and switch only during a full stop.";
 
                 // A silo that only references the package has the grain classes too, but publishes no node.
-                return new(message, IsFatal: manifest.Grains[other].Properties.ContainsKey(SiloRoles.NodeProperty));
+                yield return new(message, IsFatal: manifest.Grains[other].Properties.ContainsKey(SiloRoles.NodeProperty));
             }
-
-            if (!GrainNames.HasPrefix(other) && GrainNames.Bare.Where(local.Grains.ContainsKey).ToList() is [var type, ..])
+            else if (!GrainNames.HasPrefix(other) && GrainNames.Bare.Where(local.Grains.ContainsKey).ToList() is [var type, ..])
             {
                 var applicationClass = GrainNames.FindApplicationClass(local.Grains[type]);
-                return new(GrainNames.DescribeCollision(applicationClass, type), IsFatal: type == other);
+                yield return new(GrainNames.DescribeCollision(applicationClass, type), IsFatal: type == other);
             }
         }
-
-        return null;
     }
 
     private async Task WatchAsync(IClusterManifestProvider manifests, ILogger logger, CancellationToken stopping)
@@ -91,11 +98,13 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
             var conflict = FindConflict(manifests.LocalGrainManifest, cluster);
             if (conflict is not null && conflict != logged)
             {
-                LogConflict(logger, conflict.Message);
                 if (conflict.IsFatal)
                 {
+                    _fatal = conflict;
                     Failed?.Invoke(new OrleansConfigurationException(conflict.Message));
                 }
+
+                LogConflict(logger, conflict.Message);
             }
 
             logged = conflict;
