@@ -251,7 +251,11 @@ public sealed class DoozerClientTests
 
         // Without a synchronization context, the reply reaches the first attempt before this call returns.
         await Task.Run(() => late.SetResult(new(error, null, new Revision(3), 8)));
-        await _time.PassAsync(2 * Defaults.SilenceTimeout);
+        if (error != DoozerErrorCode.None)
+        {
+            // The call takes a result on the thread pool, so a third attempt could overtake it. Only a rejection needs one.
+            await _time.PassAsync(2 * Defaults.SilenceTimeout);
+        }
 
         Assert.Equal(new Revision(expected), await _time.RunAsync(write));
     }

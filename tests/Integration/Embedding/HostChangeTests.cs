@@ -152,9 +152,9 @@ public sealed class HostChangeTests
         using var client = new HostBuilder().UseOrleansClient(orleans => orleans.UseDoozerClustering(registers[..1])).Build();
         using var stop = new CancellationTokenSource();
 
-        var joining = second.StartAsync(stop.Token);
         var refusal = await Assert.ThrowsAsync<OrleansConfigurationException>(
             client.Services.GetRequiredService<Messaging.IGatewayListProvider>().GetGateways);
+        var joining = second.StartAsync(stop.Token);
 
         Assert.Contains("'identity:'", refusal.Message, StringComparison.Ordinal);
         await log.UntilAsync(line => line.Contains("it requires credentials; give every silo", StringComparison.Ordinal));
