@@ -34,7 +34,8 @@ internal static partial class AzureReferences
     /// <summary>Skips a text that has the shape of a Key Vault reference.</summary>
     internal static bool TrySkip(int line, string key, string text, ImportFile file)
     {
-        if (!SecretAsText().IsMatch(text))
+        // An export in the properties format escapes its colons.
+        if (!SecretAsText().IsMatch(text.Replace(@"\:", ":", StringComparison.Ordinal)))
         {
             return false;
         }
@@ -79,6 +80,7 @@ internal static partial class AzureReferences
     [GeneratedRegex($"^{SecretUri}$")]
     private static partial Regex Secret();
 
-    [GeneratedRegex($$"""^\{\s*"uri"\s*:\s*"{{SecretUri}}"\s*\}$""")]
+    // The second form is that of App Service's settings.
+    [GeneratedRegex($$"""^\{\s*"uri"\s*:\s*"{{SecretUri}}"\s*\}$|^@Microsoft\.KeyVault\(.+\)$""")]
     private static partial Regex SecretAsText();
 }

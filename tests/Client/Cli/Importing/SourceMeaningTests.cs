@@ -19,6 +19,9 @@ public sealed class SourceMeaningTests : GatewayTest
     [InlineData("""[{"key":"A","flags":0,"value":"MQ=="},{"key":"B","flags":0,"value":"MQ==","session":"7"}]""", "B")]
     [InlineData($$"""[{"key": "A", "value": "1", "label": null}, {"key": "Password", "value": "{\"uri\":\"{{Secret}}\"}"}]""", "Password")]
     [InlineData($"A=1\nPassword={{\"uri\":\"{Secret}\"}}", "Password")]
+    [InlineData("A=1\nPassword={\"uri\"\\: \"https\\://shop.vault.azure.net/secrets/db\"}", "Password")]
+    [InlineData($"A=1\nPassword=@Microsoft.KeyVault(SecretUri={Secret})", "Password")]
+    [InlineData("""{"Password": "@Microsoft.KeyVault(VaultName=shop;SecretName=db)", "A": 1}""", "Password")]
     public async Task Prune_SkippedKey_IsNamedAndKept(string input, string name)
     {
         Store.Set($"/c/{name}", "stored");
