@@ -10,6 +10,7 @@ using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Transfers;
 using Orleans.Doozer.Viewer;
 using Orleans.Runtime.MembershipService;
 using Orleans.Serialization;
@@ -195,7 +196,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         builder.Services.AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.Membership)
             .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
         builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
-        BoundedGateway.AddTo(builder.Services);
+        BoundedGateway.AddTo(builder.Services, TransferBudget.Process);
         if (!MemoryBudget.CoversPooledBuffers)
         {
             UnpinnedBuffers.AddTo(builder.Services);

@@ -18,9 +18,8 @@ namespace Orleans.Doozer.Server;
 internal static class BoundedGateway
 {
     /// <summary>Bounds the gateway of a silo that hosts only the store. It must follow <c>AddDoozer</c>.</summary>
-    public static void AddTo(IServiceCollection services)
+    public static void AddTo(IServiceCollection services, TransferBudget budget)
     {
-        var budget = TransferBudget.Process;
         var pacer = new ReplyPacer(budget.Responses);
         services.AddSingleton<IIncomingGrainCallFilter>(pacer);
         services.PostConfigure<SiloConnectionOptions>(options => options.ConfigureGatewayInboundConnection(
@@ -32,7 +31,8 @@ internal static class BoundedGateway
         foreach (var listener in listeners.ToList())
         {
             services.AddKeyedSingleton<IConnectionListenerFactory>(listener.ServiceKey, (provider, key) =>
-                new ListenerFactory((IConnectionListenerFactory)listener.KeyedImplementationFactory!(provider, key), provider));
+                new ListenerFactory(
+                    (IConnectionListenerFactory)listener.KeyedImplementationFactory!(provider, key), provider, budget));
         }
     }
 
@@ -56,7 +56,7 @@ internal static class BoundedGateway
 
     private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    private sealed class ListenerFactory(IConnectionListenerFactory orleans, IServiceProvider services)
+    private sealed class ListenerFactory(IConnectionListenerFactory orleans, IServiceProvider services, TransferBudget budget)
         : IConnectionListenerFactory, IAsyncDisposable
     {
         private const int KeepAliveSeconds = 90;
@@ -82,8 +82,8 @@ internal static class BoundedGateway
 
             var options = new SocketTransportOptions
             {
-                MaxReadBufferSize = TransferBudget.Process.ReadBufferBytes,
-                MaxWriteBufferSize = TransferBudget.Process.WriteBufferBytes,
+                MaxReadBufferSize = budget.ReadBufferBytes,
+                MaxWriteBufferSize = budget.WriteBufferBytes,
                 CreateBoundListenSocket = CreateSocket,
             };
             return new SocketTransportFactory(Options.Create(options), services.GetRequiredService<ILoggerFactory>());

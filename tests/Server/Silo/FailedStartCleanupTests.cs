@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Runtime.Transfers;
 using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
@@ -20,7 +21,7 @@ public sealed class FailedStartCleanupTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(silo => silo.UseLocalhostClustering(ports[0], ports[1], new(IPAddress.Loopback, ports[0])));
         builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(cleanup);
-        BoundedGateway.AddTo(builder.Services);
+        BoundedGateway.AddTo(builder.Services, TransferBudget.Process);
         var host = builder.Build();
         var lifecycle = host.Services.GetRequiredService<ISiloLifecycleSubject>();
         var stopped = new TaskCompletionSource();
