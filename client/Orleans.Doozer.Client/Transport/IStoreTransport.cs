@@ -93,7 +93,16 @@ internal interface IWatchChannel
     Task<WatchStreamChanged> Change(WatchStreamChange change);
 
     Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Requests a stream's next page, and lets the node push further ones if it and the transport support that.</summary>
+    async Task<StreamPage> FollowWithCredit(WatchStreamRequest request) =>
+        new(await Follow(request, CancellationToken.None).ConfigureAwait(false), ReadPushed: null);
 }
+
+/// <summary>A page of a watch stream.</summary>
+/// <param name="Reply">The changes.</param>
+/// <param name="ReadPushed">Waits for the page that the node sends next without a request. If it is null, the node sends none.</param>
+internal sealed record StreamPage(WatchStreamReply Reply, Func<Task<StreamPage>>? ReadPushed);
 
 /// <summary>The request never left this process, so it has certainly not been applied.</summary>
 internal sealed class NotSentException(string reason, Exception? cause = null) : IOException(reason, cause);

@@ -15,6 +15,7 @@ internal sealed class WatchConnection
     private readonly PendingWatchUpdates _changes;
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Func<Task<StreamPage>>? _readPushed;
     private bool _isSending;
     private (long Number, TaskCompletionSource Answered)? _sent;
 
@@ -48,7 +49,7 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Polls for the next reply once the first update is applied. Returns null if the stream is lost.</summary>
+    /// <summary>Reads the next page once the first update is applied. Returns null if the stream is lost.</summary>
     public async Task<WatchStreamReply?> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
     {
         try
@@ -59,7 +60,7 @@ internal sealed class WatchConnection
                 return null;
             }
 
-            var poll = Node.Watches.Follow(new(_stream, wait, limit), CancellationToken.None);
+            var poll = _readPushed?.Invoke() ?? Node.Watches.FollowWithCredit(new(_stream, wait, limit));
             var call = Node.WaitAsync(poll, timeout, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
@@ -67,7 +68,9 @@ internal sealed class WatchConnection
                 return null;
             }
 
-            var reply = await call.ConfigureAwait(false);
+            var page = await call.ConfigureAwait(false);
+            _readPushed = page.ReadPushed;
+            var reply = page.Reply;
             var isUsable = reply.Status.Error == DoozerErrorCode.None
                 && await WaitForAcknowledgmentAsync(reply.Changes).ConfigureAwait(false);
             return isUsable ? reply : null;

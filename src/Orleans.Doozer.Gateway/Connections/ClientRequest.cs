@@ -37,6 +37,9 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Gets or sets the action that reverts a read's effect if its response is discarded for lack of memory.</summary>
     public Action? Undo { get; set; }
 
+    /// <summary>Gets or sets how many responses may precede the last one. If a verb leaves it at 0, its response is the last.</summary>
+    public int Credit { get; set; }
+
     /// <summary>Creates a response whose value is a message that may contain files.</summary>
     public Response Answer(long revision, IMessage body)
     {

@@ -8,7 +8,7 @@ using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Gateway.Connections;
 
-/// <summary>Runs a connection's requests concurrently, within its limits, and answers each exactly once.</summary>
+/// <summary>Runs a connection's requests concurrently, within its limits, and completes each exactly once.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A write may outlive the connection; the semaphore holds only memory.")]
 internal sealed class RequestRunner(
     Session session, Action<OutgoingResponse> send, TransferClient requests, TransferClient responses, GatewayMetrics metrics,
@@ -82,6 +82,15 @@ internal sealed class RequestRunner(
     {
         var isLargeWrite = memory is not null && VerbTable.IsWrite(request.Message.Verb);
         var response = await (isLargeWrite ? AnswerLargeWriteAsync(request) : AnswerAsync(request));
+        for (var pushed = 0; pushed < request.Credit && TryPush(request, response); pushed++)
+        {
+            // The request began on the reading loop, which a backlog of pages must not delay.
+            await Task.Yield();
+            request.Credit = 0;
+            request.Undo = null;
+            response = await AnswerAsync(request);
+        }
+
         if (request.WaitCost > 0)
         {
             _window.Reenter();
@@ -117,6 +126,22 @@ internal sealed class RequestRunner(
         }
 
         DecrementRunning();
+    }
+
+    /// <summary>
+    /// Sends a small response without completing its request. It takes a place in the window, as a pipelined request would, so
+    /// pushing gives a client that does not read no additional memory.
+    /// </summary>
+    private bool TryPush(ClientRequest request, Response? response)
+    {
+        if (response is null or { HasErrCode: true } || request.Body is not null || !_window.TryAdd())
+        {
+            return false;
+        }
+
+        response.Continues = true;
+        send(new(Address(request.Message, response), HoldsSlot: false));
+        return true;
     }
 
     /// <summary>Encodes a large response once there is memory for it. Returns null if the connection closes first.</summary>

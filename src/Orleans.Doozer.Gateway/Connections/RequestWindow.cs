@@ -20,14 +20,28 @@ internal sealed class RequestWindow(MemoryAccount shared)
     {
         lock (_lock)
         {
-            if (_count < FreeRequests || shared.TryReserve(TransferBudget.SmallBytes))
+            if (TryAdd())
             {
-                _count++;
                 return null;
             }
 
             _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
             return _left.Task;
+        }
+    }
+
+    /// <summary>Admits a request or a pushed response if there is room now.</summary>
+    public bool TryAdd()
+    {
+        lock (_lock)
+        {
+            if (_isClosed || (_count >= FreeRequests && !shared.TryReserve(TransferBudget.SmallBytes)))
+            {
+                return false;
+            }
+
+            _count++;
+            return true;
         }
     }
 

@@ -77,6 +77,7 @@ internal static class NodeVerbs
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
             SupportsAdd = StoreFormat.Of(view) >= StoreFormat.AtomicAdd,
+            SupportsCredit = true,
         };
         foreach (var node in NodesOf(session).Take(MembersMax))
         {

@@ -8,10 +8,11 @@ using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
-/// <summary>Handles WATCH and FOLLOW, which multiplex a client's watches into one stream that it polls page by page.</summary>
+/// <summary>Handles WATCH and FOLLOW, which multiplex a client's watches into one stream that it reads page by page.</summary>
 internal static class WatchStreamVerbs
 {
     private const int NameBytes = 16;
+    private const int MaxCredit = 64;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     /// <summary>Adds patterns to the connection's stream and removes others.</summary>
@@ -97,6 +98,9 @@ internal static class WatchStreamVerbs
             if (next.Events is [{ Revision: var first }, ..])
             {
                 request.Undo = () => streams.Rewind(stream, first);
+
+                // Only changes are pushed. An empty page completes the request, so a stream that its client has left expires.
+                request.Credit = Math.Min(call.Credit, MaxCredit);
             }
 
             return Answer(request, next.Status, next.Events, next.Next, next.CompleteThrough, next.Changes);

@@ -323,6 +323,12 @@ internal sealed class WireConnection : IDisposable
             }
 
             pendingBytes -= request.Size;
+            if (response.Continues)
+            {
+                var next = new TaskCompletionSource<Response>(TaskCreationOptions.RunContinuationsAsynchronously);
+                pending.Add(response.Tag, (next, 0));
+                response.Next = next.Task;
+            }
         }
 
         request.Answer.SetResult(response);
@@ -343,6 +349,9 @@ internal sealed class WireConnection : IDisposable
         foreach (TaskCompletionSource<Response> orphan in orphans)
         {
             orphan.TrySetException(reason);
+
+            // The caller may have stopped waiting, which must not be reported as an unobserved exception.
+            _ = orphan.Task.Exception;
         }
 
         closed.TrySetResult();

@@ -107,6 +107,8 @@ internal sealed class BugInjector(InjectedBug bug)
     public WatchStreamReply Apply(WatchStreamReply reply) =>
         bug == InjectedBug.PageEndsTransaction ? reply with { CompleteThrough = new(reply.Next.Value - 1) } : reply;
 
+    public StreamPage Apply(StreamPage page) => bug == InjectedBug.PushedPagesIgnored ? page with { ReadPushed = null } : page;
+
     public WatchStreamChange Apply(WatchStreamChange change)
     {
         if (bug != InjectedBug.WatchResumesOneRevisionLate || change.Number != 1)

@@ -38,24 +38,33 @@ internal sealed class Network(World world)
     public Task<T> SendAsync<T>(Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble = 0)
     {
         var reply = new TaskCompletionSource<T>();
-        Deliver(from, to.Machine, trouble, () => _ = AnswerAsync());
+        Deliver(from, to.Machine, trouble, () => _ = AnswerAsync(from, to, call, trouble, reply));
         return reply.Task;
+    }
 
-        async Task AnswerAsync()
+    /// <summary>Lets the running node send a further reply without a request. The task never completes if it is lost.</summary>
+    public Task<T> PushAsync<T>(Machine client, NodeProcess node, Func<NodeProcess, Task<T>> call)
+    {
+        var reply = new TaskCompletionSource<T>();
+        _ = AnswerAsync(client, node, call, Trouble, reply);
+        return reply.Task;
+    }
+
+    private async Task AnswerAsync<T>(
+        Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble, TaskCompletionSource<T> reply)
+    {
+        try
         {
-            try
-            {
-                var answer = await call(to);
-                Deliver(from, from, trouble, () => reply.SetResult(answer));
-            }
-            catch (DoozerException exception)
-            {
-                Deliver(from, from, trouble, () => reply.SetException(exception));
-            }
-            catch (Exception exception)
-            {
-                world.Fail(nameof(Node), $"{to.Machine.Name} threw {exception}");
-            }
+            var answer = await call(to);
+            Deliver(from, from, trouble, () => reply.SetResult(answer));
+        }
+        catch (DoozerException exception)
+        {
+            Deliver(from, from, trouble, () => reply.SetException(exception));
+        }
+        catch (Exception exception)
+        {
+            world.Fail(nameof(Node), $"{to.Machine.Name} threw {exception}");
         }
     }
 

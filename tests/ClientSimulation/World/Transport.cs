@@ -20,6 +20,8 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
     internal sealed class Channel(World world, Machine client, Func<Node> route, BugInjector bugs, LimitedLink? link = null)
         : IStoreChannel, IWatchChannel
     {
+        // The credit is small, so that pushed pages often alternate with requests.
+        private const int Credit = 4;
         private Node? _node;
 
         // One node answers like a released version, so that clients mix the new code paths with their fallbacks.
@@ -93,11 +95,29 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         });
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
-            Call(async to =>
+            Call(to => ReadPageAsync(to, request));
+
+        public Task<StreamPage> FollowWithCredit(WatchStreamRequest request) =>
+            Call(to => PushAsync(to, request, IsReleased ? 0 : Credit));
+
+        /// <summary>Reads a page, and continues after one with changes, as the client port does.</summary>
+        private async Task<StreamPage> PushAsync(NodeProcess node, WatchStreamRequest request, int credit)
+        {
+            var reply = await ReadPageAsync(node, request);
+            if (credit == 0 || reply.Events.Length == 0)
             {
-                var reply = await to.Store.Streams.FollowAsync(request, default);
-                return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
-            });
+                return new(reply, ReadPushed: null);
+            }
+
+            var next = world.Network.PushAsync(client, node, _ => PushAsync(node, request, credit - 1));
+            return bugs.Apply(new StreamPage(reply, () => next));
+        }
+
+        private async Task<WatchStreamReply> ReadPageAsync(NodeProcess node, WatchStreamRequest request)
+        {
+            var reply = await node.Store.Streams.FollowAsync(request, default);
+            return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
+        }
 
         private async Task<T> Call<T>(Func<NodeProcess, Task<T>> call, int bytes = 0)
         {

@@ -21,6 +21,9 @@ internal sealed class TcpChannel(
 
     // The overhead of a frame: the verb, the tag, two lengths, and an author of 100 characters.
     private const int FrameOverheadBytes = 350;
+
+    // The number of pages that a node may push for one request.
+    private const int WatchCredit = 32;
     private readonly SideConnection? _side =
         openConnection is null ? null : new(openConnection, wire.Closed, TimeProvider.System);
 
@@ -195,17 +198,39 @@ internal sealed class TcpChannel(
 
     public async Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken)
     {
-        var call = new FollowCall
+        var (status, response) = await CallAsync(DoozerVerb.Follow, TcpMessages.ToCall(request), cancellationToken)
+            .ConfigureAwait(false);
+        return ToPage(status, response).Reply;
+    }
+
+    public async Task<StreamPage> FollowWithCredit(WatchStreamRequest request)
+    {
+        // A released node would reject the credit as an unknown field.
+        var call = TcpMessages.ToCall(request);
+        if (route.SupportsCredit)
         {
-            Stream = TcpMessages.ToBytes(request.Stream),
-            WaitMs = (int)request.MaxWait.TotalMilliseconds,
-            Limit = request.Limit,
-        };
-        var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number)
+            call.Credit = WatchCredit;
+        }
+
+        var (status, response) = await CallAsync(DoozerVerb.Follow, call, CancellationToken.None).ConfigureAwait(false);
+        return ToPage(status, response);
+    }
+
+    private static StreamPage ToPage(ReadStatus status, Response response)
+    {
+        var answer = FollowAnswer.Parser.ParseFrom(response.Value);
+        var reply = new WatchStreamReply(
+            status with { Revision = new(answer.Revision) }, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number)
         {
             CompleteThrough = new(answer.CompleteThrough),
         };
+        return new(reply, response.Next is { } next ? () => ReadPushedAsync(next) : null);
+    }
+
+    private static async Task<StreamPage> ReadPushedAsync(Task<Response> next)
+    {
+        var response = await next.ConfigureAwait(false);
+        return ToPage(TcpMessages.ToStatus(response), response);
     }
 
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>

@@ -63,6 +63,13 @@ internal static class TcpMessages
         return call;
     }
 
+    public static FollowCall ToCall(WatchStreamRequest request) => new()
+    {
+        Stream = ToBytes(request.Stream),
+        WaitMs = (int)request.MaxWait.TotalMilliseconds,
+        Limit = request.Limit,
+    };
+
     public static WatchCall ToCall(WatchStreamChange change)
     {
         var call = new WatchCall { Stream = ToBytes(change.Stream), Number = change.Number };

@@ -1,0 +1,104 @@
+using System.Diagnostics.Metrics;
+using System.Threading.Channels;
+using Google.Protobuf;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Gateway.Connections;
+using Orleans.Doozer.Gateway.Protocol;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime.Transfers;
+
+namespace Orleans.Doozer.Gateway.Tests;
+
+/// <summary>Tests FOLLOW with a credit. No response leaves the node before the last one, as if the client did not read.</summary>
+public sealed class PushedPageTests : IDisposable
+{
+    private static readonly ByteString Stream = ByteString.CopyFrom(new byte[16]);
+    private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+    private readonly TransferBudget _budget = new(128 << 20, new FakeTimeProvider());
+    private readonly Channel<OutgoingResponse> _sent = Channel.CreateUnbounded<OutgoingResponse>();
+    private readonly SingleNodeStore _store = new();
+    private readonly RequestRunner _runner;
+
+    public PushedPageTests()
+    {
+        var metrics = new GatewayMetrics(_services.GetRequiredService<IMeterFactory>());
+        var guards = new GatewayGuards(new(), new(NullLoggerFactory.Instance), TimeProvider.System) { Transfers = _budget };
+        _runner = new(
+            new(_store, new(), metrics, guards, client: null), response => _sent.Writer.TryWrite(response),
+            new(_budget.Requests, Assert.Fail), new(_budget.Responses, Assert.Fail), metrics, NullLogger.Instance, "client");
+    }
+
+    public void Dispose() => _services.Dispose();
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(-1, 1)]
+    [InlineData(3, 4)]
+    [InlineData(int.MaxValue, 65)]
+    public async Task Follow_MoreChangesThanCredit_StopsAndLeavesTheRestToTheNextRequest(int credit, int pages)
+    {
+        var revisions = await WatchAsync(Enumerable.Repeat("1", 70));
+
+        Assert.Equal(revisions[..pages], await FollowAsync(credit));
+        Assert.Equal([revisions[pages]], await FollowAsync(credit: 0));
+        Assert.Equal(0, _budget.Pipelining.Used);
+    }
+
+    [Fact]
+    public async Task Follow_SharedMemoryIsFull_PushesOnlyWithinTheConnectionsOwnWindow()
+    {
+        var revisions = await WatchAsync(Enumerable.Repeat("1", 70));
+        _budget.Pipelining.Add(_budget.Pipelining.Limit);
+
+        Assert.Equal(revisions[..RequestWindow.FreeRequests], await FollowAsync(credit: 64));
+    }
+
+    [Fact]
+    public async Task Follow_LargePage_CompletesTheRequest()
+    {
+        var revisions = await WatchAsync(["1", new('x', 2 * TransferBudget.SmallBytes), "3"]);
+
+        Assert.Equal(revisions[..2], await FollowAsync(credit: 64));
+    }
+
+    [Fact]
+    public async Task Follow_NoFurtherChange_CompletesTheRequestWithAnEmptyPage()
+    {
+        var revisions = await WatchAsync(["1", "2"]);
+
+        Assert.Equal([.. revisions, revisions[^1]], await FollowAsync(credit: 64));
+    }
+
+    /// <summary>Writes values, and opens a stream that starts with the first of them.</summary>
+    private async Task<List<long>> WatchAsync(IEnumerable<string> values)
+    {
+        var revisions = values.Select(value => _store.Set("/f", value)).ToList();
+        var pattern = new WatchedPattern { Glob = "/f", From = revisions[0] };
+        await CallAsync(DoozerVerb.Watch, new WatchCall { Stream = Stream, Number = 1, Added = { pattern } });
+        return revisions;
+    }
+
+    private Task<List<long>> FollowAsync(int credit) =>
+        CallAsync(DoozerVerb.Follow, new FollowCall { Stream = Stream, Limit = 1, Credit = credit });
+
+    /// <summary>Returns the revision of each response to a request.</summary>
+    private async Task<List<long>> CallAsync(int verb, IMessage call)
+    {
+        await _runner.StartAsync(new IncomingRequest { Verb = verb, Tag = 7, Value = call.ToByteString() });
+        var sent = new List<OutgoingResponse>();
+        do
+        {
+            sent.Add(await _sent.Reader.ReadAsync().AsTask().WaitAsync(TestTimes.Hang));
+        }
+        while (sent[^1].Response.Continues);
+
+        Assert.All(sent, each => Assert.Equal((7, ""), (each.Response.Tag, each.Response.ErrDetail)));
+        Assert.Single(sent, each => each.HoldsSlot);
+        _runner.OnSent(sent.Count, slots: 1);
+        return sent.ConvertAll(each => each.Response.Rev);
+    }
+}
