@@ -42,6 +42,11 @@ internal sealed class TurnCheck(World world)
                 return $"job {name}: the run due at {turn.Due:s} is still pending";
             }
 
+            if (state?.Retry?.Turn is { Count: 0 } manual)
+            {
+                return $"job {name}: the retry of the manual run of {manual.Due:s} is still pending";
+            }
+
             if (state is not { IsPaused: true } && !(state?.Last?.Turn.Due > world.HealedAt))
             {
                 return $"job {name} has completed no run that was due since then";
