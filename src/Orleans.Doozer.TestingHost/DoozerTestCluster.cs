@@ -12,7 +12,8 @@ namespace Orleans.Doozer.TestingHost;
 
 /// <summary>
 /// An in-process Doozer cluster with real silos, grains, consensus and journals, on Orleans' in-memory transport and membership.
-/// Node 0 bootstraps the cluster and the others join it. When <see cref="StartAsync"/> returns, all nodes are voters.
+/// Node 0 bootstraps the cluster and the others join it. When <see cref="StartAsync"/> returns, all nodes are voters,
+/// and have written their own files under /ctl.
 /// </summary>
 public sealed partial class DoozerTestCluster : IAsyncDisposable
 {
@@ -180,6 +181,8 @@ public sealed partial class DoozerTestCluster : IAsyncDisposable
         {
             await AddVoterAsync(node.Index, node.Id, cancellationToken);
             await UntilAsync(() => node.IsVoter, $"node {node.Index} is not a voter", cancellationToken);
+            await UntilAsync(
+                () => node.SeesRegistrationOf(node), $"node {node.Index} has not published its vote", cancellationToken);
         }
 
         return node;
@@ -279,6 +282,7 @@ public sealed partial class DoozerTestCluster : IAsyncDisposable
         }
 
         await UntilAsync(() => Nodes.All(SeesAllVoters), "not all nodes are voters", cancellationToken);
+        await UntilAsync(() => Nodes.All(SeesAllRegistrations), "not all nodes have published their votes", cancellationToken);
         await LeaderAsync(cancellationToken);
     }
 
@@ -315,6 +319,8 @@ public sealed partial class DoozerTestCluster : IAsyncDisposable
             }
         }
     }
+
+    private bool SeesAllRegistrations(DoozerTestNode node) => Nodes.All(node.SeesRegistrationOf);
 
     private bool SeesAllVoters(DoozerTestNode node) =>
         node.IsVoter && ControlFiles.Voters(node.Store.Current).Count == _nodes.Count;

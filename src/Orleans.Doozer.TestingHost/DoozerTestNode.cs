@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.TestingHost;
@@ -46,6 +48,21 @@ public sealed class DoozerTestNode
     public IStoreNode GetStore(string store) => _stores.Get(store);
 
     internal StoreHosts Stores => _stores;
+
+    /// <summary>
+    /// Returns whether this node has applied the last writes of a voter's registration, in each configured store in which
+    /// that node votes. They would otherwise appear among a test's own revisions and events.
+    /// </summary>
+    internal bool SeesRegistrationOf(DoozerTestNode voter)
+    {
+        var options = voter.Services.GetRequiredService<IOptions<DoozerOptions>>().Value;
+        var writable = ControlFiles.NodeFile(voter.Id, NodeFileNames.Writable);
+        var address = ControlPaths.AddressOf(options.ClusterName, voter.Id.Value);
+        return options.Stores
+            .Select(name => GetStore(name).Current)
+            .Where(view => ControlFiles.Voters(view).Contains(voter.Id))
+            .All(view => view.Get(writable).Revision.IsFile && view.Get(address).Revision.IsFile);
+    }
 
     internal string Describe() =>
         $"node {Index} ({Id}): "

@@ -23,7 +23,6 @@ public sealed class IdleTests
         static async Task<DoozerTestCluster> StartAsync(TimeSpan pulse)
         {
             var cluster = await TestCluster.StartAsync(1, options => options.ConfigureNode = (_, node) => node.Pulse = pulse);
-            await cluster.UntilRegisteredAsync();
             return cluster;
         }
     }

@@ -138,7 +138,6 @@ public sealed class PaxosGrainTests
                 options.MemoryUsagePollingPeriod = TimeSpan.FromMilliseconds(50);
                 options.MemoryUsageTargetPercentage = 1;
             }));
-        await cluster.UntilRegisteredAsync();
         var paxos = _activations.All;
         Assert.Contains(paxos, activation => activation.GrainInstance is AcceptorGrain);
         Assert.Equal(3, paxos.Count(activation => activation.GrainInstance is KeyStoreGrain));

@@ -107,9 +107,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
                 var status = host.Status;
                 _isIdle = false;
                 await TryStepAsync();
-
-                // The delay also limits the steps of a busy store.
-                await Task.Delay(Interval, services.Time, _stop.Token);
+                await PauseAsync(leader);
                 if (_isIdle && ReferenceEquals(status, host.Status))
                 {
                     await WaitForChangeAsync(applied, disk.NextProblem, leader);
@@ -120,6 +118,16 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         {
             // The node is stopping.
         }
+    }
+
+    /// <summary>Limits the steps of a busy store. A node that had no leader continues as soon as it has one.</summary>
+    private async Task PauseAsync(LeaderView leader)
+    {
+        var elected = leader.Node.IsNone ? leader.Changed : CancellationToken.None;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, elected);
+        await Task.Delay(Interval, services.Time, ended.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        _stop.Token.ThrowIfCancellationRequested();
     }
 
     private async Task WaitForChangeAsync(Task applied, Task diskProblem, LeaderView leader)

@@ -12,10 +12,10 @@ internal static class TestCluster
     // until the process exits.
 
     /// <summary>Gets the cluster whose default store test classes use concurrently.</summary>
-    public static Lazy<Task<DoozerTestCluster>> Concurrent { get; } = new(() => Task.Run(StartRegisteredAsync));
+    public static Lazy<Task<DoozerTestCluster>> Concurrent { get; } = new(() => Task.Run(() => StartAsync(3)));
 
     /// <summary>Gets the cluster of <see cref="ExclusiveCluster"/>.</summary>
-    public static Lazy<Task<DoozerTestCluster>> Exclusive { get; } = new(() => Task.Run(StartRegisteredAsync));
+    public static Lazy<Task<DoozerTestCluster>> Exclusive { get; } = new(() => Task.Run(() => StartAsync(3)));
 
     /// <summary>Gets the cluster of <see cref="IsolatedStoreTest"/>, whose partitions need elections.</summary>
     public static Lazy<Task<DoozerTestCluster>> WithElections { get; } = new(() => Task.Run(() => StartWithElectionsAsync(3)));
@@ -54,20 +54,6 @@ internal static class TestCluster
         // A slow write must not be resent: the second attempt would be audited too, or meet a limit that the first one reached.
         options.AttemptTimeout = TestTimes.Hang;
         options.SilenceTimeout = TestTimes.Hang;
-    }
-
-    /// <summary>Waits for the writes that each node makes once, possibly after it has become a voter.</summary>
-    public static Task UntilRegisteredAsync(this DoozerTestCluster cluster) => cluster.UntilAsync(
-        () => cluster.Nodes.All(node => node.Store.Current.Get($"/ctl/ns/local/{node.Id}").Revision.IsFile
-            && node.Store.Current.Get($"/ctl/node/{node.Id}/writable").Revision.IsFile
-            && cluster.Nodes.All(other => other.Store.Current.Revision == node.Store.Current.Revision)),
-        "the nodes have not all registered");
-
-    private static async Task<DoozerTestCluster> StartRegisteredAsync()
-    {
-        var cluster = await StartAsync(nodes: 3);
-        await cluster.UntilRegisteredAsync();
-        return cluster;
     }
 
     private static void UseLongElections(int index, DoozerOptions node) => node.Times = TestTimes.LongElections;

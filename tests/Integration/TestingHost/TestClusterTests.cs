@@ -12,6 +12,21 @@ namespace Orleans.Doozer.Integration.Tests.TestingHost;
 public sealed class TestClusterTests(ITestOutputHelper output)
 {
     [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task StartAsync_Returned_EveryNodeHasWrittenItsOwnFiles(int nodes)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes);
+
+        foreach (var node in cluster.Nodes)
+        {
+            var view = node.Store.Current;
+            Assert.True(view.Get($"/ctl/node/{node.Id}/writable").Revision.IsFile);
+            Assert.True(view.Get($"/ctl/ns/local/{node.Id}").Revision.IsFile);
+        }
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task ConnectionString_OnEachTransport_LeadsToTheDefaultStore(bool isTcp)
