@@ -86,7 +86,8 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
         bool isList = value.AsSpan().ContainsAny(',', ';');
         if (!isList && ServerAddress.TryParse(value, out ServerAddress address))
         {
-            return address;
+            // Without a port, a wrong separator makes the password a part of the host, which the status prints.
+            return new ServerAddress(WithoutPassword(address.Host), address.Port);
         }
 
         if (shown != value)

@@ -39,6 +39,14 @@ public sealed class ErrorTextTests
         Assert.DoesNotContain("hunter2", ofClient.Message + ofRegister.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Parse_PasswordAppendedToAHost_KeepsItOutOfTheAddress()
+    {
+        var address = Assert.Single(DoozerUri.Parse("doozer:?ca=db1?sk=hunter2").Addresses);
+
+        Assert.DoesNotContain("hunter2", address.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("doozer:?ca=a&sk=hunter2", "rev")]
     [InlineData("rev", "--timeout", "doozer:?ca=a&sk=hunter2")]
