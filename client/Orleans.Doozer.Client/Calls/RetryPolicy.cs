@@ -3,6 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>Applies the timeout of a single attempt to call the cluster, and the backoff between attempts.</summary>
 internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection connection, TimeProvider time)
 {
+    /// <summary>Gets the clock of the timeouts.</summary>
+    public TimeProvider Time => time;
+
     /// <summary>Determines whether a failure is transient, so that a retry on another route may succeed.</summary>
     public static bool IsTransient(Exception exception, CancellationToken cancellationToken) => exception switch
     {

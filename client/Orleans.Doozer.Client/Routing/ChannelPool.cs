@@ -140,8 +140,12 @@ internal sealed class ChannelPool
     public bool HasAnsweredSince(ChannelState? channel, long timestamp) => channel is not null
         && (channel.AnsweredAt > timestamp || _transport.HasReceivedSince(channel.Key, timestamp));
 
-    /// <summary>Determines whether a channel has received nothing for the silence timeout.</summary>
-    public bool IsSilent(ChannelState channel) => !HasAnsweredSince(channel, _time.GetTimestamp() - _silenceTicks);
+    /// <summary>
+    /// Determines whether a channel has answered no call for the silence timeout. Pings and probes do not count, because a node
+    /// without a majority still answers them.
+    /// </summary>
+    public bool IsSilent(ChannelState channel) =>
+        channel.AnsweredAt <= _time.GetTimestamp() - _silenceTicks && !HasLargeTransfer(channel);
 
     /// <inheritdoc cref="ChannelTable.IsOvertaken"/>
     public bool IsOvertaken(ChannelState silent, long sentAt)

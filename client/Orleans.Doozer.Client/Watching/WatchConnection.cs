@@ -60,7 +60,7 @@ internal sealed class WatchConnection
                 return null;
             }
 
-            var poll = _readPushed?.Invoke() ?? Node.Watches.FollowWithCredit(new(_stream, wait, limit));
+            var poll = _readPushed?.Invoke() ?? Node.Measure(Node.Watches.FollowWithCredit(new(_stream, wait, limit)));
             var call = Node.WaitAsync(poll, timeout, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
@@ -151,7 +151,7 @@ internal sealed class WatchConnection
     /// <returns>Whether the stream is still usable.</returns>
     private async Task<bool> SendAsync(WatchStreamChange change)
     {
-        var reply = await Node.WaitAsync(Node.Watches.Change(change), UpdateTimeout, CancellationToken.None)
+        var reply = await Node.WaitAsync(Node.Measure(Node.Watches.Change(change)), UpdateTimeout, CancellationToken.None)
             .ConfigureAwait(false);
         var refused = reply.Status.Error == DoozerErrorCode.LimitExceeded
             ? change.Added.Select(added => new RefusedGlob(added.Glob, reply.Status.Error, reply.Status.Detail ?? ""))

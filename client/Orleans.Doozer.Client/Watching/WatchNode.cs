@@ -9,11 +9,15 @@ namespace Orleans.Doozer;
 /// <param name="id">The node's id.</param>
 /// <param name="watches">Resolves the node's current watch channel.</param>
 /// <param name="retryPolicy">Applies timeouts to calls.</param>
-/// <param name="silence">The period of silence before the node is probed, and the probe's timeout.</param>
+/// <param name="silence">
+/// The period of silence before the node is probed, and the probe's timeout. Earlier failures may have lengthened it, so it
+/// applies only until the node has answered a request quickly.
+/// </param>
 internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPolicy retryPolicy, TimeSpan silence)
 {
     // No stream has this id, so every node answers immediately.
     private static readonly WatchStreamRequest ProbeRequest = new(Guid.Empty, TimeSpan.Zero, 1);
+    private volatile bool _isQuick = silence == retryPolicy.ProbeTimeout(0);
 
     /// <summary>Gets the node's id.</summary>
     public string Id => id;
@@ -21,23 +25,43 @@ internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPol
     /// <summary>Gets the node's watch channel.</summary>
     public IWatchChannel Watches => watches();
 
+    /// <summary>Gets the current period of silence before a probe.</summary>
+    public TimeSpan Silence => _isQuick ? retryPolicy.ProbeTimeout(0) : silence;
+
+    /// <summary>Measures the round trip of a request that has just been sent, unless the node is known to be quick.</summary>
+    public Task<T> Measure<T>(Task<T> request) => _isQuick ? request : MeasureAsync(request);
+
     /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
     /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>
     public Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, CancellationToken cancellationToken) =>
-        retryPolicy.WaitAsync(call, IsAliveAsync, silence, timeout, cancellationToken);
+        retryPolicy.WaitAsync(call, IsAliveAsync, Silence, timeout, cancellationToken);
 
     /// <summary>Checks whether the node answers.</summary>
     public async Task<bool> IsAliveAsync(CancellationToken cancellationToken)
     {
         try
         {
-            var probe = Watches.Follow(ProbeRequest, CancellationToken.None);
-            _ = await retryPolicy.WaitAsync(probe, silence, cancellationToken).ConfigureAwait(false);
+            var probe = Measure(Watches.Follow(ProbeRequest, CancellationToken.None));
+            _ = await retryPolicy.WaitAsync(probe, Silence, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {
             return false;
         }
+    }
+
+    private async Task<T> MeasureAsync<T>(Task<T> request)
+    {
+        var sent = retryPolicy.Time.GetTimestamp();
+        var reply = await request.ConfigureAwait(false);
+
+        // Without this margin, the stream would fail again and again on a link whose round trip is close to the timeout.
+        if (retryPolicy.Time.GetElapsedTime(sent) < retryPolicy.ProbeTimeout(0) / 2)
+        {
+            _isQuick = true;
+        }
+
+        return reply;
     }
 }

@@ -87,10 +87,12 @@ internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
         // The victims that restored the majority are part of it.
         var callers = cluster.All.FindAll(
             process => !scope.Victims.Contains(process) || process.Started?.Time <= scope.MajorityReturned);
-        var waits = callers.ToDictionary(caller => caller, caller => Longest(caller, DrillEventKind.Write, DrillEventKind.Read));
+        var waits = callers.ToDictionary(
+            caller => caller, caller => Longest(caller, DrillEventKind.Write, DrillEventKind.Read, DrillEventKind.Change));
+        var calls = callers.Max(caller => Longest(caller, DrillEventKind.Write, DrillEventKind.Read));
         _waits.Add(waits.Values.Max());
-        run.Print($"  calls waited: {string.Join(", ", waits.Select(wait => $"{wait.Key} {ScriptRun.Seconds(wait.Value)}"))}; "
-            + $"watches {ScriptRun.Seconds(callers.Max(caller => Longest(caller, DrillEventKind.Change)))}; "
+        run.Print($"  waits: {string.Join(", ", waits.Select(wait => $"{wait.Key} {ScriptRun.Seconds(wait.Value)}"))}; "
+            + $"without watches {ScriptRun.Seconds(calls)}; "
             + $"for the CPU {ScriptRun.Seconds(callers.Max(caller => Longest(caller, DrillEventKind.Tick)))}");
         foreach (var (caller, wait) in waits.Where(wait => wait.Value > MaxWait))
         {
