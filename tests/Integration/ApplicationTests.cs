@@ -55,6 +55,22 @@ public abstract class ApplicationTests(SharedCluster shared)
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task LeaderElectedService_Resigns_IsCanceledAndCampaignsAgain()
+    {
+        var terms = new ConcurrentQueue<(Leadership Leadership, CancellationToken Stopping)>();
+        using var host = Start(services => services.AddSingleton(terms).AddLeaderElectedService<TermRecorder>(_name));
+        await host.StartAsync();
+        await shared.Cluster.UntilAsync(() => !terms.IsEmpty, "the service did not start");
+        var first = terms.First();
+
+        await first.Leadership.DisposeAsync();
+
+        await shared.Cluster.UntilAsync(() => terms.Count == 2, "the service did not start again");
+        Assert.True(first.Stopping.IsCancellationRequested);
+        await host.StopAsync();
+    }
+
     /// <summary>Two processes are stopped together, and the leader is slow to stop.</summary>
     [Fact]
     public async Task LeaderElectedService_ApplicationIsStopping_DoesNotBecomeLeader()
@@ -285,6 +301,16 @@ public abstract class ApplicationTests(SharedCluster shared)
         public async Task StopAsync(CancellationToken cancellationToken) =>
             IsFoundAtItsEnd = (await doozer.StatAsync(
                 ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
+    }
+
+    private sealed class TermRecorder(Leadership leadership, ConcurrentQueue<(Leadership, CancellationToken)> terms)
+        : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            terms.Enqueue((leadership, stoppingToken));
+            return Task.Delay(Timeout.Infinite, stoppingToken);
+        }
     }
 
     private sealed class LifecycleRecorder(ConcurrentQueue<string> calls) : IHostedLifecycleService, IAsyncDisposable

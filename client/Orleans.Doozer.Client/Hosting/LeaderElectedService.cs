@@ -123,6 +123,7 @@ internal sealed partial class LeaderElectedService<
     {
         var held = leadership.MakeRevocable();
         using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
+        leadership.OnResigning(() => _ = term.CancelAsync());
         AsyncServiceScope? scope = null;
         try
         {
