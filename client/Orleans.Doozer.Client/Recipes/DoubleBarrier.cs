@@ -26,7 +26,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     /// <param name="cancellationToken">Cancels the wait. The process's entry remains until the lease expires.</param>
     /// <returns>The entry to pass to <see cref="LeaveAsync"/>.</returns>
     /// <exception cref="DoozerException">
-    /// The lease has ended (<see cref="DoozerErrorCode.LeaseEnded"/>). Enter again with a new one.
+    /// The lease has ended (<see cref="DoozerErrorCode.LeaseEnded"/>). Enter again with a new one, and with a timeout: if the
+    /// group has passed in the meantime, the new entry waits for the next round.
     /// </exception>
     public async Task<Revision> EnterAsync(IDoozerLease lease, CancellationToken cancellationToken = default)
     {
@@ -84,7 +85,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
 
     private DoozerException CreateLeaseEnded() => new(
         DoozerErrorCode.LeaseEnded,
-        $"cannot enter the barrier {directory}: this process's entry has ended with its lease; enter again with a new lease");
+        $"cannot enter the barrier {directory}: this process's entry has ended with its lease; enter again with a new lease "
+            + "and a timeout, because the group may have passed already");
 
     /// <summary>Returns the revision of the latest opening, which admitted all entries below it.</summary>
     private async Task<Revision> ReadOpeningAsync(CancellationToken cancellationToken) =>
