@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Cluster;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Jobs;
@@ -38,7 +39,7 @@ internal static class JobText
         (string Label, string? Value)[] facts =
         [
             ("Job:", job.Name), ("Status:", job.Status), ("Problem:", job.Problem), ("Schedule:", $"{job.State.Plan}"),
-            ("Next run:", Format(job.Next)), ("Retry at:", Format(job.RetryAt)), ("Runs in:", job.Running?.Owner),
+            ("Next run:", Format(job.Next)), ("Retry at:", DescribeRetry(job)), ("Runs in:", job.Running?.Owner),
             ("Started:", Format(job.Running?.Started)),
         ];
         string text = Lines(facts.Where(fact => fact.Value is [_, ..]).Select(fact => $"{fact.Label,-10}{fact.Value}"));
@@ -66,6 +67,16 @@ internal static class JobText
 
     internal static string Format(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
+
+    private static string DescribeRetry(JobReport job)
+    {
+        if (job.RetryAt is null && JobRules.FindPlannedRetry(job.State) is { } held)
+        {
+            return $"{Format(held.At)}, once the job is resumed";
+        }
+
+        return Format(job.RetryAt);
+    }
 
     private static string Format(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s");
 

@@ -32,7 +32,8 @@ internal sealed class JobsCommand : Verb
           cancel  cancels the current run, or a waiting retry; warns if the run does not
                   stop within 2 s
           pause   stops scheduled runs; 'run' still works, and a current run continues
-          resume  resumes the schedule at the next due time
+          resume  resumes the schedule at the next due time, and releases a retry that
+                  the pause has held; 'cancel' drops that retry beforehand
           forget  deletes the state of a job that no program has anymore; a program that
                   still has the job recreates it
 
@@ -125,8 +126,7 @@ internal sealed class JobsCommand : Verb
 
         JobState Request(JobEntry job, JobState state, DateTimeOffset now)
         {
-            // This includes a retry that waits for the job to be resumed.
-            replaced = JobRules.FindRetry(state with { IsPaused = false });
+            replaced = JobRules.FindPlannedRetry(state);
             return JobRules.RequestRun(Settle(job, state, now), now) ?? throw Busy(name, job);
         }
 

@@ -122,6 +122,9 @@ internal static class JobRules
         return state.IsPaused && failed.Count > 0 ? null : retry;
     }
 
+    /// <summary>Returns the planned retry, even if it waits for the job to be resumed.</summary>
+    public static JobRetry? FindPlannedRetry(JobState state) => FindRetry(state with { IsPaused = false });
+
     /// <summary>Returns the start of the pending run's latest attempt, or null if it is unknown.</summary>
     public static JobStart? FindStarted(JobState state) =>
         state.Turn is { } turn && state.Started?.Turn == turn ? state.Started : null;
@@ -142,8 +145,7 @@ internal static class JobRules
             return state with { Cancel = new(turn, by) };
         }
 
-        // A retry that waits for the job to be resumed can be dropped too.
-        return FindRetry(state with { IsPaused = false }) is null ? null : state with { Retry = null };
+        return FindPlannedRetry(state) is null ? null : state with { Retry = null };
     }
 
     /// <summary>Completes an unclaimed job's canceled run, so that it is not repeated. Returns null if there is none.</summary>

@@ -64,6 +64,20 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
+    public async Task Show_ThePauseHoldsARetry_ListsItUntilItIsCanceled()
+    {
+        _host.Store.Set("/job/x/state", $$"""
+            {"plan":{"cron":"{{Never}}","zone":"UTC"},"last":{"turn":{{Turn}},"owner":"a","error":"no"},"isPaused":true,
+            "retry":{"turn":{{Turn}},"at":"2026-06-01T13:00:00Z","number":1} }
+            """);
+
+        Assert.Matches("Retry at: 2026-06-01.*once the job is resumed", (await RunAsync("jobs", "show", "x")).Output);
+
+        Assert.Equal(0, (await RunAsync("jobs", "cancel", "x")).ExitCode);
+        Assert.DoesNotContain("Retry at:", (await RunAsync("jobs", "show", "x")).Output, StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
     public async Task Run_PausedJobHasAnInterruptedScheduledRun_SupersedesIt()
     {
         _host.Store.Set("/job/x/state", $$"""{"plan":{"cron":"{{Never}}","zone":"UTC"},"turn":{{Turn}},"isPaused":true}""");
