@@ -26,6 +26,27 @@ public sealed class SeveralStoresTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task NewStore_AddedByARollingRestart_BlocksOnlyTheWaitThatIncludesIt()
+    {
+        await using var cluster = await DoozerdCluster.StartAsync();
+        for (var node = 0; node < 3; node++)
+        {
+            await SucceedAsync(cluster.Uri, "status", "--wait", "--except", "state", "--timeout", "60s");
+            await cluster.Nodes[node].StopAsync();
+            cluster.Replace(node, "--stores", "default,state");
+            await cluster.Nodes[node].StartAsync();
+            if (node == 0)
+            {
+                var result = await Programs.RunAsync(Programs.Doozer, ["status", "--wait", "--timeout", "1s"], uri: cluster.Uri);
+                Assert.Equal(2, result.ExitCode);
+            }
+        }
+
+        await SucceedAsync(cluster.Uri, "status", "--wait", "--timeout", "60s");
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task NewStore_OnlyADiscardedNewNodeListedIt_IsCreatedByTheRollout()
     {
@@ -80,6 +101,7 @@ public sealed class SeveralStoresTests
     private static async Task RequireSpreadAndWholeAsync(DoozerdCluster cluster)
     {
         await Wait.UntilAsync(() => IsSpreadAsync(cluster), "each node has three votes and leads one store");
+        await SucceedAsync(cluster.Uri, "status", "--wait", "--timeout", "60s");
         foreach (var node in cluster.Nodes)
         {
             Assert.Equal(Stores, await Task.WhenAll(Stores.Select(store => SucceedAsync(node.Uri, "--store", store, "get", "/name"))));

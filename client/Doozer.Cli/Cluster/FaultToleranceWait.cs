@@ -12,12 +12,12 @@ internal static class FaultToleranceWait
 
     /// <summary>Waits, and reports each new reason for waiting on standard error.</summary>
     /// <exception cref="CommandException">The timeout expired.</exception>
-    internal static async Task RunAsync(VerbContext context, CancellationToken cancellationToken)
+    internal static async Task RunAsync(VerbContext context, string[] omitted, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : DefaultTimeout;
         long start = context.Console.Time.GetTimestamp();
         string? reported = null;
-        while (await FindObstacleAsync(context, cancellationToken) is { } obstacle)
+        while (await FindObstacleAsync(context, omitted, cancellationToken) is { } obstacle)
         {
             if (context.Console.Time.GetElapsedTime(start) >= timeout)
             {
@@ -37,14 +37,15 @@ internal static class FaultToleranceWait
     }
 
     /// <summary>Returns why no voter may stop, or null if one may.</summary>
-    private static async Task<string?> FindObstacleAsync(VerbContext context, CancellationToken cancellationToken)
+    private static async Task<string?> FindObstacleAsync(
+        VerbContext context, string[] omitted, CancellationToken cancellationToken)
     {
         try
         {
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);
             using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
             StoreStates stores = await StoreStates.SurveyAsync(
-                await survey.SurveyAsync(cancellationToken), uri, StatusCommand.AnswerTimeout, context.Console.Time,
+                await survey.SurveyAsync(cancellationToken), omitted, uri, StatusCommand.AnswerTimeout, context.Console.Time,
                 cancellationToken);
             if (stores.All.Any(store => store.IsForbidden))
             {

@@ -64,11 +64,12 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
     /// <summary>Wraps the state of a cluster's only store.</summary>
     internal static StoreStates Of(ClusterState state) => new([new(ServerError.Printable(state.Store), state)]);
 
-    /// <summary>Surveys the other stores that the nodes of <paramref name="selected"/> serve.</summary>
+    /// <summary>Surveys the other stores that the nodes of <paramref name="selected"/> serve, except the omitted ones.</summary>
     internal static async Task<StoreStates> SurveyAsync(
-        ClusterState selected, DoozerUri uri, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        ClusterState selected, string[] omitted, DoozerUri uri, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancellationToken)
     {
-        StoreState[] others = await Task.WhenAll(selected.OtherStores.Select(SurveyStoreAsync));
+        StoreState[] others = await Task.WhenAll(selected.OtherStores.Except(omitted).Select(SurveyStoreAsync));
         return new([.. Of(selected).All, .. others]);
 
         async Task<StoreState> SurveyStoreAsync(string store)

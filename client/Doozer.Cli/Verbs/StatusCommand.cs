@@ -12,6 +12,7 @@ internal sealed class StatusCommand : Verb
 
     private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
     private static readonly VerbOption<bool> Wait = VerbOption.Flag("--wait");
+    private static readonly VerbOption<string[]> Except = VerbOption.List("--except");
 
     internal override string Name => "status";
 
@@ -53,22 +54,25 @@ internal sealed class StatusCommand : Verb
                           with a reason
           --wait          first wait until one more voter may stop, as a rolling restart
                           must; the exit code is 2 if the timeout expires
+          --except STORE  omit another store, which a rolling restart is adding or
+                          removing; may be repeated
           --timeout TIME  timeout for each node's response (default 2s), or with --wait
                           for the whole wait (default 10m)
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait, Except];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : AnswerTimeout;
+        string[] omitted = context.Get(Except);
         ClusterSurvey? survey = null;
         try
         {
             if (context.Get(Wait))
             {
-                await FaultToleranceWait.RunAsync(context, cancellationToken);
+                await FaultToleranceWait.RunAsync(context, omitted, cancellationToken);
                 timeout = AnswerTimeout;
             }
 
@@ -76,7 +80,8 @@ internal sealed class StatusCommand : Verb
             survey = new ClusterSurvey(uri, timeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            StoreStates stores = await StoreStates.SurveyAsync(state, uri, timeout, context.Console.Time, cancellationToken);
+            StoreStates stores = await StoreStates.SurveyAsync(
+                state, omitted, uri, timeout, context.Console.Time, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
             return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }

@@ -69,9 +69,10 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
 
         if (!state.IsEmbedded)
         {
-            // doozerd moves the register to its voters.
+            // doozerd moves the register to the voters of the default store, which older nodes do not name.
+            bool isMoving = state.Store is "default" or "" && !acceptors.ToHashSet().SetEquals(state.Voters);
             string hosts = string.Join(' ', acceptors.Select(state.Short));
-            return acceptors.ToHashSet().SetEquals(state.Voters) ? null : $"the membership register is still stored on {hosts}";
+            return isMoving ? $"the membership register is still stored on {hosts}" : null;
         }
 
         if (state.MovesRegister && state.Store == "default" && acceptors.Count - state.Voters.Count is 0 or 1

@@ -145,6 +145,18 @@ public sealed class ClusterStateTests
     }
 
     [Fact]
+    public void Reserve_AnotherStoreHasOtherVotersThanTheRegister_AllowsAVoterToStop()
+    {
+        ClusterState state = States.Of(change: report =>
+        {
+            report.Store = "state";
+            report.Register.Add([States.Id(1), States.Id(2), States.Id(4)]);
+        });
+
+        Assert.True(state.Reserve.MayFail);
+    }
+
+    [Fact]
     public void Summary_NoNodeHasJoined_ReportsIt()
     {
         var report = new StatusReport { Node = States.Id(1), Address = "10.0.0.1:8046", Joined = false };
