@@ -9,6 +9,22 @@ namespace Orleans.Doozer.Integration.Tests;
 
 public sealed class HostingTests
 {
+    /// <summary>Silos that create in-memory stores in different orders would wait for each other.</summary>
+    [Fact]
+    public async Task Start_StoresListedInAnyOrder_CreatesThemInOrdinalOrder()
+    {
+        string[] others = ["f", "e", "d", "c", "b", "a"];
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureNode = (_, node) => Array.ForEach(others, node.Stores.Add));
+
+        var table = await cluster.GetService<IMembershipTable>(0).ReadAllAsync(default);
+
+        var rows = table.Members.Select(member => member.Item1).Where(row => row.RoleName == "doozer");
+        Assert.Equal(
+            others.Order().Prepend("default").Select(store => $"doozer:{store}"),
+            rows.OrderBy(row => row.SiloAddress.Generation).Select(row => row.SiloName));
+    }
+
     [Fact]
     public async Task HostedServices_StoppedAfterTheHostWasDisposed_DoNotThrow()
     {

@@ -61,7 +61,7 @@ internal sealed class StoreBootstrap(
     public async Task<StoreRow?> DecideAsync(
         string store, bool hasState, bool isBootstrapNode, CancellationToken cancellationToken)
     {
-        // Each decision depends on the earlier ones, so stores that open concurrently take turns.
+        // Each decision depends on the earlier ones, so concurrent calls take turns.
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref _previous, done.Task);
         try

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Paxos;
@@ -33,11 +34,19 @@ internal sealed class StoreOpener(
         try
         {
             // The first store determines the cluster of the others.
-            await OpenAsync(names[0], isBootstrapNode, cancellationToken);
+            await OpenAsync(await DecideAsync(names[0], isBootstrapNode, cancellationToken), cancellationToken);
+
+            // A silo waits for the creator of an in-memory store. In different orders, two silos could wait for each other.
+            var others = new List<Decision>();
+            foreach (var name in names.Skip(1).Order(StringComparer.Ordinal))
+            {
+                others.Add(await DecideAsync(name, isBootstrapNode, cancellationToken));
+            }
+
             await Parallel.ForEachAsync(
-                names.Skip(1),
+                others,
                 new ParallelOptions { MaxDegreeOfParallelism = ConcurrentOpens, CancellationToken = cancellationToken },
-                (name, token) => new(OpenAsync(name, isBootstrapNode, token)));
+                (decision, token) => new(OpenAsync(decision, token)));
         }
         catch (Exception exception) when (exception.GetBaseException() is OutOfMemoryException)
         {
@@ -48,10 +57,15 @@ internal sealed class StoreOpener(
         return names.ConvertAll(stores.GetStore);
     }
 
-    private async Task OpenAsync(string name, bool isBootstrapNode, CancellationToken cancellationToken)
+    private async Task<Decision> DecideAsync(string name, bool isBootstrapNode, CancellationToken cancellationToken)
     {
         var hasState = StoreLoader.HasState(services.Journal, name, services.Identity.Directory?.Path ?? "memory");
-        var row = await _bootstrap.DecideAsync(name, hasState, isBootstrapNode, cancellationToken);
+        return new(name, hasState, await _bootstrap.DecideAsync(name, hasState, isBootstrapNode, cancellationToken));
+    }
+
+    private async Task OpenAsync(Decision decision, CancellationToken cancellationToken)
+    {
+        var (name, hasState, row) = decision;
         if (row?.BootstrapNode == services.Self)
         {
             if (!hasState)
@@ -86,4 +100,6 @@ internal sealed class StoreOpener(
         StoreLogMessages.Bootstrapped(services.Logger, name, services.ClusterId, services.Self);
         _bootstrap.WarnIfAlone(name, silos);
     }
+
+    private sealed record Decision(string Name, bool HasState, StoreRow? Row);
 }
