@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
 using Orleans.Providers;
@@ -59,14 +58,7 @@ public static class EmbeddedDoozerExtensions
     {
         var identity = Open(plan.Credentials);
         builder.Services.AddSingleton<IConfigurationValidator, MembershipValidator>();
-        builder.Configure<EndpointOptions>(endpoints =>
-        {
-            endpoints.AdvertisedIPAddress = plan.Advertised;
-            endpoints.SiloPort = plan.Self.SiloPort;
-            endpoints.GatewayPort = plan.Self.GatewayPort;
-            endpoints.SiloListeningEndpoint = new(plan.Listen, plan.Self.SiloPort);
-            endpoints.GatewayListeningEndpoint = new(plan.Listen, plan.Self.GatewayPort);
-        });
+        SiloEndpoints.AddTo(builder.Services, plan);
         builder.UseDoozerClustering(
             ListenAt(plan, plan.Self.RegisterPort), plan.Peers.Select(peer => peer.Register), directory: null);
         builder.Configure<DoozerClusteringOptions>(clustering =>

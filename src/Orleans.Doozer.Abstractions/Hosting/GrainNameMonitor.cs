@@ -77,7 +77,8 @@ internal sealed partial class GrainNameMonitor(IServiceProvider services) : IHos
             if (own is not null)
             {
                 var message = $"The silos disagree about Doozer's grain types: this one has '{own}', and {silo} has '{other}'. "
-                    + "Call UseDoozerGrainPrefix() on all storage silos or on none, and switch only during a full stop.";
+                    + "Call UseDoozerGrainPrefix() on all storage silos or on none, and switch only during a full stop. "
+                    + "UseEmbeddedDoozer makes that call unless its setting GrainPrefix is false.";
 
                 // A silo that only references the package has the grain classes too, but publishes no node.
                 yield return new(message, IsFatal: manifest.Grains[other].Properties.ContainsKey(SiloRoles.NodeProperty));

@@ -84,7 +84,7 @@ public static class DoozerClusteringExtensions
     private static void ExplainCredentials(DoozerClusteringOptions options, HostSettings host)
     {
         options.CredentialsRemedy = "give every silo the same Secret in its configuration section, or the same 'secret:' in "
-            + "UseDoozerClustering, which does not read DOOZER_SECRET";
+            + "UseDoozerClustering, which, unlike UseEmbeddedDoozer, does not read DOOZER_SECRET";
         var environment = IdentitySettings.FromEnvironment();
         if (options.Identity is null && (environment.Secret ?? environment.SecretFile ?? environment.Certificate) is not null)
         {

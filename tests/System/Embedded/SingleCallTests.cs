@@ -1,7 +1,9 @@
+using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
@@ -47,6 +49,35 @@ public sealed class SingleCallTests : IDisposable
         var validator = services.GetServices<IConfigurationValidator>().OfType<MembershipValidator>().Single();
 
         Assert.Throws<OrleansConfigurationException>(validator.ValidateConfiguration);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Endpoints_ChangedLater_AreAnError(bool listensOnAnyAddress)
+    {
+        var builder = CreateBuilder([$"DataDirectory={_root}"]);
+        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, 11111, 30000, listensOnAnyAddress));
+        await using var services = builder.Services.BuildServiceProvider();
+
+        var error = Assert.Throws<OrleansConfigurationException>(FindEndpointValidator(services).ValidateConfiguration);
+
+        Assert.Contains("use the setting Address", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Endpoints_OnlyIfSetEarlier_AreReplacedWithAWarning(bool areSet)
+    {
+        using var log = new LogLines();
+        var builder = CreateBuilder(
+            [$"DataDirectory={_root}"], areSet ? silo => silo.ConfigureEndpoints(IPAddress.Loopback, 11112, 30001) : null);
+        await using var services = builder.Services.AddSingleton<ILoggerProvider>(log).BuildServiceProvider();
+
+        FindEndpointValidator(services).ValidateConfiguration();
+
+        Assert.Equal(areSet ? 1 : 0, log.Of(typeof(SiloEndpoints).FullName!).Count());
     }
 
     [Theory]
@@ -102,6 +133,9 @@ public sealed class SingleCallTests : IDisposable
         return builder;
     }
 
+    private static SiloEndpoints.Validator FindEndpointValidator(IServiceProvider services) =>
+        services.GetServices<IConfigurationValidator>().OfType<SiloEndpoints.Validator>().Single();
+
     private static Task WriteStateAsync(IHost silo, string storage) =>
         silo.Services.GetRequiredKeyedService<IGrainStorage>(storage).WriteStateAsync("cart", Cart, new GrainState<string>("tea"));
 
@@ -117,7 +151,7 @@ public sealed class SingleCallTests : IDisposable
     private static async Task RequireClusterCertificateAsync(int port)
     {
         using var connection = new System.Net.Sockets.TcpClient();
-        await connection.ConnectAsync(System.Net.IPAddress.Loopback, port);
+        await connection.ConnectAsync(IPAddress.Loopback, port);
         await using var tls = new System.Net.Security.SslStream(connection.GetStream());
         await tls.AuthenticateAsClientAsync(ClusterIdentity.FromSecret(Secret).ForClient("doozer")).WaitAsync(TestTimes.Hang);
         Assert.True(tls.IsMutuallyAuthenticated, $"port {port} did not ask for the secret");
