@@ -29,16 +29,19 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         return new(message, rejection);
     }
 
+    // A full store causes the same error code, so the advice is conditional.
     private string DescribeRemedy(GrainId grain)
     {
         // Orleans prefers a storage that is named after the stream provider, if there is one.
         if (storage == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME || grain.Type == GrainType.Create("pubsubrendezvous"))
         {
-            return "This state holds all subscriptions of one stream, and about 1,800 fit in 1 MiB. Use implicit subscriptions, "
-                + $"spread the subscribers over several streams, or use another provider for {storage}.";
+            return "This state holds all subscriptions of one stream, and about 1,800 fit in 1 MiB. If the state itself is too "
+                + "large, use implicit subscriptions, spread the subscribers over several streams, or use another provider for "
+                + $"{storage}.";
         }
 
-        return "Doozer is designed for small state. Use a database or blob storage provider for large state, such as an event log.";
+        return "If the state itself is too large, use a database or blob storage provider for it. Doozer is designed for small "
+            + "state, and not for data that keeps growing, such as an event log.";
     }
 
     private bool IsNew(GrainId grain)
