@@ -71,6 +71,7 @@ internal sealed class WatchConnection
             var page = await call.ConfigureAwait(false);
             _readPushed = page.ReadPushed;
             var reply = page.Reply;
+            Node.RecordPage(reply.Events);
             var isUsable = reply.Status.Error == DoozerErrorCode.None
                 && await WaitForAcknowledgmentAsync(reply.Changes).ConfigureAwait(false);
             return isUsable ? reply : null;

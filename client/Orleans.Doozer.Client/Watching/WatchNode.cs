@@ -11,13 +11,16 @@ namespace Orleans.Doozer;
 /// <param name="retryPolicy">Applies timeouts to calls.</param>
 /// <param name="silence">
 /// The period of silence before the node is probed, and the probe's timeout. Earlier failures may have lengthened it, so it
-/// applies only until the node has answered a request quickly.
+/// applies only until the node has answered a request quickly, and the stream has caught up.
 /// </param>
 internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPolicy retryPolicy, TimeSpan silence)
 {
+    private const int SmallPageBytes = 16 << 10;
+
     // No stream has this id, so every node answers immediately.
     private static readonly WatchStreamRequest ProbeRequest = new(Guid.Empty, TimeSpan.Zero, 1);
     private volatile bool _isQuick = silence == retryPolicy.ProbeTimeout(0);
+    private volatile bool _hasCaughtUp;
 
     /// <summary>Gets the node's id.</summary>
     public string Id => id;
@@ -26,10 +29,19 @@ internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPol
     public IWatchChannel Watches => watches();
 
     /// <summary>Gets the current period of silence before a probe.</summary>
-    public TimeSpan Silence => _isQuick ? retryPolicy.ProbeTimeout(0) : silence;
+    public TimeSpan Silence => _isQuick && _hasCaughtUp ? retryPolicy.ProbeTimeout(0) : silence;
 
     /// <summary>Measures the round trip of a request that has just been sent, unless the node is known to be quick.</summary>
     public Task<T> Measure<T>(Task<T> request) => _isQuick ? request : MeasureAsync(request);
+
+    /// <summary>Records a page of the stream. On a slow link, probes wait behind the large pages of a backlog.</summary>
+    public void RecordPage(DoozerEvent[] events)
+    {
+        if (!_hasCaughtUp)
+        {
+            _hasCaughtUp = events.Sum(change => change.Path.Length + change.Value.Length) <= SmallPageBytes;
+        }
+    }
 
     /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
     /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>

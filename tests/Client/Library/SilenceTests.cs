@@ -24,9 +24,11 @@ public sealed class SilenceTests
     }
 
     [Theory]
-    [InlineData(0.1, 1)]
-    [InlineData(0.9, 4)]
-    public async Task WatchNode_PickedAfterFailures_KeepsTheLongerSilenceOnlyWhileItIsSlow(double roundTrip, int silence)
+    [InlineData(0.1, 10, 1)]
+    [InlineData(0.9, 10, 4)]
+    [InlineData(0.1, 1 << 20, 4)]
+    public async Task WatchNode_PickedAfterFailures_KeepsTheLongerSilenceWhileItIsSlowOrBehind(
+        double roundTrip, int pageBytes, int silence)
     {
         var retries = new RetryPolicy(_options, new(), _time);
         var node = new WatchNode("A", () => throw new NotSupportedException(), retries, 4 * _options.SilenceTimeout);
@@ -36,6 +38,8 @@ public sealed class SilenceTests
         _time.Advance(roundTrip * _options.SilenceTimeout);
         reply.SetResult(true);
         await request;
+        Assert.Equal(4 * _options.SilenceTimeout, node.Silence);
+        node.RecordPage([new(DoozerEventKind.Set, "/a", new byte[pageBytes], new(1), null)]);
 
         Assert.Equal(silence * _options.SilenceTimeout, node.Silence);
     }
