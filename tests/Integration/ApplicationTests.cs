@@ -56,18 +56,32 @@ public abstract class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task LeaderElectedService_Resigns_IsCanceledAndCampaignsAgain()
+    public async Task LeaderElectedService_Resigns_IsCanceledAndAnotherProcessLeads()
     {
         var terms = new ConcurrentQueue<(Leadership Leadership, CancellationToken Stopping)>();
         using var host = Start(services => services.AddSingleton(terms).AddLeaderElectedService<TermRecorder>(_name));
         await host.StartAsync();
         await shared.Cluster.UntilAsync(() => !terms.IsEmpty, "the service did not start");
-        var first = terms.First();
+        var term = terms.First();
 
-        await first.Leadership.DisposeAsync();
+        await term.Leadership.DisposeAsync();
 
-        await shared.Cluster.UntilAsync(() => terms.Count == 2, "the service did not start again");
-        Assert.True(first.Stopping.IsCancellationRequested);
+        await using var next = await shared.Client.CampaignAsync(_name, default).WaitAsync(TestTimes.Hang);
+        await shared.Cluster.UntilAsync(() => term.Stopping.IsCancellationRequested, "the service was not canceled");
+        await host.StopAsync();
+        Assert.Single(terms);
+    }
+
+    [Fact]
+    public async Task LeaderElectedService_ResignsAndThenThrows_IsLoggedAsAFailure()
+    {
+        using var log = new LogLines();
+        using var host = Start(services => services.AddSingleton<ILoggerFactory>(log).AddLeaderElectedService<Quitter>(_name));
+
+        await host.StartAsync();
+
+        await log.UntilAsync(
+            line => line.Contains(_name, StringComparison.Ordinal) && line.Contains("failed", StringComparison.Ordinal));
         await host.StopAsync();
     }
 
@@ -301,6 +315,15 @@ public abstract class ApplicationTests(SharedCluster shared)
         public async Task StopAsync(CancellationToken cancellationToken) =>
             IsFoundAtItsEnd = (await doozer.StatAsync(
                 ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
+    }
+
+    private sealed class Quitter(Leadership leadership) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await leadership.DisposeAsync();
+            throw new InvalidOperationException("this instance is unfit");
+        }
     }
 
     private sealed class TermRecorder(Leadership leadership, ConcurrentQueue<(Leadership, CancellationToken)> terms)

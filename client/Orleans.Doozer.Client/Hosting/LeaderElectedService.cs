@@ -123,7 +123,10 @@ internal sealed partial class LeaderElectedService<
     {
         var held = leadership.MakeRevocable();
         using var term = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, stopping);
-        leadership.OnResigning(() => _ = term.CancelAsync());
+
+        // A service that resigns loses its token too. As in a grain, this process then does not campaign again.
+        using var work = CancellationTokenSource.CreateLinkedTokenSource(term.Token);
+        leadership.OnResigning(() => _ = work.CancelAsync());
         AsyncServiceScope? scope = null;
         try
         {
@@ -132,7 +135,7 @@ internal sealed partial class LeaderElectedService<
             scope = services.CreateAsyncScope();
             var provider = scope.Value.ServiceProvider;
             provider.GetRequiredService<CurrentLeadership>().Value = leadership;
-            await RunAsync(ActivatorUtilities.CreateInstance<T>(provider), term.Token).ConfigureAwait(false);
+            await RunAsync(ActivatorUtilities.CreateInstance<T>(provider), work.Token, term.Token).ConfigureAwait(false);
             if (!stopping.IsCancellationRequested)
             {
                 LogLost(election);
@@ -154,22 +157,27 @@ internal sealed partial class LeaderElectedService<
         }
     }
 
-    private static async Task RunAsync(T service, CancellationToken term)
+    private static async Task RunAsync(T service, CancellationToken work, CancellationToken term)
     {
         var lifecycle = service as IHostedLifecycleService;
         try
         {
             // A BackgroundService links its stopping token to this one, so it is canceled as soon as leadership is lost,
             // without waiting for StopAsync.
-            await (lifecycle?.StartingAsync(term) ?? Task.CompletedTask).ConfigureAwait(false);
-            await service.StartAsync(term).ConfigureAwait(false);
-            await (lifecycle?.StartedAsync(term) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (lifecycle?.StartingAsync(work) ?? Task.CompletedTask).ConfigureAwait(false);
+            await service.StartAsync(work).ConfigureAwait(false);
+            await (lifecycle?.StartedAsync(work) ?? Task.CompletedTask).ConfigureAwait(false);
             var termEnded = Task.Delay(Timeout.Infinite, term);
             var running = (service as BackgroundService)?.ExecuteTask ?? termEnded;
             if (await Task.WhenAny(running, termEnded).ConfigureAwait(false) == running && !term.IsCancellationRequested)
             {
                 // The service completed or failed. After a success, this process stays the leader so that no other repeats it.
-                await running.ConfigureAwait(false);
+                var hasStoppedAfterResigning = running.IsCanceled && work.IsCancellationRequested;
+                if (!hasStoppedAfterResigning)
+                {
+                    await running.ConfigureAwait(false);
+                }
+
                 await termEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
