@@ -58,8 +58,10 @@ public sealed class DoozerTestNode
         var options = voter.Services.GetRequiredService<IOptions<DoozerOptions>>().Value;
         var writable = ControlFiles.NodeFile(voter.Id, NodeFileNames.Writable);
         var address = ControlPaths.AddressOf(options.ClusterName, voter.Id.Value);
-        return options.Stores
-            .Select(name => GetStore(name).Current)
+        return options.Stores.Intersect(Services.GetRequiredService<IOptions<DoozerOptions>>().Value.Stores)
+            .Select(GetStore)
+            .Where(store => store.HasJoined)
+            .Select(store => store.Current)
             .Where(view => ControlFiles.Voters(view).Contains(voter.Id))
             .All(view => view.Get(writable).Revision.IsFile && view.Get(address).Revision.IsFile);
     }
