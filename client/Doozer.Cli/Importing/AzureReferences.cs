@@ -28,14 +28,35 @@ internal static partial class AzureReferences
             return true;
         }
 
-        return item is { ContentType: "", Value: { } text } && TrySkip(item.Line, item.Key, text, file);
+        if (item.Value is not { } text)
+        {
+            return false;
+        }
+
+        if (item.ContentType.Length == 0)
+        {
+            return TrySkip(item.Line, item.Key, text, file);
+        }
+
+        if (SecretAsText().IsMatch(text))
+        {
+            file.Warn(item.Line, item.Key, "looks like a Key Vault reference, but its content type makes it an ordinary setting");
+        }
+
+        return false;
     }
 
-    /// <summary>Skips a text that has the shape of a Key Vault reference.</summary>
+    /// <summary>Skips a text that has the shape of a Key Vault reference, and warns about that of a snapshot's.</summary>
     internal static bool TrySkip(int line, string key, string text, ImportFile file)
     {
         // An export in the properties format escapes its colons.
-        if (!SecretAsText().IsMatch(text.Replace(@"\:", ":", StringComparison.Ordinal)))
+        string unescaped = text.Replace(@"\:", ":", StringComparison.Ordinal);
+        if (SnapshotAsText().IsMatch(unescaped))
+        {
+            WarnAboutSnapshot(line, key, file);
+        }
+
+        if (!SecretAsText().IsMatch(unescaped))
         {
             return false;
         }
@@ -57,12 +78,17 @@ internal static partial class AzureReferences
         }
         else if (PeekOnlyProperty(json, "snapshot_name") is not null)
         {
-            // An application's own setting may have this shape too, so it is still imported.
-            file.Warn(json.Line, key, $"looks like a snapshot reference: {SnapshotEffect}");
-            file.HasUnknownKeys = true;
+            WarnAboutSnapshot(json.Line, key, file);
         }
 
         return isSecret;
+    }
+
+    // An application's own setting may have this shape too, so it is still imported.
+    private static void WarnAboutSnapshot(int line, string key, ImportFile file)
+    {
+        file.Warn(line, key, $"looks like a snapshot reference: {SnapshotEffect}");
+        file.HasUnknownKeys = true;
     }
 
     /// <summary>Returns the text of an object's only property. The cursor is a copy, so the caller's does not move.</summary>
@@ -83,4 +109,7 @@ internal static partial class AzureReferences
     // The second form is that of App Service's settings.
     [GeneratedRegex($$"""^\{\s*"uri"\s*:\s*"{{SecretUri}}"\s*\}$|^@Microsoft\.KeyVault\(.+\)$""")]
     private static partial Regex SecretAsText();
+
+    [GeneratedRegex("""^\{\s*"snapshot_name"\s*:\s*"[^"]*"\s*\}$""")]
+    private static partial Regex SnapshotAsText();
 }

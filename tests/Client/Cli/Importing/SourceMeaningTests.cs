@@ -55,6 +55,28 @@ public sealed class SourceMeaningTests : GatewayTest
     }
 
     [Theory]
+    [InlineData("""[{"key": "R", "value": "{\"snapshot_name\":\"s\"}", "label": null}]""")]
+    [InlineData("""R={"snapshot_name":"s"}""")]
+    public async Task Prune_SnapshotReferenceWithoutAContentType_DeletesNothing(string input)
+    {
+        Store.Set("/c/FromSnapshot", "1");
+
+        string warnings = await AssertImportAsync(input, "/c/FromSnapshot 1\n/c/R {\"snapshot_name\":\"s\"}\n", "--prune");
+
+        Assert.Contains("looks like a snapshot reference", warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_KeyVaultReferenceWithAnotherContentType_Warns()
+    {
+        const string Reference = $"@Microsoft.KeyVault(SecretUri={Secret})";
+
+        string warnings = await AssertImportAsync(Of(Item("P", Reference, "text/plain")), $"/c/P {Reference}\n");
+
+        Assert.Contains("looks like a Key Vault reference", warnings, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(@"\0,prod", "/c/L/Max 50\n/c/L/Min 1\n")]
     [InlineData(@"prod,\0", "/c/L/Key 3\n/c/L/Max 5\n/c/L/Min 1\n/c/L/Off 2\n")]
     public Task Import_LabelsOverlapInsideJson_TheLaterOneWins(string labels, string expected)
