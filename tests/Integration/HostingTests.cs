@@ -9,6 +9,17 @@ namespace Orleans.Doozer.Integration.Tests;
 
 public sealed class HostingTests
 {
+    [Fact]
+    public async Task StoreRow_OrleansDeletesDefunctSilos_IsKept()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var table = cluster.GetService<IMembershipTable>(0);
+
+        await table.CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow.AddYears(1), default);
+
+        Assert.Contains((await table.ReadAllAsync(default)).Members, member => member.Item1.SiloName == "doozer:default");
+    }
+
     /// <summary>Silos that create in-memory stores in different orders would wait for each other.</summary>
     [Fact]
     public async Task Start_StoresListedInAnyOrder_CreatesThemInOrdinalOrder()
