@@ -22,7 +22,7 @@ internal static class HelpText
               -a URI   the cluster to use (default doozer:?ca=127.0.0.1:8046)
               -b URI   the boot cluster, which resolves a cluster name (cn=) in -a to addresses
               --store NAME
-                       the store to use, if the nodes are embedded silos with several
+                       the store to use, if the cluster has several
               -r REV   get, stat, ls, find, dump, export, backup: read at this revision;
                        wait, watch: start at this revision
               -t TIME  or --timeout TIME, an overall timeout such as 1m30s (default: none, but a

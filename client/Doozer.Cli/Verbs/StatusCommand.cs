@@ -25,7 +25,7 @@ internal sealed class StatusCommand : Verb
     internal override string Details => """
         Queries every node and prints one line for each, then the number of leases and locks
         if there are any, then a summary of the cluster. This works without a quorum. The
-        exit code is 0 if the leader and a quorum of the voters answer, and 2 otherwise.
+        exit code is 0 if a write would succeed, and 2 otherwise.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if
@@ -46,6 +46,7 @@ internal sealed class StatusCommand : Verb
                 stopping     is shutting down
                 disk full    does not vote until space is freed
                 disk failing still votes, but its disk is slow or reports errors
+                disk damaged does not vote, because its journal is damaged
                 broken       detected an internal error and serves no requests
                 unreachable  does not answer: it is down, still starting, or retired
 
