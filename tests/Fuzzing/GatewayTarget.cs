@@ -51,8 +51,6 @@ internal sealed class GatewayTarget : ITarget
     /// <param name="readable">The glob that an access token may read, in addition to its own files.</param>
     public GatewayTarget(string readable = "/pub/**")
     {
-        // The assembly is instrumented on load, which would exceed a connection's allocation limit.
-        _ = Response.Parser;
         var token = AccessToken.Create("tok", ClusterIdentity.FromSecret(ClusterSecret.Create()));
         _certificate = ClusterIdentity.FromToken(token).ForClient("").ClientCertificateContext!.TargetCertificate;
         _entry = new(token.Key, [readable], ["/own/**"], false);

@@ -28,7 +28,10 @@ internal sealed class InstrumentedCode : AssemblyLoadContext
             File.Copy(Path.Combine(AppContext.BaseDirectory, assemblyName.Name + ".dll"), copy, overwrite: true);
             if (assemblyName.Name != Self.Name)
             {
-                Fuzzer.Instrument(copy, static _ => true, Options.Value);
+                // An input may cause this load, and its thread's allocations count toward the input's limit.
+                var instrumenting = new Thread(() => Fuzzer.Instrument(copy, static _ => true, Options.Value));
+                instrumenting.Start();
+                instrumenting.Join();
             }
 
             return LoadFromStream(new MemoryStream(File.ReadAllBytes(copy)));
