@@ -73,6 +73,18 @@ public abstract class ApplicationTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task LeaderElectedService_WithoutABackgroundTaskResigns_IsStopped()
+    {
+        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var host = Start(services => services.AddSingleton(stopped).AddLeaderElectedService<PlainQuitter>(_name));
+
+        await host.StartAsync();
+
+        await shared.Cluster.UntilAsync(() => stopped.Task.IsCompleted, "the service was not stopped");
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task LeaderElectedService_ResignsAndThenThrows_IsLoggedAsAFailure()
     {
         using var log = new LogLines();
@@ -315,6 +327,17 @@ public abstract class ApplicationTests(SharedCluster shared)
         public async Task StopAsync(CancellationToken cancellationToken) =>
             IsFoundAtItsEnd = (await doozer.StatAsync(
                 ServiceFiles.DirectoryOf(name), cancellationToken: cancellationToken)).Exists;
+    }
+
+    private sealed class PlainQuitter(Leadership leadership, TaskCompletionSource stopped) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => leadership.DisposeAsync().AsTask();
+
+        public Task StopAsync(CancellationToken cancellationToken)
+        {
+            stopped.TrySetResult();
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class Quitter(Leadership leadership) : BackgroundService

@@ -136,6 +136,7 @@ internal sealed partial class LeaderElectedService<
             var provider = scope.Value.ServiceProvider;
             provider.GetRequiredService<CurrentLeadership>().Value = leadership;
             await RunAsync(ActivatorUtilities.CreateInstance<T>(provider), work.Token, term.Token).ConfigureAwait(false);
+            await Task.Delay(Timeout.Infinite, term.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stopping.IsCancellationRequested)
             {
                 LogLost(election);
@@ -168,7 +169,8 @@ internal sealed partial class LeaderElectedService<
             await service.StartAsync(work).ConfigureAwait(false);
             await (lifecycle?.StartedAsync(work) ?? Task.CompletedTask).ConfigureAwait(false);
             var termEnded = Task.Delay(Timeout.Infinite, term);
-            var running = (service as BackgroundService)?.ExecuteTask ?? termEnded;
+            var workEnded = Task.Delay(Timeout.Infinite, work);
+            var running = (service as BackgroundService)?.ExecuteTask ?? workEnded;
             if (await Task.WhenAny(running, termEnded).ConfigureAwait(false) == running && !term.IsCancellationRequested)
             {
                 // The service completed or failed. After a success, this process stays the leader so that no other repeats it.
@@ -178,7 +180,7 @@ internal sealed partial class LeaderElectedService<
                     await running.ConfigureAwait(false);
                 }
 
-                await termEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await workEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
         finally
