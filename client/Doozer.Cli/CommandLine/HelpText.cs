@@ -27,8 +27,8 @@ internal static class HelpText
                        wait, watch: start at this revision
               -t TIME  or --timeout TIME, an overall timeout such as 1m30s (default: none, but a
                        command fails after 30s without a response). For wait, lock and elect: how
-                       long to wait; for status: the timeout for each node; for members: how long
-                       to wait for the change to take effect
+                       long to wait; for status: the timeout for each node, or for all of --wait;
+                       for members: how long to wait for the change to take effect
               -h       print this help, or the help for the command
               -v       print the version
 

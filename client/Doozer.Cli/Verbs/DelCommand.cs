@@ -17,8 +17,8 @@ internal sealed class DelCommand : Verb
         Deletes the file at <path>. Prints nothing.
 
         <rev> is the file's expected revision, as 'doozer stat' prints it. If the revision
-        differs, the file is kept and the exit code is 1. Use -1, or 'doozer rm', to delete
-        unconditionally. 'doozer delall' deletes many files.
+        differs or the file is missing, nothing is deleted and the exit code is 1. Use -1, or
+        'doozer rm', to delete unconditionally. 'doozer delall' deletes many files.
 
         """;
 

@@ -22,7 +22,7 @@ internal sealed class WaitCommand : Verb
 
         It starts at the current revision, or at the one given with -r, inclusive. Without
         -r, it therefore also prints a change that has just been made.
-        With -t, the command fails after that duration. Write a duration as numbers with
+        With -t, the exit code is 2 after that duration. Write a duration as numbers with
         units, such as 1m30s or 250ms; the units are ns, us, ms, s, m and h.
 
         {ChangeRecord.Help}
