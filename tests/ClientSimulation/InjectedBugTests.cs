@@ -38,7 +38,7 @@ public sealed class InjectedBugTests
         [InjectedBug.ItemTakenUnconditionally] = (nameof(RecipeCheck), "was delivered twice"),
         [InjectedBug.AdditionRepeated] = (nameof(RecipeCheck), "the counter is"),
         [InjectedBug.PageEndsTransaction] = (nameof(StateCheck), "saw a part of the transaction"),
-        [InjectedBug.PushedPagesIgnored] = (nameof(StateCheck), "saw a part of the transaction"),
+        [InjectedBug.PushedPagesIgnored] = (nameof(WatchCheck), "instead of"),
         [InjectedBug.OwnEntryNotVerified] = (nameof(GrantCheck), "was deleted while it waited"),
         [InjectedBug.BarrierIgnoresLostLease] = (nameof(Scenario), "still blocked at a barrier"),
         [InjectedBug.PausedRunNotRepeated] = (nameof(TurnCheck), "is still pending"),

@@ -20,6 +20,7 @@ internal sealed class BugInjector(InjectedBug bug)
             ScenarioName.JobFailover,
         InjectedBug.DeadlineNeverExpires or InjectedBug.ClosedConnectionNotReported or InjectedBug.SentWriteReportedAsUnsent
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
+        InjectedBug.PushedPagesIgnored => ScenarioName.BusyWatch,
         InjectedBug.RoutesNeverSpread => ScenarioName.PinnedRoutes,
         InjectedBug.RetriesUnlimited => ScenarioName.SlowLink,
         InjectedBug.RetryNotDelayed or InjectedBug.RetryNotStored or InjectedBug.CancellationIgnored => ScenarioName.JobRetry,

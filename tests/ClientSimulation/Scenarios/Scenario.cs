@@ -18,6 +18,7 @@ internal enum ScenarioName
     Recipes,
     Operator,
     Handover,
+    BusyWatch,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -46,6 +47,7 @@ internal abstract class Scenario
         ScenarioName.Mixed => new MixedScenario(world),
         ScenarioName.PartitionedHolder => new PartitionedHolderScenario(world),
         ScenarioName.LostProbe => new LostProbeScenario(world),
+        ScenarioName.BusyWatch => new BusyWatchScenario(world),
         ScenarioName.LostQuorum => new LostQuorumScenario(world),
         ScenarioName.Connection => new ConnectionScenario(world),
         ScenarioName.PinnedRoutes => new PinnedRoutesScenario(world),
