@@ -28,7 +28,11 @@ public sealed class DiskRepairTests
         Damage(directories[2], "UPDATE log SET round = -1 WHERE instr(batch, CAST('value 20.' AS BLOB))");
         await Task.WhenAll(all.Select(cluster.StartNodeAsync));
 
-        await cluster.UntilAsync(() => cluster.Nodes.All(node => node.Store.Status.Repairs == 1), "not all nodes were repaired");
+        await cluster.UntilAsync(() => cluster.Nodes.All(node => node.Store.Status.Repairs > 0), "not all nodes were repaired");
+        Assert.Equal((1, 1), (cluster.Node(1).Store.Status.Repairs, cluster.Node(2).Store.Status.Repairs));
+
+        // The new snapshot can have the damaged one's slot. A late report of the old damage then causes a second repair.
+        Assert.InRange(cluster.Node(0).Store.Status.Repairs, 1, 2);
         var notices = StatusReports.Of(cluster.Node(0).Store.Status).Notice;
         Assert.Contains(notices, notice => notice.Contains("has repaired damaged data", StringComparison.Ordinal));
         foreach (var index in all)
