@@ -15,7 +15,8 @@ public sealed class DiskRepairTests
     [Fact]
     public async Task Start_EveryNodeHasOtherDamage_RepairsWithoutALeaderAndStaysRepaired()
     {
-        await using var cluster = await StartWithFilesAsync();
+        var history = new DoozerOptions().History;
+        await using var cluster = await StartWithFilesAsync((_, node) => node.History = history);
         int[] all = [0, 1, 2];
         var directories = Array.ConvertAll(all, index => DirectoryOf(cluster, index));
         foreach (var index in all)
@@ -26,13 +27,13 @@ public sealed class DiskRepairTests
         Damage(directories[0], DamageSnapshot);
         Damage(directories[1], "DELETE FROM log WHERE instr(batch, CAST('value 10.' AS BLOB))");
         Damage(directories[2], "UPDATE log SET round = -1 WHERE instr(batch, CAST('value 20.' AS BLOB))");
+
+        // A short history gives the new snapshot a later slot. At the same slot, a late report of the damage repeats the repair.
+        history = 20;
         await Task.WhenAll(all.Select(cluster.StartNodeAsync));
 
         await cluster.UntilAsync(() => cluster.Nodes.All(node => node.Store.Status.Repairs > 0), "not all nodes were repaired");
-        Assert.Equal((1, 1), (cluster.Node(1).Store.Status.Repairs, cluster.Node(2).Store.Status.Repairs));
-
-        // The new snapshot can have the damaged one's slot. A late report of the old damage then causes a second repair.
-        Assert.InRange(cluster.Node(0).Store.Status.Repairs, 1, 2);
+        Assert.Equal([1, 1, 1], cluster.Nodes.Select(node => node.Store.Status.Repairs));
         var notices = StatusReports.Of(cluster.Node(0).Store.Status).Notice;
         Assert.Contains(notices, notice => notice.Contains("has repaired damaged data", StringComparison.Ordinal));
         foreach (var index in all)
@@ -61,9 +62,13 @@ public sealed class DiskRepairTests
         Assert.Contains(cluster.Nodes, node => node.Store.Status.Repairs > 0);
     }
 
-    private static async Task<DoozerTestCluster> StartWithFilesAsync()
+    private static async Task<DoozerTestCluster> StartWithFilesAsync(Action<int, DoozerOptions>? configure = null)
     {
-        var cluster = await TestCluster.StartAsync(3, options => options.OnDisk = true, default);
+        var cluster = await TestCluster.StartAsync(3, options =>
+        {
+            options.OnDisk = true;
+            options.ConfigureNode = configure;
+        });
         for (var i = 0; i < Files; i++)
         {
             await cluster.Client.SetAsync($"/k/{i}", $"value {i}.", Revision.Clobber);
