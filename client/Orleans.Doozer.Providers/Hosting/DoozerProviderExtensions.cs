@@ -106,6 +106,7 @@ public static class DoozerProviderExtensions
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
                 store.GetClient(provider),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId),
+                DoozerClock.Of(provider),
                 provider.GetRequiredService<ILogger<DoozerReminderTable>>())
             {
                 WaitsAtStart = waitsAtStart,

@@ -4,11 +4,12 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer;
 
 /// <summary>Stores an Orleans application's reminders in a Doozer cluster.</summary>
-internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles files, ILogger<DoozerReminderTable> logger)
-    : IReminderTable, IAsyncDisposable
+internal sealed partial class DoozerReminderTable(
+    IDoozer doozer, ReminderFiles files, TimeProvider time, ILogger<DoozerReminderTable> logger) : IReminderTable, IAsyncDisposable
 {
     private const long ReportIntervalMs = 5_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
+    private readonly ReminderWriter _writer = new(doozer, files, time);
     private readonly CancellationTokenSource _stop = new();
     private volatile bool _hasReadRange;
     private long _nextReportMs;
@@ -47,17 +48,8 @@ internal sealed partial class DoozerReminderTable(IDoozer doozer, ReminderFiles 
             ? Read([file]).Reminders.SingleOrDefault()
             : null;
 
-    public async Task<string?> UpsertRow(ReminderEntry entry)
-    {
-        // The reminder is written first, so that a cache that has reached the marker file's revision also has the reminder.
-        var written = await doozer.Transaction()
-            .Set(files.Of(entry.GrainId, entry.ReminderName), ReminderFiles.Format(entry))
-            .Set(files.Changed, default(ReadOnlyMemory<byte>))
-            .CommitAsync().ConfigureAwait(false);
-
-        // Each write has its own revision, and the transaction reports the last one.
-        return new Revision(written.Revision.Value - 1).ToString();
-    }
+    public async Task<string?> UpsertRow(ReminderEntry entry) =>
+        (await _writer.WriteAsync(entry).ConfigureAwait(false)).ToString();
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag)
     {

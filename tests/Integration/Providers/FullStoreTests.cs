@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Serialization.Serializers;
 
@@ -29,8 +28,7 @@ public sealed class FullStoreTests
         var storage = new DoozerGrainStorage(
             cluster.Client, new("shop", "carts"), new CartSerializer(),
             cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), TimeProvider.System);
-        await using var reminders = new DoozerReminderTable(
-            cluster.Client, new("shop"), NullLogger<DoozerReminderTable>.Instance);
+        await using var reminders = SingleNode.Reminders(cluster.Client, "shop");
         var grain = GrainId.Parse("cart/1");
         var reminder = await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
         var state = new GrainState<Cart> { State = new() { Note = new string('n', 10_000) } };

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 
@@ -130,7 +129,7 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
             }));
         await using var client = new DoozerClient(
             cluster.GetService<IGrainFactory>(0), new() { PageSize = 2, RequestTimeout = TestTimes.Hang });
-        await using var table = new DoozerReminderTable(client, new(_service), NullLogger<DoozerReminderTable>.Instance);
+        await using var table = SingleNode.Reminders(client, _service);
         var reminders = Enumerable.Range(0, 50).Select(i => Reminder($"cart/{i}", "tick")).ToArray();
         await Task.WhenAll(reminders.Select(table.UpsertRow));
 
@@ -150,13 +149,13 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
                     call.Result = new WalkReply(new(DoozerErrorCode.Unavailable, null, default, 0), [], false);
                 }
             }));
-        await using var writer = new DoozerReminderTable(cluster.Client, new(_service), NullLogger<DoozerReminderTable>.Instance);
+        await using var writer = SingleNode.Reminders(cluster.Client, _service);
         await writer.UpsertRow(Reminder("cart/1", "tick"));
         using var log = new LogLines();
         using var stop = new CancellationTokenSource();
         await using var client = new DoozerClient(
             cluster.GetService<IGrainFactory>(0), new() { RequestTimeout = TimeSpan.FromMilliseconds(300) });
-        await using var table = new DoozerReminderTable(client, new(_service), log.CreateLogger<DoozerReminderTable>());
+        await using var table = SingleNode.Reminders(client, _service, log.CreateLogger<DoozerReminderTable>());
 
         var read = table.ReadRows(0, 0);
         var canceled = table.ReadRows(0, 0, stop.Token);
@@ -189,7 +188,7 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
     {
         using var log = new LogLines();
         var files = new ReminderFiles(_service);
-        await using var table = new DoozerReminderTable(shared.Client, files, log.CreateLogger<DoozerReminderTable>());
+        await using var table = SingleNode.Reminders(shared.Client, _service, log.CreateLogger<DoozerReminderTable>());
         var good = Reminder("cart/1", "good");
         await table.UpsertRow(good);
         string[] contents =

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.TestingHost;
@@ -20,5 +21,8 @@ public sealed class SingleNode : IAsyncLifetime
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
-    internal DoozerReminderTable Reminders(string service) => new(Client, new(service), NullLogger<DoozerReminderTable>.Instance);
+    internal DoozerReminderTable Reminders(string service) => Reminders(Client, service);
+
+    internal static DoozerReminderTable Reminders(IDoozer client, string service, ILogger<DoozerReminderTable>? logger = null) =>
+        new(client, new(service), TimeProvider.System, logger ?? NullLogger<DoozerReminderTable>.Instance);
 }

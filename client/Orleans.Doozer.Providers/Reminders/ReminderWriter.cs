@@ -1,0 +1,98 @@
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Writes reminders. Concurrent registrations share one transaction, and with it one revision of
+/// <see cref="ReminderFiles.Changed"/>, which every node must apply, keep in its history and replay when it starts.
+/// </summary>
+internal sealed class ReminderWriter
+{
+    private const int MaxBytes = 64 * 1024;
+    private readonly IDoozer _doozer;
+    private readonly ReminderFiles _files;
+    private readonly RequestBatcher<Registration> _batcher;
+
+    public ReminderWriter(IDoozer doozer, ReminderFiles files, TimeProvider time)
+    {
+        _doozer = doozer;
+        _files = files;
+        _batcher = new(
+            DoozerTransaction.MaxParts - 1, MaxBytes, static one => one.Path.Length + one.Value.Length, WriteByContext, time);
+    }
+
+    /// <summary>Writes a reminder, and returns the revision of its file.</summary>
+    public Task<Revision> WriteAsync(ReminderEntry reminder)
+    {
+        var path = _files.Of(reminder.GrainId, reminder.ReminderName);
+        var registration = new Registration(path, ReminderFiles.Format(reminder), CallContext.Capture());
+        _batcher.Add(registration);
+        return registration.Task;
+    }
+
+    private static bool IsRejection(DoozerException exception) =>
+        exception.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown);
+
+    /// <summary>Writes one transaction for each context, so that call filters and traces see each caller's own.</summary>
+    private void WriteByContext(List<Registration> batch)
+    {
+        foreach (var group in batch.GroupBy(static one => one.Context))
+        {
+            _ = WriteAsync([.. group]);
+        }
+    }
+
+    private async Task WriteAsync(List<Registration> group)
+    {
+        Revision marker;
+        try
+        {
+            group[0].Context?.Restore();
+            marker = await CommitAsync(group).ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (group.Count > 1 && IsRejection(exception))
+        {
+            // Nothing was changed. The cause may be a single reminder, or a limit that only their sum exceeds.
+            group.ForEach(one => _ = WriteAsync([one]));
+            return;
+        }
+        catch (Exception exception)
+        {
+            _batcher.Complete(group.Count);
+            group.ForEach(one => one.SetException(exception));
+            return;
+        }
+
+        _batcher.Complete(group.Count);
+
+        // Each write of a transaction has its own revision.
+        var first = marker.Value - group.Count;
+        for (var i = 0; i < group.Count; i++)
+        {
+            group[i].SetResult(new(first + i));
+        }
+    }
+
+    /// <summary>Writes the reminders and then the marker, and returns the marker's revision.</summary>
+    private async Task<Revision> CommitAsync(List<Registration> group)
+    {
+        var transaction = _doozer.Transaction();
+        foreach (var one in group)
+        {
+            transaction.Set(one.Path, one.Value);
+        }
+
+        // The marker is last, so that a cache that has reached its revision also has the reminders.
+        transaction.Set(_files.Changed, default(ReadOnlyMemory<byte>));
+        var written = await transaction.CommitAsync().ConfigureAwait(false);
+        return written.Revision;
+    }
+
+    private sealed class Registration(string path, byte[] value, CallContext? context)
+        : TaskCompletionSource<Revision>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public string Path => path;
+
+        public byte[] Value => value;
+
+        public CallContext? Context => context;
+    }
+}

@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Orleans.Doozer.Providers.Tests;
+
+/// <summary>Tests registrations that share a transaction. The first commits wait, so that later registrations must.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<SingleNode>
+{
+    private const int Count = 400;
+    private const string ContextKey = "parity";
+    private readonly ReminderFiles _files = new(shared.NewName());
+
+    [Fact]
+    public async Task Registrations_AtOnce_ShareTransactionsAndGetTheRevisionsOfTheirFiles()
+    {
+        var (store, writes) = RegisterAll();
+
+        var revisions = await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
+
+        for (var i = 0; i < Count; i++)
+        {
+            Assert.Equal((await shared.Client.StatAsync(PathOf(i))).Revision, revisions[i]);
+        }
+
+        Assert.InRange(store.Commits.Count, 1, Count / 4);
+        Assert.All(store.Commits, commit => Assert.Equal(_files.Changed, commit.Transaction.Then[^1].Path));
+    }
+
+    [Fact]
+    public async Task Registration_RejectedInASharedTransaction_FailsAlone()
+    {
+        const int Rejected = Count / 2;
+        await shared.Client.SetAsync(PathOf(Rejected) + "/below", "", Revision.Clobber);
+
+        var (store, writes) = RegisterAll();
+
+        var error = await Assert.ThrowsAnyAsync<DoozerException>(() => writes[Rejected].WaitAsync(TestTimes.Hang));
+        Assert.Equal(DoozerErrorCode.IsDirectory, error.Code);
+        foreach (var i in Enumerable.Range(0, Count).Where(i => i != Rejected))
+        {
+            var revision = await writes[i].WaitAsync(TestTimes.Hang);
+            Assert.Equal((await shared.Client.StatAsync(PathOf(i))).Revision, revision);
+        }
+
+        Assert.Equal(2, store.Commits.Count(commit => commit.Transaction.Then.Any(write => write.Path == PathOf(Rejected))));
+    }
+
+    [Theory]
+    [InlineData(DoozerErrorCode.Unavailable)]
+    [InlineData(DoozerErrorCode.OutcomeUnknown)]
+    public async Task Registrations_InAnOutage_AllFailWithoutAnotherAttempt(DoozerErrorCode code)
+    {
+        var (store, writes) = RegisterAll(DoozerException.From(code, "no majority"));
+
+        foreach (var write in writes)
+        {
+            var error = await Assert.ThrowsAnyAsync<DoozerException>(() => write.WaitAsync(TestTimes.Hang));
+            Assert.Equal(code, error.Code);
+        }
+
+        Assert.Equal(Count, store.Commits.Sum(commit => commit.Transaction.Then.Length - 1));
+    }
+
+    [Fact]
+    public async Task Registrations_WithDifferentContexts_AreCommittedInTheirOwn()
+    {
+        var (store, writes) = RegisterAll(prepare: i => RequestContext.Set(ContextKey, i % 2));
+
+        await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
+
+        var contexts = store.Commits
+            .SelectMany(commit => commit.Transaction.Then[..^1].Select(write => (write.Path, commit.Context)))
+            .ToDictionary();
+        Assert.All(Enumerable.Range(0, Count), i => Assert.Equal(i % 2, contexts[PathOf(i)]));
+    }
+
+    private static GrainId GrainOf(int index) => GrainId.Parse($"cart/{index}");
+
+    private string PathOf(int index) => _files.Of(GrainOf(index), "tick");
+
+    private (HeldStore Store, List<Task<Revision>> Writes) RegisterAll(Exception? failure = null, Action<int>? prepare = null)
+    {
+        var proxy = DispatchProxy.Create<IDoozer, HeldStore>();
+        var store = (HeldStore)proxy;
+        store.Target = shared.Client;
+        var writer = new ReminderWriter(proxy, _files, new FakeTimeProvider());
+        var writes = new List<Task<Revision>>();
+        for (var i = 0; i < Count; i++)
+        {
+            prepare?.Invoke(i);
+            writes.Add(writer.WriteAsync(new() { GrainId = GrainOf(i), ReminderName = "tick", Period = TimeSpan.FromMinutes(1) }));
+        }
+
+        store.Released.SetResult(failure);
+        return (store, writes);
+    }
+
+    /// <summary>Records commits, and holds them until it is released with or without a failure.</summary>
+    public class HeldStore : DispatchProxy
+    {
+        public IDoozer Target { get; set; } = null!;
+
+        public TaskCompletionSource<Exception?> Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ConcurrentQueue<(DoozerTransaction Transaction, object? Context)> Commits { get; } = new();
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => CommitAsync((DoozerTransaction)args![0]!);
+
+        private async Task<TransactionResult> CommitAsync(DoozerTransaction transaction)
+        {
+            Commits.Enqueue((transaction, RequestContext.Get(ContextKey)));
+            if (await Released.Task is { } failure)
+            {
+                throw failure;
+            }
+
+            return await Target.CommitAsync(transaction);
+        }
+    }
+}
