@@ -15,8 +15,7 @@ public sealed class DiskRepairTests
     [Fact]
     public async Task Start_EveryNodeHasOtherDamage_RepairsWithoutALeaderAndStaysRepaired()
     {
-        var history = new DoozerOptions().History;
-        await using var cluster = await StartWithFilesAsync((_, node) => node.History = history);
+        await using var cluster = await StartWithFilesAsync();
         int[] all = [0, 1, 2];
         var directories = Array.ConvertAll(all, index => DirectoryOf(cluster, index));
         foreach (var index in all)
@@ -27,9 +26,6 @@ public sealed class DiskRepairTests
         Damage(directories[0], DamageSnapshot);
         Damage(directories[1], "DELETE FROM log WHERE instr(batch, CAST('value 10.' AS BLOB))");
         Damage(directories[2], "UPDATE log SET round = -1 WHERE instr(batch, CAST('value 20.' AS BLOB))");
-
-        // A short history gives the new snapshot a later slot. At the same slot, a late report of the damage repeats the repair.
-        history = 20;
         await Task.WhenAll(all.Select(cluster.StartNodeAsync));
 
         await cluster.UntilAsync(() => cluster.Nodes.All(node => node.Store.Status.Repairs > 0), "not all nodes were repaired");
@@ -62,13 +58,9 @@ public sealed class DiskRepairTests
         Assert.Contains(cluster.Nodes, node => node.Store.Status.Repairs > 0);
     }
 
-    private static async Task<DoozerTestCluster> StartWithFilesAsync(Action<int, DoozerOptions>? configure = null)
+    private static async Task<DoozerTestCluster> StartWithFilesAsync()
     {
-        var cluster = await TestCluster.StartAsync(3, options =>
-        {
-            options.OnDisk = true;
-            options.ConfigureNode = configure;
-        });
+        var cluster = await TestCluster.StartAsync(3, options => options.OnDisk = true, default);
         for (var i = 0; i < Files; i++)
         {
             await cluster.Client.SetAsync($"/k/{i}", $"value {i}.", Revision.Clobber);

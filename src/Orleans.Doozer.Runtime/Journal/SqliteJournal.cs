@@ -140,8 +140,11 @@ public sealed class SqliteJournal : IJournal
     /// <remarks>Cancellation returns immediately and leaves the cleanup to the journal. On a full disk, a queued piece waits
     /// until there is space or the journal closes.</remarks>
     /// <exception cref="ArgumentOutOfRangeException">The store's snapshot covers a later slot.</exception>
-    public Task SaveSnapshotAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken) =>
-        _saver.SaveAsync(store, slot, chunks, cancellationToken).WaitAsync(cancellationToken);
+    public async Task SaveSnapshotAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken)
+    {
+        await _saver.SaveAsync(store, slot, chunks, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+        _scrubber.OnSnapshotSaved(store);
+    }
 
     /// <inheritdoc/>
     public byte[]? GetRecord(string name) => Read(reader => reader.Record(name));

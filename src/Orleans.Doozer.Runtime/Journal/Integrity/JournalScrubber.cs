@@ -53,6 +53,18 @@ internal sealed class JournalScrubber(
         RequestVerification();
     }
 
+    /// <summary>
+    /// Withdraws a pending report about a snapshot that has been replaced. The new one may have the same slot, so the replica could
+    /// not tell that the report is obsolete.
+    /// </summary>
+    public void OnSnapshotSaved(string store)
+    {
+        if (_suspects.TryGetValue(store, out var damage) && damage.IsSnapshot)
+        {
+            _suspects.TryRemove(KeyValuePair.Create(store, damage));
+        }
+    }
+
     public ValueTask DisposeAsync()
     {
         lock (_gate)
@@ -175,8 +187,10 @@ internal sealed class JournalScrubber(
         _notice = null;
         foreach (var store in _suspects.Keys)
         {
-            _suspects.TryRemove(store, out var damage);
-            repair(store, damage);
+            if (_suspects.TryRemove(store, out var damage))
+            {
+                repair(store, damage);
+            }
         }
     }
 

@@ -45,6 +45,34 @@ public sealed class JournalScrubberTests : IDisposable
     }
 
     [Fact]
+    public async Task DamagedSnapshot_ReplacedAtItsSlotBeforeTheReport_IsNotReported()
+    {
+        using var reported = new SemaphoreSlim(0);
+        using var resumed = new ManualResetEventSlim();
+        await using (var open = await FillAsync(Quick))
+        {
+            // The report about another store holds the scrubber's thread, and its repetition shows that the thread has continued.
+            await open.Journal.SaveSnapshotAsync("b", new(1), [[1]], default);
+            open.Journal.OnDamaged("b", _ =>
+            {
+                reported.Release();
+                resumed.Wait(TestTimes.Hang);
+            });
+            Sql(_scratch.Path, "UPDATE snapshot SET checksum = ~checksum");
+            ReadDamagedSnapshot(open, "b");
+            Assert.True(await reported.WaitAsync(TestTimes.Hang));
+
+            ReadDamagedSnapshot(open, "a");
+            await open.Journal.SaveSnapshotAsync("a", new(1), [[1], [2]], default);
+            ReadDamagedSnapshot(open, "b");
+            resumed.Set();
+            Assert.True(await reported.WaitAsync(TestTimes.Hang));
+        }
+
+        Assert.False(_damage.Task.IsCompleted);
+    }
+
+    [Fact]
     public async Task Scrub_UnreadableVote_SuspendsWritesUntilItIsReadableAgain()
     {
         await using var open = await FillAsync(Scrubbing);
@@ -153,6 +181,9 @@ public sealed class JournalScrubberTests : IDisposable
         Assert.Null(files.FindUnlinked());
         Assert.Equal(7, reader.ReadByte());
     }
+
+    private static void ReadDamagedSnapshot(OpenJournal open, string store) =>
+        Assert.Throws<JournalException>(() => open.Journal.LoadSnapshot(store)!.Value.Chunks.ToList());
 
     private static string AwaitSuspension(OpenJournal open)
     {
