@@ -149,7 +149,12 @@ internal sealed class SqliteReader(SqliteConnection connection, string path, Act
             return chunks.Bytes(1).ToArray();
         }
 
-        damaged?.Invoke(head.Store, new(head.Slot, IsSnapshot: true));
+        // A peer may still be copying a snapshot that a repair has replaced.
+        if (Head(head.Store) == head)
+        {
+            damaged?.Invoke(head.Store, new(head.Slot, IsSnapshot: true));
+        }
+
         return null;
     }
 

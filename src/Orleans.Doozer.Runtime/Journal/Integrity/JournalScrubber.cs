@@ -54,8 +54,8 @@ internal sealed class JournalScrubber(
     }
 
     /// <summary>
-    /// Withdraws a pending report about a snapshot that has been replaced. The new one may have the same slot, so the replica could
-    /// not tell that the report is obsolete.
+    /// Withdraws a pending report about a snapshot that has been replaced. The new one may have the same slot, so the replica
+    /// could not tell that the report is obsolete.
     /// </summary>
     public void OnSnapshotSaved(string store)
     {

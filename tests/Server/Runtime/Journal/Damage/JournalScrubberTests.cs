@@ -52,18 +52,22 @@ public sealed class JournalScrubberTests : IDisposable
         await using (var open = await FillAsync(Quick))
         {
             // The report about another store holds the scrubber's thread, and its repetition shows that the thread has continued.
-            await open.Journal.SaveSnapshotAsync("b", new(1), [[1]], default);
+            await open.Journal.SaveSnapshotAsync("b", new(1), [[1], [2]], default);
             open.Journal.OnDamaged("b", _ =>
             {
                 reported.Release();
                 resumed.Wait(TestTimes.Hang);
             });
-            Sql(_scratch.Path, "UPDATE snapshot SET checksum = ~checksum");
+            Sql(_scratch.Path, "UPDATE snapshot SET checksum = ~checksum WHERE chunk = 1");
             ReadDamagedSnapshot(open, "b");
             Assert.True(await reported.WaitAsync(TestTimes.Hang));
 
+            // One reader meets the damage before the snapshot is replaced, and another afterwards.
+            using var copy = open.Journal.LoadSnapshot("a")!.Value.Chunks.GetEnumerator();
+            Assert.True(copy.MoveNext());
             ReadDamagedSnapshot(open, "a");
             await open.Journal.SaveSnapshotAsync("a", new(1), [[1], [2]], default);
+            Assert.Throws<JournalException>(() => copy.MoveNext());
             ReadDamagedSnapshot(open, "b");
             resumed.Set();
             Assert.True(await reported.WaitAsync(TestTimes.Hang));
