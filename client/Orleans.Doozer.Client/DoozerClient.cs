@@ -280,7 +280,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
             .ConfigureAwait(false);
         if (reply.Error is not (DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch))
         {
-            throw ErrorMessages.CreateException(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
+            throw ErrorMessages.CreateException(reply, transaction);
         }
 
         return read is { Count: > 0 } && reply.Found is null

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Grains;
+
 namespace Orleans.Doozer;
 
 /// <summary>Builds the exceptions for store errors. The store returns a code, and a message only if that is not enough.</summary>
@@ -12,6 +14,14 @@ internal static class ErrorMessages
         DoozerException.From(code, code == DoozerErrorCode.BadPath && path is not null
             ? DoozerPath.Describe(path) ?? detail
             : detail ?? (path is null ? null : Describe(code, path, expected)));
+
+    /// <summary>Creates the exception for a transaction that has failed.</summary>
+    public static DoozerException CreateException(WriteReply reply, DoozerTransaction transaction)
+    {
+        var exception = CreateException(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
+        exception.IsThrottled = reply.RetryAfterMs > 0;
+        return exception;
+    }
 
     private static string? Describe(DoozerErrorCode code, string path, Revision? expected) => code switch
     {

@@ -5,7 +5,8 @@ namespace Orleans.Doozer;
 
 /// <summary>Stores an Orleans application's reminders in a Doozer cluster.</summary>
 internal sealed partial class DoozerReminderTable(
-    IDoozer doozer, ReminderFiles files, TimeProvider time, ILogger<DoozerReminderTable> logger) : IReminderTable, IAsyncDisposable
+    IDoozer doozer, ReminderFiles files, TimeProvider time, ILogger<DoozerReminderTable> logger)
+    : IReminderTable, IAsyncDisposable
 {
     private const long ReportIntervalMs = 5_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);

@@ -17,8 +17,8 @@ internal sealed class ReminderFiles(string serviceId)
     public string Root { get; } = $"/reminder/{DoozerPath.Escape(serviceId, OrleansNames.MaxLength)}";
 
     /// <summary>
-    /// Gets the marker file that each transaction also writes. Released silos cache all reminders, and learn from its revision whether
-    /// their cache is current.
+    /// Gets the marker file that each transaction also writes. Released silos cache all reminders, and learn from its revision
+    /// whether their cache is current.
     /// </summary>
     public string Changed => Root + "/changed";
 

@@ -6,6 +6,8 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class ReminderWriter
 {
+    // An access token's later writes wait until its rate has paid for the whole transaction.
+    private const int MaxReminders = 32;
     private const int MaxBytes = 64 * 1024;
     private readonly IDoozer _doozer;
     private readonly ReminderFiles _files;
@@ -15,21 +17,21 @@ internal sealed class ReminderWriter
     {
         _doozer = doozer;
         _files = files;
-        _batcher = new(
-            DoozerTransaction.MaxParts - 1, MaxBytes, static one => one.Path.Length + one.Value.Length, WriteByContext, time);
+        _batcher = new(MaxReminders, MaxBytes, static one => one.Path.Length + one.Value.Length, WriteByContext, time);
     }
 
     /// <summary>Writes a reminder, and returns the revision of its file.</summary>
     public Task<Revision> WriteAsync(ReminderEntry reminder)
     {
         var path = _files.Of(reminder.GrainId, reminder.ReminderName);
-        var registration = new Registration(path, ReminderFiles.Format(reminder), CallContext.Capture());
+        var registration = new Registration(path, ReminderFiles.Format(reminder));
         _batcher.Add(registration);
         return registration.Task;
     }
 
-    private static bool IsRejection(DoozerException exception) =>
-        exception.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown);
+    /// <summary>Determines whether the cause may be a single reminder, or a limit that only their sum exceeds.</summary>
+    private static bool MaySucceedAlone(DoozerException exception) =>
+        !exception.IsThrottled && exception.Code is not (DoozerErrorCode.Unavailable or DoozerErrorCode.OutcomeUnknown);
 
     /// <summary>Writes one transaction for each context, so that call filters and traces see each caller's own.</summary>
     private void WriteByContext(List<Registration> batch)
@@ -42,15 +44,19 @@ internal sealed class ReminderWriter
 
     private async Task WriteAsync(List<Registration> group)
     {
+        // An async method does not leak its changes of the context to its caller.
+        if (group[0].Caller is { } caller)
+        {
+            ExecutionContext.Restore(caller);
+        }
+
         Revision marker;
         try
         {
-            group[0].Context?.Restore();
             marker = await CommitAsync(group).ConfigureAwait(false);
         }
-        catch (DoozerException exception) when (group.Count > 1 && IsRejection(exception))
+        catch (DoozerException exception) when (group.Count > 1 && MaySucceedAlone(exception))
         {
-            // Nothing was changed. The cause may be a single reminder, or a limit that only their sum exceeds.
             group.ForEach(one => _ = WriteAsync([one]));
             return;
         }
@@ -86,13 +92,16 @@ internal sealed class ReminderWriter
         return written.Revision;
     }
 
-    private sealed class Registration(string path, byte[] value, CallContext? context)
+    private sealed class Registration(string path, byte[] value)
         : TaskCompletionSource<Revision>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public string Path => path;
 
         public byte[] Value => value;
 
-        public CallContext? Context => context;
+        public CallContext? Context { get; } = CallContext.Capture();
+
+        /// <summary>Gets the caller's whole context, which also has the decision not to sample its trace.</summary>
+        public ExecutionContext? Caller { get; } = ExecutionContext.Capture();
     }
 }

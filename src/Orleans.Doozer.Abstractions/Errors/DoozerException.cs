@@ -18,6 +18,10 @@ public class DoozerException : Exception
     [Id(0)]
     public DoozerErrorCode Code { get; }
 
+    /// <summary>Gets or sets whether a rate or an overload rejected a transaction, despite the retries.</summary>
+    [field: NonSerialized]
+    internal bool IsThrottled { get; set; }
+
     /// <summary>Creates an exception of the type that corresponds to an error code.</summary>
     public static DoozerException From(DoozerErrorCode code, string? detail) => code switch
     {

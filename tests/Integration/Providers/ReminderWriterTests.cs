@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Integration.Tests;
 
 namespace Orleans.Doozer.Providers.Tests;
 
@@ -47,12 +49,27 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
         Assert.Equal(2, store.Commits.Count(commit => commit.Transaction.Then.Any(write => write.Path == PathOf(Rejected))));
     }
 
-    [Theory]
-    [InlineData(DoozerErrorCode.Unavailable)]
-    [InlineData(DoozerErrorCode.OutcomeUnknown)]
-    public async Task Registrations_InAnOutage_AllFailWithoutAnotherAttempt(DoozerErrorCode code)
+    [Fact]
+    public async Task Registrations_WhoseSumExceedsTheValueLimit_AllSucceed()
     {
-        var (store, writes) = RegisterAll(DoozerException.From(code, "no majority"));
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxValueBytes = 1024);
+
+        var (store, writes) = RegisterAll(target: cluster.Client);
+
+        Assert.Distinct(await Task.WhenAll(writes).WaitAsync(TestTimes.Hang));
+        Assert.Contains(store.Commits, commit => commit.Transaction.Then.Sum(write => write.Value.Length) > 1024);
+    }
+
+    [Theory]
+    [InlineData(DoozerErrorCode.Unavailable, 0)]
+    [InlineData(DoozerErrorCode.OutcomeUnknown, 0)]
+    [InlineData(DoozerErrorCode.LimitExceeded, 250)]
+    public async Task Registrations_InAnOutageOrOverload_AllFailWithoutAnotherAttempt(DoozerErrorCode code, int retryAfterMs)
+    {
+        var reply = new WriteReply(code, "try again later", default, 0) { RetryAfterMs = retryAfterMs };
+
+        var (store, writes) = RegisterAll(ErrorMessages.CreateException(reply, new([], [], [])));
 
         foreach (var write in writes)
         {
@@ -80,17 +97,18 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
 
     private string PathOf(int index) => _files.Of(GrainOf(index), "tick");
 
-    private (HeldStore Store, List<Task<Revision>> Writes) RegisterAll(Exception? failure = null, Action<int>? prepare = null)
+    private (HeldStore Store, List<Task<Revision>> Writes) RegisterAll(
+        Exception? failure = null, Action<int>? prepare = null, IDoozer? target = null)
     {
         var proxy = DispatchProxy.Create<IDoozer, HeldStore>();
         var store = (HeldStore)proxy;
-        store.Target = shared.Client;
+        store.Target = target ?? shared.Client;
         var writer = new ReminderWriter(proxy, _files, new FakeTimeProvider());
         var writes = new List<Task<Revision>>();
         for (var i = 0; i < Count; i++)
         {
             prepare?.Invoke(i);
-            writes.Add(writer.WriteAsync(new() { GrainId = GrainOf(i), ReminderName = "tick", Period = TimeSpan.FromMinutes(1) }));
+            writes.Add(writer.WriteAsync(new() { GrainId = GrainOf(i), ReminderName = "tick" }));
         }
 
         store.Released.SetResult(failure);
