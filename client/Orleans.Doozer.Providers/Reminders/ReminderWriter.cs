@@ -49,6 +49,11 @@ internal sealed class ReminderWriter
         {
             ExecutionContext.Restore(caller);
         }
+        else
+        {
+            // The caller has suppressed the flow of its context, but the others in its group need their entries.
+            group[0].Context?.Restore();
+        }
 
         Revision marker;
         try
