@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
 {
     /// <inheritdoc/>
-    public string Name => "balanced-3";
+    public string Name => "balanced-4";
 
     /// <inheritdoc/>
     public IReadOnlyList<StorePlacement> Place(PlacementRequest request)
@@ -32,7 +32,8 @@ public sealed class BalancedPlacementPolicy : IQuorumPlacementPolicy
             leaders.Add([voters.MinBy(node => Affinity(store, node))]);
         }
 
-        leveler.Level(leaders, (store, _, to) => acceptors[store].Contains(to));
+        // Only a store's acceptors can lead it, so a node without a store to lead may share none with the busiest node.
+        leveler.Level(leaders, (store, _, to) => acceptors[store].Contains(to), usesChains: true);
         return [.. acceptors.Zip(leaders, (voters, leader) => new StorePlacement(voters, leader[0]))];
     }
 

@@ -15,10 +15,13 @@ internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nod
     private readonly long[][] _costs =
         [.. stores.Select(store => nodes.Select(node => (long)(BalancedPlacementPolicy.Affinity(store, node) >> 2)).ToArray())];
 
-    /// <summary>Moves roles to nodes that have clearly fewer. Each move lowers the sum of the squared loads.</summary>
+    /// <summary>Moves roles to nodes that have clearly fewer. Each step lowers the sum of the squared loads.</summary>
     /// <param name="holders">The nodes that have the role in each store.</param>
     /// <param name="mayMove">Whether the role in the store with this index may move from one node to another.</param>
-    public void Level(List<List<NodeId>> holders, Func<int, NodeId, NodeId, bool> mayMove)
+    /// <param name="usesChains">
+    /// Whether load may pass through other nodes when no single move helps. Each store must then have only one holder.
+    /// </param>
+    public void Level(List<List<NodeId>> holders, Func<int, NodeId, NodeId, bool> mayMove, bool usesChains = false)
     {
         var loads = new int[nodes.Count];
         foreach (var holder in holders.SelectMany(store => store))
@@ -29,6 +32,16 @@ internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nod
         var tolerance = Math.Max(1, Math.Min(nodes.Count / NodesPerToleratedRole, loads.Sum() / nodes.Count / 2));
         var allowed = Enumerable.Range(0, stores.Count).Select(ListMoves).ToArray();
         while (FindCheapest(allowed, loads, tolerance) is { } move)
+        {
+            Make(move);
+        }
+
+        while (usesChains && FindChain(allowed, loads, tolerance) is { } chain)
+        {
+            chain.ForEach(Make);
+        }
+
+        void Make(Move move)
         {
             holders[move.Store].Remove(nodes[move.From]);
             holders[move.Store].Add(nodes[move.To]);
@@ -63,6 +76,41 @@ internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nod
         }
 
         return best;
+    }
+
+    /// <summary>Finds moves that pass one role from a node to one that has clearly fewer, by a breadth-first search.</summary>
+    private static List<Move>? FindChain(Move[][] allowed, int[] loads, int tolerance)
+    {
+        var movesFrom = allowed.SelectMany(moves => moves).OrderBy(move => move.Cost).ToLookup(move => move.From);
+
+        // The nodes that a search has reached lead to no target for a source with less load either.
+        var reached = new SortedSet<int>();
+        foreach (var source in Enumerable.Range(0, loads.Length).OrderByDescending(node => loads[node]))
+        {
+            var pending = new Queue<(int Node, List<Move> Chain)>();
+            if (reached.Add(source))
+            {
+                pending.Enqueue((source, []));
+            }
+
+            while (pending.TryDequeue(out var next))
+            {
+                if (loads[source] - loads[next.Node] > tolerance)
+                {
+                    return next.Chain;
+                }
+
+                foreach (var move in movesFrom[next.Node])
+                {
+                    if (reached.Add(move.To))
+                    {
+                        pending.Enqueue((move.To, [.. next.Chain, move]));
+                    }
+                }
+            }
+        }
+
+        return null;
     }
 
     private sealed record Move(int Store, int From, int To, long Cost);

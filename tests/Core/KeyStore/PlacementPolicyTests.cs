@@ -8,19 +8,22 @@ public sealed class PlacementPolicyTests
     private static readonly string[] Stores = [.. Enumerable.Range(0, 20).Select(number => $"s{number:00}")];
     private static readonly NodeId A = NodeId.Parse("A"), B = NodeId.Parse("B"), C = NodeId.Parse("C");
 
-    [Fact]
-    public void BalancedPolicy_TwentyStoresOnAnyFiveNodes_SpreadsVotesAndLeadersEvenly()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(20)]
+    public void BalancedPolicy_OnAnyFiveNodes_SpreadsVotesAndLeadersEvenly(int storeCount)
     {
+        var share = storeCount / 5;
         var random = new DeterministicRandom(1);
-        for (var run = 0; run < 100; run++)
+        for (var run = 0; run < 500; run++)
         {
             var nodes = Enumerable.Range(0, 5)
                 .Select(_ => new PlacementNode(NodeId.Parse($"N{random.Next()}"), "", "host")).ToList();
 
-            var placements = new BalancedPlacementPolicy().Place(new(Stores, nodes, 3));
+            var placements = new BalancedPlacementPolicy().Place(new(Stores[..storeCount], nodes, 3));
 
-            Assert.All(nodes, node => Assert.Equal(12, placements.Count(store => store.Acceptors.Contains(node.Id))));
-            Assert.All(nodes, node => Assert.InRange(placements.Count(store => store.Leader == node.Id), 2, 6));
+            Assert.All(nodes, node => Assert.Equal(3 * share, placements.Count(store => store.Acceptors.Contains(node.Id))));
+            Assert.All(nodes, node => Assert.Equal(share, placements.Count(store => store.Leader == node.Id)));
         }
     }
 
