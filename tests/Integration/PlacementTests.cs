@@ -119,12 +119,14 @@ public sealed class PlacementTests(ITestOutputHelper output)
 /// <summary>The example policy of the embedding guide.</summary>
 internal sealed class PrimaryZonePolicy : IQuorumPlacementPolicy
 {
-    public string Name => "primary-zone";
+    private readonly BalancedPlacementPolicy _balanced = new();
+
+    public string Name => $"primary-zone on {_balanced.Name}";
 
     public IReadOnlyList<StorePlacement> Place(PlacementRequest request)
     {
         var primary = request.Nodes.Where(node => node.Zone == "primary").Select(node => node.Id);
-        return [.. new BalancedPlacementPolicy().Place(request)
+        return [.. _balanced.Place(request)
             .Select(store => store with { Leader = store.Acceptors.FirstOrDefault(primary.Contains, store.Leader) })];
     }
 }

@@ -3,13 +3,16 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Evens out the load that rendezvous hashing leaves. It always makes the move that departs least from the hash order, so nearly
+/// Evens out the load that rendezvous hashing leaves. It prefers the move that departs least from the hash order, so nearly
 /// the same moves result when a node joins or leaves.
 /// </summary>
 internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nodes)
 {
     // Among many nodes, an exact balance needs long chains of moves, which triple the votes that a join moves.
     private const int NodesPerToleratedRole = 7;
+
+    // For the same reason, chains would double the leaders that a join moves among 100 nodes.
+    private const int MaxNodesForChains = 13;
 
     private readonly Dictionary<NodeId, int> _indexOf = nodes.Index().ToDictionary(node => node.Item, node => node.Index);
     private readonly long[][] _costs =
@@ -19,7 +22,8 @@ internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nod
     /// <param name="holders">The nodes that have the role in each store.</param>
     /// <param name="mayMove">Whether the role in the store with this index may move from one node to another.</param>
     /// <param name="usesChains">
-    /// Whether load may pass through other nodes when no single move helps. Each store must then have only one holder.
+    /// Whether, in a small cluster, load may pass through other nodes when no single move helps. Each store must then have only
+    /// one holder.
     /// </param>
     public void Level(List<List<NodeId>> holders, Func<int, NodeId, NodeId, bool> mayMove, bool usesChains = false)
     {
@@ -36,7 +40,7 @@ internal sealed class LoadLeveler(IReadOnlyList<string> stores, List<NodeId> nod
             Make(move);
         }
 
-        while (usesChains && FindChain(allowed, loads, tolerance) is { } chain)
+        while (usesChains && nodes.Count <= MaxNodesForChains && FindChain(allowed, loads, tolerance) is { } chain)
         {
             chain.ForEach(Make);
         }
