@@ -11,6 +11,10 @@ public class SimulationTests
         Assert.NotEqual(SimRun.Run(1).Hash, SimRun.Run(2).Hash);
     }
 
+    /// <summary>In this run, 11 of the 13 nodes are gone for good when the faults end.</summary>
+    [Fact]
+    public void Run_MostNodesHaveBeenReplaced_RecoversWithinTheBound() => Assert.Null(SimRun.Run(1798690271).Failure);
+
     [Fact]
     public void Replica_FixedSeeds_SafeAndLive() => RequirePasses(100);
 

@@ -61,13 +61,16 @@ internal sealed class Call
             Encode();
         }
 
-        var node = _world.Find(_hint) is { IsUp: true } hinted && _random.Chance(900) ? hinted : _random.Pick(_world.Nodes);
+        var node = _world.Find(_hint) is { IsUp: true } hinted && _random.Chance(900) ? hinted : PickNode();
         _world.Queue.After(_random.Between(600_000, 2_000_000), () => Retry(attempt, 0));
         if (!Lost())
         {
             _world.Queue.After(_random.Between(100, 5_000), () => node.Run(() => Arrive(node, attempt)));
         }
     }
+
+    // Orleans stops routing to dead silos. After many replacements, timeouts at those alone would use up the liveness bound.
+    private SimNode PickNode() => _random.Pick(_world.Network.Calm ? _world.Nodes.FindAll(node => !node.Gone) : _world.Nodes);
 
     private void Encode()
     {
