@@ -198,7 +198,7 @@ public sealed class CommandLineTests
         var said = new List<string>();
         var tries = 0;
 
-        var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new InstantTimeProvider(), default);
+        var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new FrozenTimeProvider(), default);
 
         Assert.Equal(9_000, settings.Listen.Port);
         Assert.Contains("waiting: -l: the host 'no-such-host.invalid' cannot be resolved", Assert.Single(said), StringComparison.Ordinal);
@@ -268,9 +268,15 @@ public sealed class CommandLineTests
     }
 
     /// <summary>Completes every delay immediately.</summary>
-    private sealed class InstantTimeProvider : TimeProvider
+    private class InstantTimeProvider : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             base.CreateTimer(callback, state, TimeSpan.Zero, period);
+    }
+
+    /// <summary>Also measures no time, however long a name lookup takes.</summary>
+    private sealed class FrozenTimeProvider : InstantTimeProvider
+    {
+        public override long GetTimestamp() => 0;
     }
 }
