@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
@@ -28,6 +29,7 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
 
         Assert.InRange(store.Commits.Count, 1, Count / 4);
         Assert.All(store.Commits, commit => Assert.Equal(_files.Changed, commit.Transaction.Then[^1].Path));
+        Assert.All(store.Commits, commit => Assert.InRange(commit.Transaction.Then.Length - 1, 1, 32));
     }
 
     [Fact]
@@ -80,10 +82,14 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
         Assert.Equal(Count, store.Commits.Sum(commit => commit.Transaction.Then.Length - 1));
     }
 
-    [Fact]
-    public async Task Registrations_WithDifferentContexts_AreCommittedInTheirOwn()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Registrations_WithDifferentContexts_AreCommittedInTheirOwn(bool suppressesFlow)
     {
+        var flow = suppressesFlow ? ExecutionContext.SuppressFlow() : default;
         var (store, writes) = RegisterAll(prepare: i => RequestContext.Set(ContextKey, i % 2));
+        flow.Dispose();
 
         await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
 
@@ -91,6 +97,21 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
             .SelectMany(commit => commit.Transaction.Then[..^1].Select(write => (write.Path, commit.Context)))
             .ToDictionary();
         Assert.All(Enumerable.Range(0, Count), i => Assert.Equal(i % 2, contexts[PathOf(i)]));
+    }
+
+    [Fact]
+    public async Task Registrations_InDifferentUnsampledTraces_ShareTransactionsThatStayUnsampled()
+    {
+        var (store, writes) = RegisterAll(prepare: _ =>
+        {
+            Activity.Current = null;
+            new Activity("unsampled").Start();
+        });
+
+        await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
+
+        Assert.InRange(store.Commits.Count, 1, Count / 4);
+        Assert.All(store.Commits, commit => Assert.True(commit.Activity is { Recorded: false }));
     }
 
     private static GrainId GrainOf(int index) => GrainId.Parse($"cart/{index}");
@@ -122,13 +143,13 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
 
         public TaskCompletionSource<Exception?> Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public ConcurrentQueue<(DoozerTransaction Transaction, object? Context)> Commits { get; } = new();
+        public ConcurrentQueue<(DoozerTransaction Transaction, object? Context, Activity? Activity)> Commits { get; } = new();
 
         protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => CommitAsync((DoozerTransaction)args![0]!);
 
         private async Task<TransactionResult> CommitAsync(DoozerTransaction transaction)
         {
-            Commits.Enqueue((transaction, RequestContext.Get(ContextKey)));
+            Commits.Enqueue((transaction, RequestContext.Get(ContextKey), Activity.Current));
             if (await Released.Task is { } failure)
             {
                 throw failure;
