@@ -135,6 +135,12 @@ public sealed class ReleasedTests : IAsyncLifetime
             _node.Environment[$"DOOZER_{name}"] = value;
         }
 
+        var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
+        if (transcript.Contains("--store state", StringComparison.Ordinal))
+        {
+            _node.Environment["DOOZER_STORES"] = "default,state";
+        }
+
         try
         {
             await _node.StartAsync();
