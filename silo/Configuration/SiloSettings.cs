@@ -87,6 +87,9 @@ internal sealed record SiloSettings(
     /// <summary>Gets whether a recovery may use the intact prefix of a damaged journal.</summary>
     public bool AcceptsPrefix { get; init; }
 
+    /// <summary>Gets the copies of the other survivors' data directories, which a recovery also reads.</summary>
+    public IReadOnlyList<string> Survivors { get; init; } = [];
+
     /// <summary>Gets the membership of the embedded silo whose directory is restored or recovered, or null for doozerd.</summary>
     public NodeMembership? Embedded { get; init; }
 

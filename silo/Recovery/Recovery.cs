@@ -8,7 +8,7 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Doozer.Silo;
 
-/// <summary>Disaster recovery: creates a new cluster from one surviving node after the permanent loss of a majority.</summary>
+/// <summary>Disaster recovery: creates a new cluster from the surviving nodes after the permanent loss of a majority.</summary>
 internal static class Recovery
 {
     private const string NoDataMessage = "cannot recover: this node had joined a cluster, but has none of its data; "
@@ -40,13 +40,14 @@ internal static class Recovery
         }
 
         var journal = new StoppedJournal(data);
-        var surviving = journal.ListStores().ConvertAll(store => StoppedNodeData.Read(journal, store, settings.AcceptsPrefix));
-        var isDamaged = journal.Damage is not null;
-        if (data.ClusterId is null || surviving.Count == 0)
+        if (journal.ListStores().Count == 0 || data.ClusterId is null)
         {
             throw new SettingsException(NoDataMessage);
         }
 
+        var survivors = Survivors.Read(data, journal, settings);
+        var surviving = survivors.Stores;
+        var isDamaged = journal.Damage is not null;
         var register = FindRegister(settings, journal, surviving[0].View);
         var (decision, others) = await DecideAsync(surviving, cluster, data.Node, isDamaged, settings, cancellationToken);
         if (decision.Reason == IdentityReason.AlreadyRecovered && !settings.IsOffline)
@@ -68,8 +69,7 @@ internal static class Recovery
         // A rollback must not start a node from a damaged journal, so that gets another name.
         var prefix = isDamaged ? "damaged" : "before-recovery";
         var file = string.Create(CultureInfo.InvariantCulture, $"{prefix}-{DateTime.UtcNow:yyyyMMdd-HHmmss}.db");
-        await Console.Error.WriteAsync(
-            RecoveryPlan.Describe(settings, surviving, others, Path.Combine(directory, file), isDamaged));
+        await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, survivors, others, Path.Combine(directory, file)));
         await RequireYesAsync(data.Node, settings.Yes, input, cancellationToken);
         var successor = new SuccessorCluster(settings, new(cluster.Text, register, file, isDamaged), loggers);
         var stores = await successor.CreateAsync(
@@ -161,8 +161,8 @@ internal static class Recovery
                 + "start this node normally with a new, empty data directory. Keep this directory: its files may "
                 + "exist nowhere else, and 'doozerd --dump' exports them",
             IdentityReason.OtherSurvivors =>
-                $"the node at {peer} also has data of this cluster. 'doozer status' shows "
-                + "which node has the highest revision: stop the others, and recover that one",
+                $"the node at {peer} also has data of this cluster. Stop all survivors, "
+                + "and name a copy of each other one's data directory with --survivor",
             _ => "nothing is lost, a majority is here" + (peer is null ? "" : $" (the node at {peer} has a quorum)")
                 + "; start this node normally. If its disk was replaced since this data was written, use an empty directory",
         };
@@ -187,7 +187,8 @@ internal static class Recovery
             throw new SettingsException($"nothing has changed; if this is what you want, add --yes {self}");
         }
 
-        if (!await DirectoryPreparation.ConfirmAsync("Are the disks of these nodes permanently lost?", input, cancellationToken))
+        const string Question = "Are the disks that were not read permanently lost?";
+        if (!await DirectoryPreparation.ConfirmAsync(Question, input, cancellationToken))
         {
             throw new SettingsException("the recovery was not confirmed; nothing has changed");
         }

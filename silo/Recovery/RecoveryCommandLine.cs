@@ -22,6 +22,13 @@ internal static class RecoveryCommandLine
         HelpName = "node",
     };
 
+    private static readonly Option<string[]> Survivor = new("--survivor")
+    {
+        Description = "For a recovery: a copy of another stopped survivor's data directory, whose writes are kept too. "
+            + "Repeat it for each one.",
+        HelpName = "directory",
+    };
+
     private static readonly Option<string> Restore = new("--restore")
     {
         Description = "Run 'doozerd restore', and then serve. Remove it before the next start.",
@@ -75,7 +82,7 @@ internal static class RecoveryCommandLine
         Description = "Confirm without a prompt that all nodes are stopped, where there is no list of nodes to check.",
     };
 
-    public static IEnumerable<Option> All => [Recover, Yes, Restore, Dump, Store, IntactPrefix];
+    public static IEnumerable<Option> All => [Recover, Yes, Survivor, Restore, Dump, Store, IntactPrefix];
 
     public static IEnumerable<Command> CreateCommands() =>
     [
@@ -86,7 +93,7 @@ internal static class RecoveryCommandLine
         new(RecoverCommand, "After the permanent loss of a majority, create a new cluster from all stores of a stopped node, "
             + $"and exit. It first shows what is kept and what may be missing, and asks for confirmation. {Usage}")
         {
-            Yes, IntactPrefix, Silo, Silos, MembershipData, ExternalMembership,
+            Yes, Survivor, IntactPrefix, Silo, Silos, MembershipData, ExternalMembership,
         },
     ];
 
@@ -121,6 +128,17 @@ internal static class RecoveryCommandLine
             throw new SettingsException("--yes works only with --recover");
         }
 
+        var survivors = result.GetValue(Survivor) ?? [];
+        if (survivors.Length > 0 && !recover)
+        {
+            throw new SettingsException("--survivor works only with --recover and 'doozerd recover'");
+        }
+
+        if (Array.Exists(survivors, string.IsNullOrWhiteSpace))
+        {
+            throw new SettingsException("--survivor: the name of the directory is empty");
+        }
+
         if (restore is null && !recover)
         {
             return settings;
@@ -138,7 +156,7 @@ internal static class RecoveryCommandLine
                 $"{(recover ? "--recover" : "--restore")} and --memory cannot be used together; leave out --memory");
         }
 
-        settings = settings with { Restore = restore, Recover = recover, Yes = yes };
+        settings = settings with { Restore = restore, Recover = recover, Yes = yes, Survivors = survivors };
         return command is null ? settings : settings with
         {
             IsOffline = true,

@@ -10,10 +10,15 @@ internal sealed record OtherNode(NodeId Node, string Address, bool IsReplaced);
 /// <summary>The consequences of a recovery, which the operator confirms.</summary>
 internal static class RecoveryPlan
 {
-    public static string Describe(
-        SiloSettings settings, IReadOnlyList<SurvivingStore> stores, List<OtherNode> others, string file, bool isDamaged)
+    public static string Describe(SiloSettings settings, Survivors survivors, List<OtherNode> others, string file)
     {
+        var stores = survivors.Stores;
         var text = new StringBuilder("Recovery creates a new cluster from this node's data.\n");
+        foreach (var (node, path) in survivors.Copies)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"Merged:   the data of node {node} in {path}.\n");
+        }
+
         foreach (var store in stores)
         {
             var name = stores is [{ Name: "default" }] ? "" : $"store {store.Name}: ";
@@ -28,22 +33,24 @@ internal static class RecoveryPlan
         }
 
         text.Append("Kept:     the access tokens ('doozer access').\n");
-        text.Append("Missing:  writes that only the lost nodes acknowledged. All locks and leases; "
-            + "their holders must acquire them again.\n");
-        if (isDamaged)
+        text.Append("Missing:  in each store, all writes from the first one that these directories lack, even acknowledged ones.\n");
+        text.Append("          If another node's disk survives, answer no, and add a copy of its directory with --survivor.\n");
+        if (survivors.IsAnyDamaged)
         {
-            text.Append("          The journal is damaged: all later writes are lost, even acknowledged ones.\n");
+            text.Append("          A journal is damaged, and was read only up to the damage.\n");
         }
 
-        if (settings.Embedded is not null)
+        if (SuccessorCluster.DescribeMissing(settings, stores.Select(store => store.Name)) is { } missing)
         {
-            text.Append("          A store that is not listed above has no copy on this node, and starts empty.\n");
+            text.Append(CultureInfo.InvariantCulture, $"          {missing}.\n");
         }
 
+        text.Append("Missing:  all locks and leases; their holders must acquire them again.\n");
         text.Append("Fenced permanently:\n");
         foreach (var other in others)
         {
-            text.Append(CultureInfo.InvariantCulture, $"          {other.Node}  {other.Address}  {Describe(settings, other)}\n");
+            var state = survivors.Copies.ContainsKey(other.Node) ? "its data was read" : Describe(settings, other);
+            text.Append(CultureInfo.InvariantCulture, $"          {other.Node}  {other.Address}  {state}\n");
         }
 
         text.Append(

@@ -46,6 +46,11 @@ internal static class Restoration
         var stores = await successor.CreateAsync(backup, cancellationToken);
         var result = SuccessorCluster.Describe(stores, store =>
             $"restored {store.Files} files as they were at revision {backup[store.Name].Revision}, now at {store.Revision}");
+        if (SuccessorCluster.DescribeMissing(settings, backup.Keys) is { } missing)
+        {
+            result += $". {missing}. Only 'doozer backup --all' saves every store";
+        }
+
         return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}";
     }
 

@@ -6,10 +6,10 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Doozer.Silo;
 
-/// <summary>One node's copy of a store.</summary>
+/// <summary>The surviving state of a store.</summary>
 /// <param name="Name">The store's name.</param>
-/// <param name="View">The store after all entries that the node accepted.</param>
-/// <param name="Decided">The last revision that the node knows to be decided.</param>
+/// <param name="View">The store after all entries that the survivors accepted.</param>
+/// <param name="Decided">The last revision that a survivor knows to be decided.</param>
 internal sealed record SurvivingStore(string Name, StoreView View, Revision Decided)
 {
     /// <summary>Gets the files that belong to neither the cluster nor a lease.</summary>
@@ -20,12 +20,12 @@ internal sealed record SurvivingStore(string Name, StoreView View, Revision Deci
 /// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
 internal static class StoppedNodeData
 {
-    /// <summary>Reads a store.</summary>
-    /// <exception cref="JournalException">The journal is damaged, and no intact prefix is wanted or found.</exception>
-    public static SurvivingStore Read(StoppedJournal journal, string store, bool acceptsPrefix)
+    /// <summary>Reads a store from journals that all have it.</summary>
+    /// <exception cref="JournalException">A journal is damaged, and no intact prefix is wanted or found.</exception>
+    public static SurvivingStore Read(IReadOnlyList<StoppedJournal> journals, string store, bool acceptsPrefix)
     {
-        var (view, decided) = journal.Replay(store);
-        if (journal.Damage is { } damage && !acceptsPrefix)
+        var (view, decided) = StoppedJournal.Replay(journals, store);
+        if (journals.FirstOrDefault(journal => journal.Damage is not null)?.Damage is { } damage && !acceptsPrefix)
         {
             throw damage;
         }
@@ -65,7 +65,7 @@ internal static class StoppedNodeData
         var choice = $"this directory has the stores {string.Join(", ", stores)}; choose one with --store";
         var name = stores.Find(found => found == (store ?? "default"))
             ?? throw new SettingsException($"--dump: there is no such store: {choice}");
-        var chosen = Read(journal, name, acceptsPrefix);
+        var chosen = Read([journal], name, acceptsPrefix);
         if (journal.Damage is not null)
         {
             await Console.Error.WriteLineAsync($"doozerd: warning: the journal is damaged; printing the files as of revision "

@@ -68,6 +68,20 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             (stores is [{ Name: SiloSettings.DefaultStore }] ? "" : $"store {store.Name}: ")
             + describe(store).ToString(CultureInfo.InvariantCulture)));
 
+    /// <summary>Names the listed stores that have no data, or returns null if there is none.</summary>
+    /// <remarks>The node creates them when it starts. Only the application knows an embedded silo's list.</remarks>
+    public static string? DescribeMissing(SiloSettings settings, IEnumerable<string> found)
+    {
+        var missing = settings.Stores.Except(found).ToList();
+        if (missing.Count > 0)
+        {
+            var others = settings.Embedded is null ? "" : ", and any other that is not named above";
+            return $"WARNING: no data was found for these stores, which start empty: {string.Join(", ", missing)}{others}";
+        }
+
+        return settings.Embedded is null ? null : "Any other store that the silos list starts empty";
+    }
+
     /// <summary>Tells the operator how to start the new cluster, and which stores doozerd would not serve.</summary>
     public string DescribeNextStep(IReadOnlyList<SuccessorStore> stores, string others)
     {

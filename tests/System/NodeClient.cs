@@ -29,6 +29,9 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null
 
     public ServerAddress Address => address;
 
+    /// <summary>Gets the store to use, or null for the default one.</summary>
+    public string? Store { get; init; }
+
     /// <summary>Determines whether a limit rejected a request. The original verbs report that only as text.</summary>
     public static bool IsOverLimit(Response response) =>
         response.ErrDetail.StartsWith("limit exceeded", StringComparison.Ordinal);
@@ -94,7 +97,8 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null
             {
                 _connection?.Dispose();
                 _connection = null;
-                _connection = await WireConnection.OpenAsync(address, timeout.Token, Identity);
+                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store, Identity = Identity };
+                _connection = await WireConnection.OpenAsync(uri, address, timeout.Token);
             }
 
             return await _connection.CallAsync(request, timeout.Token);

@@ -96,6 +96,14 @@ public static class Backup
         Revision RevisionOf(StoredFile file) => new(first + 1 + Array.BinarySearch(order, file.Revision.Value));
     }
 
+    /// <summary>Creates the first state of an empty store in a restored or recovered cluster.</summary>
+    /// <remarks>The old cluster may have had a store of this name, whose revisions and positions must not recur.</remarks>
+    /// <param name="epoch">The cluster's epoch, which the store's revisions exceed.</param>
+    /// <param name="microseconds">The Unix time in microseconds.</param>
+    /// <param name="genesis">The store's bootstrap commands.</param>
+    public static CapturedState CreateEmptySuccessor(long epoch, long microseconds, IReadOnlyList<Command> genesis) =>
+        CreateSuccessor(StoreView.Empty, Math.Max(microseconds, epoch - AheadOfClock), genesis);
+
     /// <summary>
     /// Chooses a slot above every position of the old cluster. A request carries a position from before its first attempt, so the
     /// new cluster recognizes a retry whose effect may already be in the files and answers it with

@@ -26,39 +26,54 @@ internal sealed class StoppedJournal(DataDirectory directory)
     /// <inheritdoc cref="IJournal.GetRecord"/>
     public byte[]? GetRecord(string name) => Read(reader => reader.Record(name));
 
-    /// <summary>Replays a store up to its first missing or damaged entry; see <see cref="SurvivingReplica"/>.</summary>
-    /// <exception cref="JournalException">The snapshot is damaged, so there is no intact prefix.</exception>
-    public (StoreView Store, Revision Decided) Replay(string store) => Read(reader =>
+    /// <summary>Replays a store up to the first entry that no journal has intact; see <see cref="SurvivingReplica"/>.</summary>
+    /// <param name="journals">Journals of one cluster that all have the store.</param>
+    /// <param name="store">The store.</param>
+    /// <exception cref="JournalException">The newest snapshot is damaged, so there is no intact prefix.</exception>
+    public static (StoreView Store, Revision Decided) Replay(IReadOnlyList<StoppedJournal> journals, string store)
     {
-        var head = reader.Head(store)!;
-        var snapshot = SnapshotCodec.Decode(Enumerable.Range(0, (int)head.Chunks).Select(chunk => reader.Chunk(head, chunk)));
-
-        // The marks depend on the newest log row, which may be unreadable although earlier ones are intact.
-        var row = UnlessDamaged(() => reader.Marks(store))
-            ?? UnlessDamaged(() => reader.AcceptorRows().FirstOrDefault(found => found.Store == store));
-        var persisted = PersistedState.Empty;
-        if (row is not null)
+        var newest = journals.MaxBy(journal => journal.Read(reader => reader.Head(store)!.Slot))!;
+        var snapshot = newest.ReadSnapshot(store);
+        var logs = journals.Select(journal => journal.ReadLog(store, snapshot.Slot.Next)).ToList();
+        var replayed = SurvivingReplica.Replay(snapshot, logs);
+        foreach (var (journal, log) in journals.Zip(logs))
         {
-            persisted = persisted with { DecidedTo = row.Marks.DecidedTo, Entries = ReadPrefix(reader, row, head.Slot.Next) };
-        }
-
-        var replayed = SurvivingReplica.Replay(snapshot, persisted);
-        if (replayed.Store.Position < persisted.DecidedTo)
-        {
-            Damage ??= new JournalException(
-                $"The journal in '{directory.Path}' is damaged: slot {replayed.Store.Position.Next} of store '{store}' cannot be "
-                + "read. Start the node while another one with that slot runs, and it repairs itself. If there is none, "
-                + JournalErrors.SalvageAdvice)
-            { Cause = JournalFailure.Damage };
+            if (replayed.Store.Position < log.DecidedTo)
+            {
+                journal.RecordLoss(store, replayed.Store.Position.Next);
+            }
         }
 
         return replayed;
+    }
+
+    private void RecordLoss(string store, Slot slot) => Damage ??= new JournalException(
+        $"The journal in '{directory.Path}' is damaged: slot {slot} of store '{store}' cannot be "
+        + "read. Start the node while another one with that slot runs, and it repairs itself. If there is none, "
+        + JournalErrors.SalvageAdvice)
+    { Cause = JournalFailure.Damage };
+
+    private StoreSnapshot ReadSnapshot(string store) => Read(reader =>
+    {
+        var head = reader.Head(store)!;
+        return SnapshotCodec.Decode(Enumerable.Range(0, (int)head.Chunks).Select(chunk => reader.Chunk(head, chunk)));
     });
 
-    private IEnumerable<AcceptedEntry> ReadPrefix(SqliteReader reader, AcceptorRow store, Slot from)
+    private PersistedState ReadLog(string store, Slot from)
     {
-        using var entries = reader.Entries(store, from).GetEnumerator();
-        while (UnlessDamaged(entries.MoveNext))
+        // The marks depend on the newest log row, which may be unreadable although earlier ones are intact.
+        var row = Read(reader => UnlessDamaged(() => reader.Marks(store))
+            ?? UnlessDamaged(() => reader.AcceptorRows().FirstOrDefault(found => found.Store == store)));
+        return row is null
+            ? PersistedState.Empty
+            : PersistedState.Empty with { DecidedTo = row.Marks.DecidedTo, Entries = ReadPrefix(row, from) };
+    }
+
+    private IEnumerable<AcceptedEntry> ReadPrefix(AcceptorRow store, Slot from)
+    {
+        using var connection = Explain(Connect);
+        using var entries = new SqliteReader(connection, directory.Path).Entries(store, from).GetEnumerator();
+        while (Explain(() => UnlessDamaged(entries.MoveNext)))
         {
             yield return entries.Current;
         }
@@ -78,12 +93,20 @@ internal sealed class StoppedJournal(DataDirectory directory)
         }
     }
 
-    private T Read<T>(Func<SqliteReader, T> read)
+    private SqliteConnection Connect() => JournalDatabase.OpenReader(directory.Path, isDamaged: directory.Damage is not null);
+
+    private T Read<T>(Func<SqliteReader, T> read) => Explain(() =>
+    {
+        using var connection = Connect();
+        return read(new SqliteReader(connection, directory.Path));
+    });
+
+    /// <summary>Runs a read, and gives its failure a message that names this journal and the remedy.</summary>
+    private T Explain<T>(Func<T> read)
     {
         try
         {
-            using var connection = JournalDatabase.OpenReader(directory.Path, isDamaged: directory.Damage is not null);
-            return read(new SqliteReader(connection, directory.Path));
+            return read();
         }
         catch (SqliteException error) when (directory.Damage is null)
         {

@@ -26,7 +26,7 @@ public sealed class SurvivingReplicaTests
         var entries = log.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(slot => new AcceptedEntry(new(long.Parse(slot, null)), ballot, Batch(Set($"/{slot}")))).ToList();
 
-        var (store, known) = SurvivingReplica.Replay(snapshot, new(ballot, Slot.Zero, new(decidedTo), entries));
+        var (store, known) = SurvivingReplica.Replay(snapshot, new PersistedState(ballot, Slot.Zero, new(decidedTo), entries));
 
         Assert.Equal(kept, string.Join(' ', store.Walk(Glob.Parse("/?")).Select(file => file.Path)));
         Assert.Equal(decided, known.Value);
@@ -35,5 +35,49 @@ public sealed class SurvivingReplicaTests
         var refounded = Backup.CreateSuccessor(store, 1_797_000_000_000_000, [], "/ctl/access").View;
         Assert.Equal("key", refounded.Get("/ctl/access/shop").Value.Text());
         Assert.False(refounded.Get("/ctl/name").Revision.IsFile);
+    }
+
+    /// <summary>A log has the ballot's round for each slot from 1 on, or a dot for none. A vote's batch writes that round.</summary>
+    [Theory]
+    [InlineData("11", 1, "1111", 2, "1111")]
+    [InlineData("11111", 1, "122", 1, "12211")]
+    [InlineData("1333", 1, "12", 2, "1233")]
+    [InlineData("1.1.1", 1, ".1", 0, "111")]
+    [InlineData("2.2", 3, "22", 2, "222")]
+    [InlineData("2.2", 3, "21", 1, "2")]
+    public void Replay_TwoSurvivors_KeepsDecisionsAndThenTheHighestBallots(
+        string one, long oneDecided, string other, long otherDecided, string expected)
+    {
+        PersistedState[] logs = [Log(one, oneDecided), Log(other, otherDecided)];
+
+        Assert.Equal(expected, Merge(logs[0], logs[1]));
+        Assert.Equal(expected, Merge(logs[1], logs[0]));
+    }
+
+    [Fact]
+    public void Replay_SurvivorsHaveDifferentDecisions_Fails() =>
+        Assert.Throws<InvariantViolationException>(() => Merge(Log("11", 2), Log("12", 2)));
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1_900_000_000_000_000)]
+    public void CreateEmptySuccessor_WithAnyClock_StartsAboveTheEpoch(long microseconds)
+    {
+        const long Epoch = 1_800_000_000_000_000;
+
+        Assert.True(Backup.CreateEmptySuccessor(Epoch, microseconds, [Set("/ctl/name")]).Revision.Value > Epoch);
+    }
+
+    private static PersistedState Log(string rounds, long decided) => PersistedState.Empty with
+    {
+        DecidedTo = new(decided),
+        Entries = rounds.Index().Where(vote => vote.Item != '.').Select(vote => new AcceptedEntry(
+            new(vote.Index + 1), new(vote.Item - '0', NodeId.Parse("LEADER")), Batch(Set($"/{vote.Index}", $"{vote.Item}")))),
+    };
+
+    private static string Merge(params PersistedState[] logs)
+    {
+        var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(NewMachine().CaptureAt(Slot.Zero), []));
+        return string.Concat(SurvivingReplica.Replay(snapshot, logs).Store.Walk(Glob.Parse("/?")).Select(file => file.Text));
     }
 }

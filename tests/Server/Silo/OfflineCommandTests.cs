@@ -133,6 +133,46 @@ public sealed class OfflineCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Restore_BackupLacksAListedStore_NamesIt()
+    {
+        await WriteBackupAsync();
+
+        var message = await RunAsync(["restore", BackupFile, "--all-stopped", "--stores", "default,prices,carts"]);
+
+        Assert.Contains("which start empty: carts.", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recover_AnotherSurvivorHasAVoteAndAStoreMore_KeepsBoth()
+    {
+        await MakeSurvivorAsync();
+        var other = await MakeCopyAsync("old");
+
+        await RunAsync(["recover", .. SiloOptions, "--survivor", other, "--survivor", other + Path.DirectorySeparatorChar], "yes");
+
+        using var data = DataDirectory.Open(Data);
+        var journal = new StoppedJournal(data);
+        var stores = journal.ListStores().ConvertAll(store => StoppedNodeData.Read([journal], store, acceptsPrefix: false));
+        Assert.Equal(["in carts", "in default", "newer"], stores.Select(store => Assert.Single(store.Files).Text));
+    }
+
+    [Fact]
+    public async Task Recover_SurvivorIsForeignMissingOrThisNode_IsRefused()
+    {
+        await MakeSurvivorAsync();
+        var missing = Path.Combine(_root, "missing");
+        var same = Directory.CreateDirectory(Path.Combine(_root, "same")).FullName;
+        Array.ForEach(Directory.GetFiles(Data), file => File.Copy(file, Path.Combine(same, Path.GetFileName(file))));
+
+        Assert.Contains("belongs to cluster foreign", await RecoverAsync(await MakeCopyAsync("foreign")), StringComparison.Ordinal);
+        Assert.Contains("has no journal", await RecoverAsync(missing), StringComparison.Ordinal);
+        Assert.Contains("both belong to node", await RecoverAsync(same), StringComparison.Ordinal);
+        Assert.False(Directory.Exists(missing));
+
+        Task<string> RecoverAsync(string survivor) => RefusalAsync(["recover", .. SiloOptions, "--survivor", survivor], "yes");
+    }
+
+    [Fact]
     public async Task Dump_DirectoryHasTwoStores_PrintsTheChosenOne()
     {
         await MakeSurvivorAsync();
@@ -187,11 +227,29 @@ public sealed class OfflineCommandTests : IDisposable
         return identity.Self;
     }
 
+    private async Task<string> MakeCopyAsync(string cluster)
+    {
+        var directory = Path.Combine(_root, "other");
+        using var metrics = new DoozerMetrics();
+        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
+        await using var journal = new NodeJournal(identity, new NodeFault(() => { }), metrics, NullLoggerFactory.Instance);
+        foreach (var store in (string[])["prices", "carts"])
+        {
+            await journal.BootstrapFromStateAsync(cluster, store, CreateStore(store, identity.Self).CaptureAt(Slot.Zero), default);
+        }
+
+        await journal.BootstrapAsync(join: true, default);
+        var ballot = new Ballot(1, identity.Self);
+        var vote = new AcceptedEntry(new(1), ballot, BatchCodec.Encode([CommandCodec.Encode(Set("/kept", "newer"))]));
+        await journal.Journal.CommitAsync("prices", [new PromiseWrite(ballot), new AcceptWrite(vote)], default);
+        return directory;
+    }
+
     private (List<SurvivingStore> Stores, RegisterVotes? Register) AssertHasBothStores()
     {
         using var data = DataDirectory.Open(Data);
         var journal = new StoppedJournal(data);
-        var stores = journal.ListStores().ConvertAll(store => StoppedNodeData.Read(journal, store, acceptsPrefix: false));
+        var stores = journal.ListStores().ConvertAll(store => StoppedNodeData.Read([journal], store, acceptsPrefix: false));
         Assert.Equal(["in default", "in prices"], stores.Select(store => Assert.Single(store.Files).Text));
         Assert.All(stores, store => Assert.Equal([data.Node], ControlFiles.Voters(store.View)));
         return (stores, RecordedVotes.Load(journal.GetRecord));

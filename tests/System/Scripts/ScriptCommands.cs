@@ -13,6 +13,7 @@ internal static class ScriptCommands
         CreateJoin(),
         CreateRestarts(),
         CreateWipes(),
+        CreateSurvivors(),
         CreateCuts(),
         CreatePressure(),
         SharedPressure.CreateCommand(Number("--minutes", "How long.", 20), Seed(), Doozerd()),
@@ -80,6 +81,15 @@ internal static class ScriptCommands
         command.SetAction((parsed, stop) => Wipes.RunAsync(
             Plan(parsed.GetValue(nodes), parsed.GetValue(doozerd), "--timeout", $"{parsed.GetValue(timeout)}"),
             parsed.GetValue(rounds), parsed.GetValue(seed), stop));
+        return command;
+    }
+
+    private static Command CreateSurvivors()
+    {
+        var rounds = Rounds();
+        var seed = Seed();
+        var command = new Command("survivors", "Recovers two stores after three of five disks are lost under load.") { rounds, seed };
+        command.SetAction((parsed, stop) => Survivors.RunAsync(parsed.GetValue(rounds), parsed.GetValue(seed), stop));
         return command;
     }
 
