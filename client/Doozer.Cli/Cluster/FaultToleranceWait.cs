@@ -12,7 +12,7 @@ internal static class FaultToleranceWait
 
     /// <summary>Waits, and reports each new reason for waiting on standard error.</summary>
     /// <exception cref="CommandException">The timeout expired.</exception>
-    internal static async Task RunAsync(VerbContext context, string[] omitted, CancellationToken cancellationToken)
+    internal static async Task RunAsync(VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : DefaultTimeout;
         long start = context.Console.Time.GetTimestamp();
@@ -38,14 +38,16 @@ internal static class FaultToleranceWait
 
     /// <summary>Returns why no voter may stop, or null if one may.</summary>
     private static async Task<string?> FindObstacleAsync(
-        VerbContext context, string[] omitted, CancellationToken cancellationToken)
+        VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
     {
         try
         {
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);
             using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
+            ClusterState state = await survey.SurveyAsync(cancellationToken);
+            omitted.Check(state);
             StoreStates stores = await StoreStates.SurveyAsync(
-                await survey.SurveyAsync(cancellationToken), omitted, uri, StatusCommand.AnswerTimeout, context.Console.Time,
+                state, survey.GetAddressesByStore(), omitted.Names, uri, StatusCommand.AnswerTimeout, context.Console.Time,
                 cancellationToken);
             if (stores.All.Any(store => store.IsForbidden))
             {

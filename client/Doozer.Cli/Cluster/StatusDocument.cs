@@ -67,7 +67,7 @@ internal sealed record StatusDocument(
     private static StatusDocument Describe(StoreStates stores, LockCounts? locks)
     {
         ClusterState state = stores.Selected;
-        HealthSummary summary = HealthSummary.Of(stores.WorstKnown);
+        HealthSummary summary = stores.Health;
         VoterReserve reserve = stores.Reserve;
         return new StatusDocument(
             NullIfEmpty(state.Name),
@@ -87,7 +87,7 @@ internal sealed record StatusDocument(
             locks?.Leases,
             locks?.Locks,
             locks?.Waiting,
-            [.. state.Notices])
+            [.. state.Notices, .. stores.OtherNotices])
         {
             VoterMayFail = reserve.MayFail,
             VoterMayFailReason = NullIfEmpty(reserve.Reason),
@@ -101,7 +101,7 @@ internal sealed record StatusDocument(
 
     private static StoreDocument Of(StoreState store) => new(
         store.Name,
-        store.State?.TakesWrites,
+        store.State is null ? null : !store.IsFailing,
         store.Summary,
         store.State is { ClusterId.Length: > 0 } known ? known.Revision : null,
         NullIfEmpty(store.State?.Leader ?? ""),

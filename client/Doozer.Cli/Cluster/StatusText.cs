@@ -99,7 +99,21 @@ internal static class StatusText
             table.Add(store.Name, store.State is { ClusterId.Length: > 0 } known ? Number(known.Revision) : "", store.Summary);
         }
 
-        return $"\n{table}\n";
+        // These lines precede the summary, which scripts expect to be the last line.
+        IEnumerable<string> lines = stores.OtherNotices.Concat(ListSurvivors(stores));
+        return $"\n{table}\n{string.Concat(lines.Select(line => $"{ServerError.Printable(line)}\n"))}";
+    }
+
+    /// <summary>Names each store's best survivor once one store has lost its quorum, because a recovery covers all.</summary>
+    private static IEnumerable<string> ListSurvivors(StoreStates stores)
+    {
+        if (!stores.All.Any(store => store.State is { HasQuorum: false, Voters.Count: > 0 }))
+        {
+            return [];
+        }
+
+        return stores.All.Where(store => store.BestSurvivor is not null)
+            .Select(store => $"The best survivor of store {store.Name} is {store.BestSurvivor}.");
     }
 
     private static string Of(LockCounts? locks) => locks is null or { Leases: 0, Locks: 0 } ? "" : string.Create(

@@ -17,11 +17,14 @@ internal sealed record StoreState(string Name, ClusterState? State, string Probl
     internal VoterReserve Reserve => State switch
     {
         null => new(null, $"its state is unknown: {Problem}", []),
-        { IsHealthy: true } => State.Reserve,
+        { IsHealthy: true, Split: null } => State.Reserve,
         _ => new(false, State.Summary, []),
     };
 
-    internal bool IsFailing => State is null ? !IsForbidden : !State.TakesWrites;
+    internal bool IsFailing => State is null ? !IsForbidden : !State.TakesWrites || State.Split is not null;
+
+    /// <summary>Gets the address of the node from which a recovery would keep the most, or null if none is known.</summary>
+    internal string? BestSurvivor => State is not null && QuorumRemedy.BestSurvivor(State) is { } node ? State.NameOf(node) : null;
 }
 
 /// <summary>The states of all stores of a cluster. Each store has its own voters, so the worst one decides.</summary>
@@ -56,7 +59,28 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
         ? $"{Selected.Summary}, but the state of store {hidden.Name} is unknown: {hidden.Problem}"
         : Worst.Summary + Suffix(Worst);
 
-    private StoreState Worst => All.FirstOrDefault(store => store.IsFailing)
+    /// <summary>Gets the health of the worst store. If that is good, another store's notice turns it into a warning.</summary>
+    internal HealthSummary Health
+    {
+        get
+        {
+            HealthSummary worst = HealthSummary.Of(WorstKnown);
+            return worst.Status == ClusterHealth.Good && OtherNotices.FirstOrDefault() is { } notice
+                ? worst with { Status = ClusterHealth.Warning, Remedy = notice }
+                : worst;
+        }
+    }
+
+    /// <summary>Gets the notices that the selected store lacks, each once and with the names of its stores.</summary>
+    internal IEnumerable<string> OtherNotices =>
+        from store in All.Skip(1)
+        from notice in store.State?.Notices.Except(Selected.Notices) ?? []
+        group store.Name by notice into names
+        select $"{(names.Count() == 1 ? "Store" : "Stores")} {LostDisks.Join(names)}: {names.Key}";
+
+    // A store with a procedure comes first, because only the worst store's procedure is printed.
+    private StoreState Worst => All.FirstOrDefault(store => store.State?.Remedy is not null)
+        ?? All.FirstOrDefault(store => store.IsFailing)
         ?? All.FirstOrDefault(store => store.Reserve.MayFail == false)
         ?? All.FirstOrDefault(store => store.Reserve.MayFail is null)
         ?? All[0];
@@ -66,8 +90,8 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
 
     /// <summary>Surveys the other stores that the nodes of <paramref name="selected"/> serve, except the omitted ones.</summary>
     internal static async Task<StoreStates> SurveyAsync(
-        ClusterState selected, string[] omitted, DoozerUri uri, TimeSpan timeout, TimeProvider time,
-        CancellationToken cancellationToken)
+        ClusterState selected, ILookup<string, ServerAddress> addresses, string[] omitted, DoozerUri uri, TimeSpan timeout,
+        TimeProvider time, CancellationToken cancellationToken)
     {
         StoreState[] others = await Task.WhenAll(selected.OtherStores.Except(omitted).Select(SurveyStoreAsync));
         return new([.. Of(selected).All, .. others]);
@@ -82,7 +106,9 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
 
             try
             {
-                using var survey = new ClusterSurvey(uri with { Store = store }, timeout, time);
+                // The nodes of a second copy, and those that have not joined yet, are not among a store's own members.
+                DoozerUri all = uri with { Store = store, Addresses = [.. uri.Addresses.Union(addresses[store])] };
+                using var survey = new ClusterSurvey(all, timeout, time);
                 return new(name, await survey.SurveyAsync(cancellationToken));
             }
             catch (CommandException exception)

@@ -32,7 +32,8 @@ internal sealed class StatusCommand : Verb
         that entire zone fails.
 
         With several stores, the nodes are listed for the selected one, followed by one line
-        for each store. The summary, the exit code and --wait cover all stores.
+        for each store. The notices, the summary, the exit code and --wait cover all stores.
+        The exit code is also 2 if two nodes lead separate copies of one store.
 
         Roles:  leader
                 voter
@@ -67,7 +68,7 @@ internal sealed class StatusCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : AnswerTimeout;
-        string[] omitted = context.Get(Except);
+        var omitted = new OmittedStores(context.Get(Except), context.Console);
         ClusterSurvey? survey = null;
         try
         {
@@ -80,9 +81,10 @@ internal sealed class StatusCommand : Verb
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);
             survey = new ClusterSurvey(uri, timeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
+            omitted.Check(state);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             StoreStates stores = await StoreStates.SurveyAsync(
-                state, omitted, uri, timeout, context.Console.Time, cancellationToken);
+                state, survey.GetAddressesByStore(), omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
             return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }

@@ -107,8 +107,11 @@ internal sealed class ClusterState
     /// <summary>Gets the summary line of <c>doozer status</c>.</summary>
     internal string Summary => StatusLine.Of(this);
 
-    /// <summary>Gets the procedure that restores the quorum, or null if none is needed.</summary>
-    internal string? Remedy => QuorumRemedy.Of(this);
+    /// <summary>Gets the description of two separate copies of the store, or null if there is one copy.</summary>
+    internal string? Split => StoreCopies.Describe(this);
+
+    /// <summary>Gets the procedure that restores a single quorum, or null if none is needed.</summary>
+    internal string? Remedy => Split is null ? QuorumRemedy.Of(this) : StoreCopies.Remedy;
 
     internal IEnumerable<string> Notices => ClusterNotices.Of(this);
 

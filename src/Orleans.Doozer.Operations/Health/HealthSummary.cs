@@ -35,6 +35,12 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
 
     internal static HealthSummary Of(ClusterState state)
     {
+        // Each copy accepts writes, and the nodes of the right one must stay ready.
+        if (state.Split is { } split)
+        {
+            return Warning(split, StoreCopies.Remedy);
+        }
+
         if (!state.IsHealthy)
         {
             return OfOutage(state);

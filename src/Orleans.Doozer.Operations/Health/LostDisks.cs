@@ -61,6 +61,6 @@ internal static class LostDisks
     {
         0 => "stop a node that has its data, and run 'doozerd recover' on it",
         1 => $"stop {Join(intact)}, which has the data, and run 'doozerd recover' on it",
-        _ => $"stop {Join(intact)}, which have the data, and run 'doozerd recover' on the one with the highest revision",
+        _ => $"stop {Join(intact)}, which have the data, and run 'doozerd recover' on one, with the others as --survivor",
     };
 }

@@ -35,7 +35,12 @@ internal static class QuorumRemedy
 
     /// <summary>Returns the remedy if replaced disks leave too few voters for a majority; otherwise null.</summary>
     internal static string? ForLostDisks(ClusterState state) =>
-        HasLostDisks(state) ? $"{LostDisks.DescribeRemedy(Replaced(state), [AddressOf(Newest(state))])}." : null;
+        HasLostDisks(state) ? $"{LostDisks.DescribeRemedy(Replaced(state), AddressesOf(Survivors(state)))}." : null;
+
+    /// <summary>Returns the node that knows the most decided slots, preferring those with a disk; null if none has joined.</summary>
+    /// <remarks>The length of the log only breaks a tie, because a deposed leader can have the longest one.</remarks>
+    internal static NodeState? BestSurvivor(ClusterState state) => state.Nodes.Where(node => node.Report is { Joined: true })
+        .MaxBy(node => (!node.IsInMemory, node.Report!.AppliedSlot, node.Report.BallotRound, node.Report.AcceptedSlot));
 
     /// <summary>Describes how to bring back nodes that now belong to another cluster.</summary>
     internal static string Rejoin(ClusterState state, IReadOnlyList<string> nodes)
@@ -62,22 +67,29 @@ internal static class QuorumRemedy
 
     private static string Recover(ClusterState state)
     {
-        NodeState? newest = Newest(state);
+        const string Condition = "Only if too many of their disks are permanently lost";
+        NodeState? best = BestSurvivor(state);
+        List<string> copied = AddressesOf(Survivors(state).Where(node => node != best));
+        string merge = copied.Count == 0
+            ? ""
+            : "Each survivor may have writes that the others lack. A recovery must therefore also get a copy of the data "
+                + $"directory of {string.Join(", ", copied)}, each with --survivor DIRECTORY. Stop the applications before it.\n";
         if (state.IsEmbedded)
         {
-            return "Only if too many of their disks are permanently lost: stop all silos, and run 'doozerd recover' on the data "
-                + $"directory of the silo at {AddressOf(newest)}, which has the newest data.";
+            return $"{merge}{Condition}: stop all silos, and run 'doozerd recover' on the data "
+                + $"directory of the silo at {AddressOf(best)}, which has the newest data.";
         }
 
         // A recovering node first verifies that no other node with data is running.
         List<string> others = AddressesOf(
-            state.Nodes.Where(node => node.IsReachable && node != newest && (node.Votes || node.Entry is not null)));
+            state.Nodes.Where(node => node.IsReachable && node != best && (node.Votes || node.Entry is not null)));
         string stopOthers = others.Count == 0
             ? ""
             : $"first stop the other {(others.Count == 1 ? "node" : "nodes")} at {string.Join(", ", others)}; then ";
-        return $"Only if too many of their disks are permanently lost: {stopOthers}stop the node at {AddressOf(newest)}, which "
-            + "has the newest data, and start it once at a terminal with --recover and its usual options, such as -d:\n"
-            + $"    doozerd -l {AddressOf(newest)} -a {NodeList(state)} --recover";
+        string store = state.OtherStores.Any() ? $" of store {ServerError.Printable(state.Store)}" : "";
+        return $"{merge}{Condition}: {stopOthers}stop the node at {AddressOf(best)}, which has the newest data{store}, "
+            + "and start it once at a terminal with --recover and its usual options, such as -d:\n"
+            + $"    doozerd -l {AddressOf(best)} -a {NodeList(state)} --recover";
     }
 
     private static bool HasLostDisks(ClusterState state) => Replaced(state).Count > state.Voters.Count - state.Quorum;
@@ -85,8 +97,8 @@ internal static class QuorumRemedy
     private static List<string> Replaced(ClusterState state) =>
         [.. state.VoterNodes.Where(node => node.IsReplaced).Select(AddressOf)];
 
-    private static NodeState? Newest(ClusterState state) =>
-        state.Nodes.Where(node => node.Report is { Joined: true }).MaxBy(node => node.Report!.AcceptedSlot);
+    private static IEnumerable<NodeState> Survivors(ClusterState state) =>
+        state.Nodes.Where(node => node is { Report.Joined: true, IsInMemory: false });
 
     // Without a quorum the address of a stopped voter may be unknown, so the addresses that the user named are included.
     private static string NodeList(ClusterState state) =>

@@ -9,6 +9,7 @@ internal static class StatusLine
         string leader = state.Short(state.Leader);
         return state switch
         {
+            { Split: { } split } => $"SPLIT BRAIN: {split}",
             { IsHealthy: true, IsStoreFull: true } =>
                 $"STORE FULL: it takes only deletes; delete files, or give the nodes more memory; {voters}",
             { IsQuorumConfirmed: true } => $"{voters} from here, leader {leader}, quorum ok{state.Reserve.Text}",

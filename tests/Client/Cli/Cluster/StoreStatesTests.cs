@@ -38,6 +38,52 @@ public sealed class StoreStatesTests
         Assert.EndsWith(summary, stores.Summary, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Status_AnotherStoreHasANotice_PrintsItBeforeTheSummaryAndWarns()
+    {
+        ClusterState prices = States.Of(change: report => report.Journal = report.Node == States.Id(1) ? "sqlite" : "memory");
+        var stores = new StoreStates([new("default", States.Of()), new("prices", prices)]);
+
+        string text = StatusText.Of(stores);
+
+        Assert.Contains("\nStore prices: The quorum depends on in-memory voters", text, StringComparison.Ordinal);
+        Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", text, StringComparison.Ordinal);
+        using var document = JsonDocument.Parse(StatusDocument.Of(stores));
+        Assert.Equal("warning", document.RootElement.GetProperty("standing").GetString());
+        Assert.Equal(1, document.RootElement.GetProperty("notices").GetArrayLength());
+    }
+
+    [Theory]
+    [InlineData(new[] { 4 }, true)]
+    [InlineData(new[] { 2, 3, 4 }, false)]
+    public void Status_TwoNodesLead_FailsOnlyIfTheyShareNoVoter(int[] voters, bool isSplit)
+    {
+        StatusReport[] reports = [.. Enumerable.Range(1, 3).Select(node => States.Report(node, 1, 1, 2, 3)), States.Report(4, 4, voters)];
+        ClusterState prices = ClusterState.From(MemberFiles.None, [.. reports.Select(States.Answers)], States.Now);
+        var stores = new StoreStates([new("default", States.Of()), new("prices", prices)]);
+
+        Assert.Equal(isSplit, !stores.TakesWrites);
+        Assert.Equal(
+            isSplit,
+            stores.Summary == "SPLIT BRAIN: 10.0.0.1:8046 and 10.0.0.4:8046 lead separate copies of the store (store prices)");
+    }
+
+    [Fact]
+    public void Status_QuorumIsLost_NamesEachStoresBestSurvivorAndNotItsLongestLog()
+    {
+        var stores = new StoreStates([new("default", WithMostDecisions(3)), new("prices", WithMostDecisions(4))]);
+
+        string text = StatusText.Of(stores);
+
+        Assert.Contains("The best survivor of store default is 10.0.0.3:8046.\n", text, StringComparison.Ordinal);
+        Assert.Contains("The best survivor of store prices is 10.0.0.4:8046.\n", text, StringComparison.Ordinal);
+        Assert.Contains("directory of 10.0.0.4:8046, each with --survivor", text, StringComparison.Ordinal);
+        Assert.Matches(@"\n    doozerd -l 10\.0\.0\.3:8046 -a \S+ --recover\n$", text);
+
+        static ClusterState WithMostDecisions(int best) => States.Of([1, 2], four: true, change: report =>
+            (report.AppliedSlot, report.AcceptedSlot) = report.Node == States.Id(best) ? (910, 910) : (900, 950));
+    }
+
     [Theory]
     [InlineData("R1 R2 R3", true)]
     [InlineData("R1 R2 LOST", false)]
