@@ -43,7 +43,49 @@ public sealed class SeveralStoresTests
             }
         }
 
-        await SucceedAsync(cluster.Uri, "status", "--wait", "--timeout", "60s");
+        var status = await Programs.RunAsync(
+            Programs.Doozer, ["status", "--wait", "--except", "stat", "--timeout", "60s"], uri: cluster.Uri);
+        Assert.Equal(0, status.ExitCode);
+        Assert.Single(status.Error.Split('\n'), line => line.Contains("--except stat has no effect", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Restore_BackupLacksAStore_StartsItAboveItsOldRevisions()
+    {
+        await using var cluster = await DoozerdCluster.StartAsync(ClusterPlan.OnLoopback(1) with { Options = ["--stores", "default,a"] });
+        await PutAsync(cluster.Uri, "a");
+        var backup = Path.Combine(cluster.Root, "backup");
+        await SucceedAsync(cluster.Uri, "backup", backup);
+
+        await ReplaceClusterAsync(cluster, lostDisks: [0], "--restore", backup);
+        await PutAsync(cluster.Uri, "a");
+
+        var stale = await Programs.RunAsync(Programs.Doozer, ["--store", "a", "set", "/name", "1000", "stale"], uri: cluster.Uri);
+        Assert.Equal(1, stale.ExitCode);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task NewStore_FirstListedByAStandbyThatWasRemovedWhileDown_GivesItNoVote()
+    {
+        await using var cluster = await DoozerdCluster.StartAsync();
+        var standby = (await SucceedAsync(cluster.Nodes[2].Uri, "self")).Trim();
+        await cluster.Nodes[2].StopAsync();
+        await SucceedAsync(cluster.Uri, "members", "remove", "--force", standby);
+
+        cluster.Replace(2, "--stores", "default,state");
+        await cluster.Nodes[2].StartAsync();
+        await cluster.Nodes[1].KillAsync();
+        cluster.Replace(1, "--stores", "default,state");
+        await cluster.Nodes[1].StartAsync();
+
+        string[] read = ["--store", "state", "get", $"/ctl/node/{standby}/standby"];
+        await Wait.UntilAsync(
+            async () => (await Programs.RunAsync(Programs.Doozer, read, uri: cluster.Nodes[1].Uri)).Output == "true",
+            "the node is a standby in the new store");
+        var voters = await SucceedAsync(cluster.Nodes[1].Uri, "--store", "state", "get", "/ctl/cal/0");
+        Assert.NotEqual(standby, voters);
     }
 
     [Fact]

@@ -14,9 +14,6 @@ internal static class IdentityRules
     /// <summary>After this long, a one-node cluster counts as intended: it has been used, and addresses get reused.</summary>
     public static readonly TimeSpan Probation = TimeSpan.FromDays(1);
 
-    /// <summary>Orleans declares a silo dead within 30 s, and a live one sends a heartbeat every 30 s.</summary>
-    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(45);
-
     /// <summary>Determines whether a node may take on an identity: a node ID, a cluster ID or a cluster name.</summary>
     /// <remarks>Once stored or configured, none of them changes. Null or empty means that the node has none yet.</remarks>
     public static bool MayAdopt(string? own, string offered) => string.IsNullOrEmpty(own) || own == offered;
@@ -129,59 +126,6 @@ internal static class IdentityRules
     public static PeerFacts ChooseCluster(IReadOnlyList<PeerFacts> peers) => ClusterSide.Group(peers)
         .OrderByDescending(side => side.Standing != Lone).ThenByDescending(side => side.HasQuorum)
         .ThenByDescending(Rank).ThenBy(side => side.Id.Text, StringComparer.Ordinal).First().Peer;
-
-    // ----- The stores of a cluster -----
-
-    /// <summary>Decides how a silo opens a store. Only the silo whose row the membership table accepts creates it.</summary>
-    public static StoreStep OpenStore(StoreFacts self, StoreRow? row, StoreSurvey? others = null) => (row, others) switch
-    {
-        // The state may predate the row. A row of another cluster means that two stores have met.
-        (null, _) when self.HasState => StoreStep.Register,
-        ({ } found, _) when self.HasState => found.ClusterId == self.ClusterId ? StoreStep.Open : StoreStep.Refuse,
-        ({ IsInMemory: false } found, _) when found.BootstrapNode.Value != self.Abandoned => StoreStep.Open,
-        _ when row?.BootstrapNode == self.Node || self.MustJoin => StoreStep.Open,
-
-        // A row can outlive an in-memory store, and a store can predate its row, so only the other silos know.
-        (_, null) => StoreStep.AskOthers,
-        (_, { HasStore: true }) => StoreStep.Open,
-        (_, { IsAnySilent: true } or { IsBootstrapNodeAlive: true }) when others.Silence <= SilenceTimeout => StoreStep.Wait,
-
-        // A canary that created the store alone would take the only copy with it, and leave the row behind.
-        (null, _) when others.ListedBy < self.RequiredSilos => StoreStep.Open,
-        _ => StoreStep.Bootstrap,
-    };
-
-    /// <summary>Decides which cluster a row names that <see cref="OpenStore"/> wants inserted.</summary>
-    /// <remarks>
-    /// All stores share one cluster. A joining silo learns its cluster only with its first snapshot, so until then the table
-    /// decides. An insert fails if the table has changed since it was read, so two silos never both create a cluster.
-    /// </remarks>
-    /// <param name="self">The silo's own facts.</param>
-    /// <param name="replaced">The row of a lost in-memory store that the new row replaces, if any.</param>
-    /// <param name="rows">The current row of each store, the newest last.</param>
-    public static RowDecision DecideRow(StoreFacts self, StoreRow? replaced, IReadOnlyList<StoreRow> rows)
-    {
-        if (self.ClusterId is { } own)
-        {
-            var isForeign = rows.Any(row => !row.IsInMemory) && rows.All(row => row.ClusterId != own);
-            return isForeign ? new(StoreStep.Refuse) : new(StoreStep.Bootstrap, own);
-        }
-
-        if (rows.Count == 0)
-        {
-            // The store that the silo joined predates the rows, so only a silo with its state knows the cluster.
-            return self.HasOpenedStore ? new(StoreStep.Open) : new(StoreStep.Bootstrap);
-        }
-
-        // An in-memory cluster that has lost its stores gets a new ID, so that its clients notice the loss.
-        var newest = rows[^1].ClusterId;
-        var isLost = replaced?.ClusterId == newest && !self.HasOpenedStore;
-        return new(StoreStep.Bootstrap, isLost ? null : newest);
-    }
-
-    /// <summary>Determines whether the stores on disk belong to several clusters, which earlier versions could cause.</summary>
-    public static bool IsSplit(IEnumerable<StoreRow> rows) =>
-        rows.Where(row => !row.IsInMemory).DistinctBy(row => row.ClusterId).Skip(1).Any();
 
     /// <summary>Decides how many voters a store needs for its first write. After a recovery, peers may never return.</summary>
     public static int InitialVoters(int listedNodes, bool isRecovered) => listedNodes >= 3 && !isRecovered ? 3 : 1;

@@ -43,9 +43,9 @@ public sealed class ClusterPlacement
     {
         var members = PlacementFiles.PresentMembers(view);
         pause = DescribeDisagreement(view, members);
-        var eligible = members.FindAll(node => !ControlFiles.IsStandby(view, node));
+        var candidates = members.FindAll(node => !ControlFiles.IsStandby(view, node));
         var voters = ControlFiles.Voters(view);
-        eligible = VoteEligibility.PreferDurable(view, eligible, voters.Count);
+        var eligible = VoteEligibility.PreferDurable(view, candidates, voters.Count);
         if (pause is not null || eligible.Count == 0 || voters.Count == 0)
         {
             return null;
@@ -59,9 +59,10 @@ public sealed class ClusterPlacement
             return null;
         }
 
-        // A pinned or ineligible voter keeps its vote, and takes the place of the chosen acceptor that adds the least spread.
+        // A pinned, departed or standby voter keeps its vote, and takes the place of the chosen acceptor that adds the least
+        // spread. An in-memory voter does not: it may have got its vote only because a rollout had not reached all disks yet.
         var pinned = PlacementFiles.PinnedVoters(view);
-        var kept = voters.Where(voter => pinned.Contains(voter) || !eligible.Contains(voter)).ToList();
+        var kept = voters.Where(voter => pinned.Contains(voter) || !candidates.Contains(voter)).ToList();
         var chosen = new QuorumPlanner(view).Choose(
             kept, [.. placement.Acceptors.Except(kept)], voters.Count - kept.Count, node => node != placement.Leader);
         List<NodeId> acceptors = [.. kept, .. chosen];

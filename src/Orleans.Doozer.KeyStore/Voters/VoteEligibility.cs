@@ -16,6 +16,13 @@ public static class VoteEligibility
     public static bool MayTake(StoreView view, NodeId node, NodeId predecessor = default) =>
         Qualifies(view, node, predecessor) && IsAvailable(view, node);
 
+    /// <summary>Determines whether a member of a store is known to have a disk.</summary>
+    public static bool HasDisks(StoreView view) => PlacementFiles.Members(view).Any(node => IsKnownDurable(view, node));
+
+    /// <summary>Determines whether a node is a standby, or was one when the store deregistered it.</summary>
+    public static bool IsExcluded(StoreView view, NodeId node) =>
+        ControlFiles.IsStandby(view, node) || !view.Get($"{ControlPaths.Removed}/{node}").Value.IsEmpty;
+
     /// <summary>Determines whether nodes may together take new slots, which never held a durable vote.</summary>
     internal static bool MayJoin(StoreView view, IReadOnlyList<NodeId> nodes) =>
         nodes.All(node => IsCandidate(view, node) && IsAvailable(view, node))

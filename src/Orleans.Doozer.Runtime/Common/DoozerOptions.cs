@@ -8,6 +8,8 @@ namespace Orleans.Hosting;
 /// <summary>Options for a Doozer node.</summary>
 public sealed class DoozerOptions
 {
+    internal const string DefaultStore = "default";
+
     private string? _address;
 
     /// <summary>Gets or sets the directory for the node's identity, votes, log and snapshots. Never copy it or share it between
@@ -32,7 +34,7 @@ public sealed class DoozerOptions
 
     /// <summary>Gets the names of the stores. The default is one store named <c>default</c>. The votes and leaders
     /// of several stores are spread over the silos while all silos have the same list.</summary>
-    public IList<string> Stores { get; } = ["default"];
+    public IList<string> Stores { get; } = [DefaultStore];
 
     /// <summary>Gets the stores to create again, empty, because all their copies are permanently lost. Each name maps to the ID
     /// of the node that created the lost store, which the log reports. An entry takes effect only once.</summary>
@@ -135,5 +137,8 @@ public sealed class DoozerOptions
     public ConsensusTimes Times { get; set; } = new();
 
     /// <summary>Determines whether this node must not create a store.</summary>
-    internal bool MustJoin(string store) => Join || (JoinsDefaultStore && store == "default");
+    internal bool MustJoin(string store) => Join || (JoinsDefaultStore && store == DefaultStore);
+
+    /// <summary>Determines whether a store, when it is new, takes the facts about the nodes from the default store.</summary>
+    internal bool InheritsFromDefault(string store) => store != DefaultStore && Stores.Contains(DefaultStore);
 }

@@ -192,6 +192,14 @@ public sealed record NodeStatus
     [Id(40)]
     internal bool HasApplicationGrains { get; init; }
 
+    /// <summary>Gets whether a member of the store has a disk, or null if that is unknown. Only peers receive it.</summary>
+    [Id(80)]
+    internal bool? HasDurableMembers { get; init; }
+
+    /// <summary>Gets whether the peer that asked is excluded from voting in the store. Only peers receive it.</summary>
+    [Id(81)]
+    internal bool IsCallerStandby { get; init; }
+
     /// <summary>Gets whether the stopping silo's hooks may still call grains. Only peers receive it.</summary>
     [Id(41)]
     internal bool RunsStopHooks { get; init; }

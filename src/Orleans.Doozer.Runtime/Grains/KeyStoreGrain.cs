@@ -76,8 +76,9 @@ internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown)
 
     public Task<NodeStatus> Status(Envelope envelope)
     {
-        RequireMemberOrJoining(envelope);
-        return Task.FromResult(shutdown.AddProgress(Store.Inspector.ReadStatus()));
+        var caller = RequireMemberOrJoining(envelope);
+        var status = shutdown.AddProgress(Store.Inspector.ReadStatus());
+        return Task.FromResult(InheritedFacts.AddTo(status, Host, caller));
     }
 
     public Task<ProtocolPage> Protocol(Envelope envelope, long after, int limit)

@@ -1,6 +1,7 @@
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Node;
 
@@ -20,6 +21,23 @@ internal static class FirstEntries
         ControlFiles.VersionConfiguration(),
     ];
 
+    /// <summary>Creates a store's first snapshot. In a restored or recovered cluster, it starts above the epoch.</summary>
+    /// <param name="clusterId">The store's cluster.</param>
+    /// <param name="services">The services of the bootstrap node.</param>
+    /// <param name="isRunning">Whether the replica already runs, so that <see cref="CompleteAsync"/> cannot follow.</param>
+    public static CapturedState CreateState(string clusterId, StoreHostServices services, bool isRunning)
+    {
+        List<Command> commands = [.. Genesis(services.Self, services.Options), .. Capabilities(services.Self, services.Options)];
+        var epoch = ClusterIncarnation.Parse(clusterId).Epoch;
+        if (epoch > 0)
+        {
+            return Backup.CreateEmptySuccessor(epoch, services.Time.GetUtcNow().ToUnixTimeMilliseconds() * 1000, commands);
+        }
+
+        var machine = isRunning ? StateMachine.CreateGenesis(commands, new()) : new StateMachine(new());
+        return machine.CaptureAt(Slot.Zero);
+    }
+
     /// <summary>Writes the commands that a store lacks, in one commit. Only its bootstrap node may call it.</summary>
     /// <remarks>Earlier versions committed each command separately, so a crash may have left any prefix.</remarks>
     public static async Task CompleteAsync(
@@ -37,19 +55,23 @@ internal static class FirstEntries
             return;
         }
 
-        // The format precedes the first client's write, so that the write gets a timestamp.
-        List<Command> commands = [.. genesis.Skip((int)prefix.Current.Revision.Value), ControlFiles.RecordFormat(self)];
-        if (options.InMemory)
-        {
-            var path = ControlFiles.NodeFile(self, NodeFileNames.InMemory);
-            commands.Add(new(null, WriteKind.Set, path, "true"u8.ToArray(), Revision.Missing));
-        }
-
+        List<Command> commands = [.. genesis.Skip((int)prefix.Current.Revision.Value), .. Capabilities(self, options)];
         var ballot = new Ballot(persisted.Promised.Round + 1, self);
         var votes = commands.Select((command, index) =>
             new AcceptWrite(new(prefix.Applied.Next + index, ballot, BatchCodec.Encode([CommandCodec.Encode(command)]))));
         await journal.CommitAsync(
             store, [new PromiseWrite(ballot), .. votes, new DecidedWrite(prefix.Applied + commands.Count)], cancellationToken);
+    }
+
+    // The format precedes the first client's write, so that the write gets a timestamp.
+    private static IEnumerable<Command> Capabilities(NodeId self, DoozerOptions options)
+    {
+        yield return ControlFiles.RecordFormat(self);
+        if (options.InMemory)
+        {
+            var path = ControlFiles.NodeFile(self, NodeFileNames.InMemory);
+            yield return new(null, WriteKind.Set, path, "true"u8.ToArray(), Revision.Missing);
+        }
     }
 
     /// <summary>Replays an unfinished bootstrap. Returns null if it is finished, or if the log needs a repair.</summary>

@@ -5,7 +5,7 @@ using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Node;
 
-/// <summary>Handles a store that no peer supplies: creates it once enough silos list it, or reports what it waits for.</summary>
+/// <summary>Handles a store that no peer supplies: creates it once this silo may, or reports what it waits for.</summary>
 internal sealed partial class MissingStore(
     StoreHost host, StoreHostServices services, StoreBootstrap bootstrap, NodeJournal journal)
 {
@@ -18,17 +18,21 @@ internal sealed partial class MissingStore(
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         StoreRow? row = null;
-        for (var check = 1; row is null || check <= ChecksBeforeWarning; check++)
+        for (var check = 1; MayChange(row) || check <= ChecksBeforeWarning; check++)
         {
             await Task.Delay(Interval, services.Time, cancellationToken);
-
-            // A node that has ever had a state must never create another.
-            if (host.SnapshotProgress is not null || journal.Journal.LoadSnapshot(host.Store) is not null)
+            if (MayChange(row) && !HasCopy())
             {
+                row = await bootstrap.DecideAsync(host.Store, hasState: false, isBootstrapNode: false, cancellationToken);
+            }
+
+            // A node that has ever had a state must never create another. The copy may have begun during the decision.
+            if (HasCopy())
+            {
+                HasNoRow = false;
                 return;
             }
 
-            row ??= await bootstrap.DecideAsync(host.Store, hasState: false, isBootstrapNode: false, cancellationToken);
             HasNoRow = row is null;
             if (row?.BootstrapNode == host.Self)
             {
@@ -43,6 +47,10 @@ internal sealed partial class MissingStore(
         }
     }
 
+    private static bool MayChange(StoreRow? row) => row is not { IsInMemory: false };
+
+    private bool HasCopy() => host.SnapshotProgress is not null || journal.Journal.LoadSnapshot(host.Store) is not null;
+
     private void Warn(StoreRow? row)
     {
         if (row is null)
@@ -55,20 +63,19 @@ internal sealed partial class MissingStore(
         }
     }
 
-    // Clients can already write, so the first entries are part of the first state.
     private async Task CreateAsync(StoreRow row, CancellationToken cancellationToken)
     {
-        var genesis = FirstEntries.Genesis(host.Self, services.Options);
-        var machine = StateMachine.CreateGenesis([.. genesis, ControlFiles.RecordFormat(host.Self)], host.StateOptions);
+        var state = FirstEntries.CreateState(row.ClusterId, services, isRunning: true);
         await services.Identity.AdoptClusterAsync(row.ClusterId, cancellationToken);
-        await journal.SaveFirstStateAsync(host.Store, machine.CaptureAt(machine.Applied), cancellationToken);
+        await journal.SaveFirstStateAsync(host.Store, state, cancellationToken);
         var snapshot = SnapshotCodec.Decode(journal.Journal.LoadSnapshot(host.Store)!.Value.Chunks, host.StateOptions);
         host.PostWhenOpen((replica, nowMs, effects) => replica.Install(snapshot, nowMs, effects));
         StoreLogMessages.Bootstrapped(services.Logger, host.Store, row.ClusterId, host.Self);
     }
 
     [LoggerMessage(64, LogLevel.Warning,
-        "Store {Store} does not exist yet, because too few silos list it. Add it to one of the existing storage silos.")]
+        "Store {Store} does not exist yet, because no silo that lists it may create it. Add it to an existing storage silo "
+        + "that has a disk and is not a standby.")]
     private static partial void LogNotCreated(ILogger logger, string store);
 
     [LoggerMessage(65, LogLevel.Warning,

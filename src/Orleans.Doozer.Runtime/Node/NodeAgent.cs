@@ -36,6 +36,9 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     /// <summary>Gets or sets the handler for a store that this node has no state of, if it may create one.</summary>
     public MissingStore? Missing { get; set; }
 
+    /// <summary>Gets or sets the store whose standby mark this node copies when it first registers in this one.</summary>
+    public OpenStore? InheritsFrom { get; set; }
+
     private string Address => services.Options.Address;
 
     public void Start(DiskMonitor disk) => _loop = Task.WhenAll(Task.Run(() => RunAsync(disk)), Task.Run(HandleMissingAsync));
@@ -251,6 +254,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private async Task RegisterAsync(bool isVoter, CancellationToken cancellationToken)
     {
         await WriteCapabilitiesAsync(cancellationToken);
+        await InheritStandbyAsync(cancellationToken);
         await UndoDepartureAsync(cancellationToken);
         await WriteOwnAsync(NodeFileNames.Address, Address, cancellationToken);
         await WriteOwnAsync(NodeFileNames.HostName, Environment.MachineName, cancellationToken);
@@ -303,6 +307,19 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         return hasLasted;
+    }
+
+    // This precedes the address, without which the node gets no vote. It follows the node's first file, by which a later
+    // 'doozer members remove' finds the node in this store.
+    private async Task InheritStandbyAsync(CancellationToken cancellationToken)
+    {
+        if (InheritsFrom is { } source && ControlFiles.Address(node.Current, host.Self) is null
+            && await InheritedFacts.IsStandbyAsync(source, cancellationToken))
+        {
+            await WriteOwnAsync(NodeFileNames.Standby, "true", cancellationToken);
+        }
+
+        InheritsFrom = null;
     }
 
     private async Task UndoDepartureAsync(CancellationToken cancellationToken)

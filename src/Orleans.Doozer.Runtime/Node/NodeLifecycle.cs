@@ -45,7 +45,7 @@ internal sealed class NodeLifecycle(
         if (register is not null)
         {
             var names = services.Options.Stores;
-            var primary = names.Contains("default") ? "default" : names.Min(StringComparer.Ordinal)!;
+            var primary = names.FirstOrDefault(name => name == DoozerOptions.DefaultStore) ?? names.Min(StringComparer.Ordinal)!;
             _reconciler = new(stores.GetHost(primary), register, locator, services.Options, services.Logger);
             _reconciler.Start();
         }

@@ -19,7 +19,9 @@ internal sealed class StoreHosts(NodeIdentity identity, IOptions<DoozerOptions> 
 
     public ICollection<OpenStore> All => _stores.Values;
 
-    public OpenStore GetStore(string store) => _stores.TryGetValue(store, out var open) ? open : throw NoSuchStore(store);
+    public OpenStore? Find(string store) => _stores.TryGetValue(store, out var open) ? open : null;
+
+    public OpenStore GetStore(string store) => Find(store) ?? throw NoSuchStore(store);
 
     public StoreHost GetHost(string store) => GetStore(store).Host;
 

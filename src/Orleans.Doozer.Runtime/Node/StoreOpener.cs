@@ -1,4 +1,3 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Journal;
@@ -19,6 +18,7 @@ internal sealed class StoreOpener(
         {
             Records = journal,
             StartedEmpty = services.Journal.ListStores().Count == 0,
+            ReadMembers = () => InheritedFacts.Read(stores.Find(DoozerOptions.DefaultStore)?.Host, services.Self),
         };
 
     /// <summary>Adds the stores to the table, and returns them.</summary>
@@ -33,12 +33,13 @@ internal sealed class StoreOpener(
 
         try
         {
-            // The first store determines the cluster of the others.
-            await OpenAsync(await DecideAsync(names[0], isBootstrapNode, cancellationToken), cancellationToken);
+            // The first store determines the cluster of the others. If it is the default store, it also describes the nodes.
+            var first = names.Find(name => name == DoozerOptions.DefaultStore) ?? names[0];
+            await OpenAsync(await DecideAsync(first, isBootstrapNode, cancellationToken), cancellationToken);
 
             // A silo waits for the creator of an in-memory store. In different orders, two silos could wait for each other.
             var others = new List<Decision>();
-            foreach (var name in names.Skip(1).Order(StringComparer.Ordinal))
+            foreach (var name in names.Except([first]).Order(StringComparer.Ordinal))
             {
                 others.Add(await DecideAsync(name, isBootstrapNode, cancellationToken));
             }
@@ -77,9 +78,20 @@ internal sealed class StoreOpener(
         }
 
         var store = factory.Create(name, services);
-        if (store.IsJoining && !services.Options.MustJoin(name) && !services.Options.InMemory)
+        if (store.IsJoining && !services.Options.MustJoin(name))
         {
             store.Agent.Missing = new(store.Host, services, _bootstrap, journal);
+        }
+
+        if (!hasState && !services.Options.InMemory)
+        {
+            store.Host.CopyStarted = (clusterId, token) => _bootstrap.Table.MoveToDiskAsync(name, clusterId, token);
+        }
+
+        var wasMember = store.Host.Machine is { } loaded && ControlFiles.Address(loaded.Current, services.Self) is not null;
+        if (!wasMember && services.Options.InheritsFromDefault(name))
+        {
+            store.Agent.InheritsFrom = stores.GetStore(DoozerOptions.DefaultStore);
         }
 
         stores.Add(store);
@@ -96,7 +108,8 @@ internal sealed class StoreOpener(
     private async Task CreateAsync(string name, string clusterId, CancellationToken cancellationToken)
     {
         await journal.RecordBootstrapAsync(clusterId, cancellationToken);
-        await journal.SaveFirstStateAsync(name, new StateMachine(new()).CaptureAt(Slot.Zero), cancellationToken);
+        var state = FirstEntries.CreateState(clusterId, services, isRunning: false);
+        await journal.SaveFirstStateAsync(name, state, cancellationToken);
         StoreLogMessages.Bootstrapped(services.Logger, name, services.ClusterId, services.Self);
         _bootstrap.WarnIfAlone(name, silos);
     }

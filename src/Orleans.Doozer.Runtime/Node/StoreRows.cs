@@ -23,6 +23,10 @@ internal static class StoreRows
     /// <summary>Returns the newest row of each store, in the order of their insertion.</summary>
     public static List<StoreRow> FindAll(MembershipTableData table) => [.. CurrentEntries(table).Reverse().Select(Parse)];
 
+    /// <summary>Returns the rows on which the opening of a store depends.</summary>
+    public static TableFacts Describe(MembershipTableData table, string store) =>
+        new(Find(table, store), Find(table, DoozerOptions.DefaultStore), FindAll(table));
+
     /// <summary>Determines whether a node created a store on its disk that was abandoned and created again.</summary>
     public static bool IsAbandoned(MembershipTableData table, string store, NodeId node) =>
         Entries(table).Where(entry => entry.SiloName == NamePrefix + store)

@@ -251,6 +251,12 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
                 return (chunk.Slot, chunk.ClusterId, chunks);
             }
 
+            // Another request follows. It shows that the source's store was not lost and created again during this work.
+            if (chunks.Count == 0 && host.Machine is null && host.CopyStarted is { } started)
+            {
+                await started(chunk.ClusterId, _stop.Token);
+            }
+
             chunks.Add(chunk.Bytes);
             copiedBytes += chunk.Bytes.Length;
             if (copiedBytes > limitBytes)

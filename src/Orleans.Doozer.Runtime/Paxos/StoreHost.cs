@@ -71,6 +71,9 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets the progress of the snapshot that this node is copying, or null if there is none.</summary>
     public SnapshotProgress? SnapshotProgress => Runner?.Snapshots.Progress;
 
+    /// <summary>Gets or sets the work that must complete before a snapshot of the given cluster is copied further.</summary>
+    public Func<string, CancellationToken, Task>? CopyStarted { get; set; }
+
     public ReadGate Reads { get; }
 
     public ForwardedCalls Forwarded { get; } = new();

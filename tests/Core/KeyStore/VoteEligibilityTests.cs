@@ -83,6 +83,25 @@ public sealed class VoteEligibilityTests
         Assert.Contains(Node('B'), successors);
     }
 
+    [Theory]
+    [InlineData("CE", false, "ABD")]
+    [InlineData("CE", true, "C")]
+    [InlineData("CD", false, "ABE")]
+    public void Plan_RolloutReachesAThirdDisk_MovesTheInMemoryVoteUnlessItIsPinned(string inMemory, bool isPinned, string expected)
+    {
+        var placement = ClusterPlacement.Create(new BalancedPlacementPolicy(), ["default", "state"])!;
+        Register("ABC", inMemory);
+        _store.Apply([.. "ABCDE".Select(node => Set($"/ctl/node/{node}/{PlacementFiles.Fingerprint}", placement.Fingerprint))]);
+        if (isPinned)
+        {
+            _store.Apply(Set("/ctl/pinned/2", "C"));
+        }
+
+        Run(Options with { Placement = placement, Store = "state" }, down: "");
+
+        Assert.EndsWith(expected, Voters(), StringComparison.Ordinal);
+    }
+
     private static NodeId Node(char name) => NodeId.Parse($"{name}");
 
     private void Register(string slots, string inMemory, string older = "")

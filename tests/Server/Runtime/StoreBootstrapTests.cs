@@ -153,6 +153,31 @@ public sealed class StoreBootstrapTests
         Assert.Equal(otherHasIt ? founder.Self : node.Self, entry!.BootstrapNode);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task InMemoryRow_ADiskHasOrCopiesTheStore_IsSupersededAndKeepsItsBootstrapNode(bool hasState)
+    {
+        var created = await BootstrapAsync(Node(), isInMemory: true);
+        var disk = Node();
+        await disk.AdoptClusterAsync(created.ClusterId, default);
+
+        await (hasState
+            ? DecideAsync(disk, hasState: true)
+            : Create(_table, disk, new(), null, NullLogger.Instance).Table.MoveToDiskAsync("default", created.ClusterId, default));
+
+        Assert.Equal(created with { IsInMemory = false }, StoreRows.Find(await _table.ReadAll(), "default"));
+    }
+
+    [Fact]
+    public async Task Decide_InMemoryNodeListsANewStoreBesideDisks_CreatesNothing()
+    {
+        await BootstrapAsync(Node());
+        _active["DISK"] = null;
+
+        Assert.Null(await DecideAsync(Node(), "new", options: new() { InMemory = true }));
+    }
+
     /// <summary>
     /// A silo that is merely unreachable still writes to the table. It may have the store without an entry, if it predates
     /// bootstrap entries.

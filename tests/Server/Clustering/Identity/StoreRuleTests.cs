@@ -19,15 +19,15 @@ public sealed class StoreRuleTests
         var self = Empty with { ClusterId = "cluster", HasState = true, MustJoin = true };
         var row = rowCluster is null ? null : Row with { ClusterId = rowCluster };
 
-        Assert.Equal(expected, $"{IdentityRules.OpenStore(self, row)}");
+        Assert.Equal(expected, $"{StoreRules.OpenStore(self, row)}");
     }
 
     [Fact]
     public void OpenStore_DurableRowOwnRowOrJoinOnly_OpensWithoutAsking()
     {
-        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty, Row));
-        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty, MemoryRow with { BootstrapNode = Empty.Node }));
-        Assert.Equal(StoreStep.Open, IdentityRules.OpenStore(Empty with { MustJoin = true }, null));
+        Assert.Equal(StoreStep.Open, StoreRules.OpenStore(Empty, Row));
+        Assert.Equal(StoreStep.Open, StoreRules.OpenStore(Empty, MemoryRow with { BootstrapNode = Empty.Node }));
+        Assert.Equal(StoreStep.Open, StoreRules.OpenStore(Empty with { MustJoin = true }, null));
     }
 
     [Theory]
@@ -43,8 +43,8 @@ public sealed class StoreRuleTests
 
         Assert.All(new[] { null, MemoryRow }, row =>
         {
-            Assert.Equal(StoreStep.AskOthers, IdentityRules.OpenStore(Empty, row));
-            Assert.Equal(expected, $"{IdentityRules.OpenStore(Empty, row, others)}");
+            Assert.Equal(StoreStep.AskOthers, StoreRules.OpenStore(Empty, row));
+            Assert.Equal(expected, $"{StoreRules.OpenStore(Empty, row, others)}");
         });
     }
 
@@ -53,7 +53,7 @@ public sealed class StoreRuleTests
     {
         StoreRow[] rows = [MemoryRow with { ClusterId = "lost" }, Row];
 
-        Assert.Equal(new(StoreStep.Bootstrap, "cluster"), IdentityRules.DecideRow(Empty, null, rows));
+        Assert.Equal(new(StoreStep.Bootstrap, "cluster"), StoreRules.DecideRow(Empty, null, rows));
     }
 
     [Theory]
@@ -63,22 +63,44 @@ public sealed class StoreRuleTests
     {
         var self = Empty with { HasOpenedStore = hasJoined };
 
-        Assert.Equal(new(StoreStep.Bootstrap, expected), IdentityRules.DecideRow(self, MemoryRow, [MemoryRow, MemoryRow]));
+        Assert.Equal(new(StoreStep.Bootstrap, expected), StoreRules.DecideRow(self, MemoryRow, [MemoryRow, MemoryRow]));
     }
 
     [Fact]
     public void DecideRow_SiloJoinedAStoreThatHasNoRow_LeavesTheNextStoreToASiloThatKnowsTheCluster() =>
-        Assert.Equal(StoreStep.Open, IdentityRules.DecideRow(Empty with { HasOpenedStore = true }, null, []).Step);
+        Assert.Equal(StoreStep.Open, StoreRules.DecideRow(Empty with { HasOpenedStore = true }, null, []).Step);
 
     [Fact]
     public void DecideRow_DataOfAnotherCluster_AddsNoRow() =>
-        Assert.Equal(StoreStep.Refuse, IdentityRules.DecideRow(Empty with { ClusterId = "another" }, null, [Row]).Step);
+        Assert.Equal(StoreStep.Refuse, StoreRules.DecideRow(Empty with { ClusterId = "another" }, null, [Row]).Step);
+
+    [Theory]
+    [InlineData(true, nameof(StoreStep.Open))]
+    [InlineData(false, nameof(StoreStep.Bootstrap))]
+    public void Decide_OnlyAPeerKnowsThatTheSiloIsAStandby_CreatesNothing(bool isStandby, string expected)
+    {
+        var self = Empty with { InheritsFromDefault = true, Members = new(HasDisks: true, IsStandby: false) };
+        var others = StoreSurvey.Of([StoreAnswer.NotListed], false, TimeSpan.Zero) with { Members = new(true, isStandby) };
+
+        Assert.Equal(expected, $"{StoreRules.Decide(self, new(null, Row, [Row]), others, "new").Step}");
+    }
+
+    [Fact]
+    public void Decide_TableKeepsTheRowOfAnEarlierInMemoryCluster_CreatesTheStoreOnDisk()
+    {
+        var lost = MemoryRow with { ClusterId = "lost" };
+        var self = Empty with { ClusterId = "cluster", InheritsFromDefault = true, Members = new(HasDisks: true, IsStandby: false) };
+
+        var decision = StoreRules.Decide(self, new(lost, Row, [lost, Row]), StoreSurvey.Of([], false, TimeSpan.Zero), "new");
+
+        Assert.Equal(new(StoreStep.Bootstrap, Row with { BootstrapNode = self.Node }), decision);
+    }
 
     [Fact]
     public void IsSplit_RowsOfTwoClusters_HoldsOnlyForStoresOnDisk()
     {
-        Assert.True(IdentityRules.IsSplit([Row, Row with { ClusterId = "another" }]));
-        Assert.False(IdentityRules.IsSplit([Row, Row, MemoryRow with { ClusterId = "lost" }]));
+        Assert.True(StoreRules.IsSplit([Row, Row with { ClusterId = "another" }]));
+        Assert.False(StoreRules.IsSplit([Row, Row, MemoryRow with { ClusterId = "lost" }]));
     }
 
     [Theory]
