@@ -71,6 +71,10 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         return await EvaluateAsync(reference, cancellationToken);
     }
 
+    /// <summary>Adds further nodes to the survey. Returns null if all of them have been queried already.</summary>
+    internal async Task<ClusterState?> ExtendAsync(IEnumerable<ServerAddress> addresses, CancellationToken cancellationToken) =>
+        await QueryNewAsync(addresses, cancellationToken) ? await RefreshAsync(cancellationToken) : null;
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -47,7 +47,7 @@ internal static class FaultToleranceWait
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             omitted.Check(state);
             StoreStates stores = await StoreStates.SurveyAsync(
-                state, survey.GetAddressesByStore(), omitted.Names, uri, StatusCommand.AnswerTimeout, context.Console.Time,
+                survey, state, omitted.Names, uri, StatusCommand.AnswerTimeout, context.Console.Time,
                 cancellationToken);
             if (stores.All.Any(store => store.IsForbidden))
             {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
@@ -90,11 +91,15 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
 
     /// <summary>Surveys the other stores that the nodes of <paramref name="selected"/> serve, except the omitted ones.</summary>
     internal static async Task<StoreStates> SurveyAsync(
-        ClusterState selected, ILookup<string, ServerAddress> addresses, string[] omitted, DoozerUri uri, TimeSpan timeout,
+        ClusterSurvey first, ClusterState selected, string[] omitted, DoozerUri uri, TimeSpan timeout,
         TimeProvider time, CancellationToken cancellationToken)
     {
+        // The nodes of a second copy are not among a store's own members, so the surveys share the addresses that they find.
+        ILookup<string, ServerAddress> addresses = first.GetAddressesByStore();
+        var further = new ConcurrentQueue<IEnumerable<ServerAddress>>();
         StoreState[] others = await Task.WhenAll(selected.OtherStores.Except(omitted).Select(SurveyStoreAsync));
-        return new([.. Of(selected).All, .. others]);
+        ClusterState? extended = await first.ExtendAsync(further.SelectMany(found => found), cancellationToken);
+        return new([.. Of(extended ?? selected).All, .. others]);
 
         async Task<StoreState> SurveyStoreAsync(string store)
         {
@@ -106,10 +111,11 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
 
             try
             {
-                // The nodes of a second copy, and those that have not joined yet, are not among a store's own members.
                 DoozerUri all = uri with { Store = store, Addresses = [.. uri.Addresses.Union(addresses[store])] };
                 using var survey = new ClusterSurvey(all, timeout, time);
-                return new(name, await survey.SurveyAsync(cancellationToken));
+                ClusterState state = await survey.SurveyAsync(cancellationToken);
+                further.Enqueue(survey.GetAddressesByStore()[selected.Store]);
+                return new(name, state);
             }
             catch (CommandException exception)
             {

@@ -84,7 +84,7 @@ internal sealed class StatusCommand : Verb
             omitted.Check(state);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             StoreStates stores = await StoreStates.SurveyAsync(
-                state, survey.GetAddressesByStore(), omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
+                survey, state, omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
             return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }

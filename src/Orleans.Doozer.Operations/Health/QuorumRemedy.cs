@@ -69,11 +69,12 @@ internal static class QuorumRemedy
     {
         const string Condition = "Only if too many of their disks are permanently lost";
         NodeState? best = BestSurvivor(state);
-        List<string> copied = AddressesOf(Survivors(state).Where(node => node != best));
-        string merge = copied.Count == 0
-            ? ""
-            : "Each survivor may have writes that the others lack. A recovery must therefore also get a copy of the data "
-                + $"directory of {string.Join(", ", copied)}, each with --survivor DIRECTORY. Stop the applications before it.\n";
+
+        // A node that has not joined this store may have the newest writes of another.
+        string merge = Survivors(state).Skip(1).Any() || state.OtherStores.Any()
+            ? "Before any recovery, stop the applications. Give the recovery a copy of every other surviving data directory, each "
+                + "with --survivor DIRECTORY, because each may have writes that the others lack.\n"
+            : "";
         if (state.IsEmbedded)
         {
             return $"{merge}{Condition}: stop all silos, and run 'doozerd recover' on the data "

@@ -80,6 +80,7 @@ internal sealed partial class MissingStore(
 
     [LoggerMessage(65, LogLevel.Warning,
         "Store {Store} was created by node {Node}, but no silo has supplied a copy. Start a silo that has one. Only if all "
-        + "copies are permanently lost, add the store and that node to DoozerOptions.AbandonedStores.")]
+        + "copies are permanently lost, add the store and that node to DoozerOptions.AbandonedStores on a voter with a disk; "
+        + "with doozerd, choose another name for the store.")]
     private static partial void LogUnreachable(ILogger logger, string store, string node);
 }
