@@ -17,6 +17,8 @@ internal sealed record Credentials(
 
     private static readonly char[] Separators = ['\n', '\r', ',', ' ', '\t'];
 
+    static Credentials() => UserCertificateStore.Locate();
+
     /// <summary>Gets the expiration time of the local certificate, or null if it never expires.</summary>
     public DateTimeOffset? Expires { get; private init; }
 
