@@ -21,9 +21,22 @@ app.MapGet("/orders", async (IGrainFactory grains) =>
         : Results.Problem(page.Status.Detail);
 });
 
-app.MapGet("/orders/from/{revision}", (long revision, IGrainFactory grains, HttpResponse response, CancellationToken aborted) =>
-    new DirectorySubscriber(grains, "/orders", new Revision(revision)).RunAsync(
-        changes => response.WriteAsync(string.Concat(changes.Select(change => $"{change.Path} {change.Text}\n")), aborted),
-        aborted));
+app.MapGet("/orders/from/{revision}", async (long revision, IGrainFactory grains, HttpContext http) =>
+{
+    // The host waits for open requests before it stops the silo.
+    using var stop = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, app.Lifetime.ApplicationStopping);
+
+    try
+    {
+        await new DirectorySubscriber(grains, "/orders", new Revision(revision)).RunAsync(
+            changes => http.Response.WriteAsync(
+                string.Concat(changes.Select(change => $"{change.Path} {change.Text}\n")), stop.Token),
+            stop.Token);
+    }
+    catch (OperationCanceledException) when (stop.IsCancellationRequested)
+    {
+        // The response is complete, and the client can continue on another silo.
+    }
+});
 
 app.Run();

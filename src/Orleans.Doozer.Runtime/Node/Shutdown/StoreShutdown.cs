@@ -55,6 +55,12 @@ internal sealed partial class StoreShutdown(
     private async Task StopAsync(CancellationToken cancellationToken)
     {
         _isStopping = true;
+        if (cancellationToken.IsCancellationRequested)
+        {
+            LogNoTimeLeft(logger);
+            return;
+        }
+
         var started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var limit = NodeStages.GrainDrainTimeout - stages.HandoverTime;
@@ -154,4 +160,10 @@ internal sealed partial class StoreShutdown(
         "This silo stops serving its stores after {Seconds:0} s, although grains on it or on another stopping silo may still be "
         + "active. Their writes may fail; shorten their calls and OnDeactivateAsync.")]
     private static partial void LogTimedOut(ILogger logger, double seconds);
+
+    [LoggerMessage(2, LogLevel.Warning,
+        "This silo cannot stop gracefully, and its grains may not save their state, because the host's ShutdownTimeout has "
+        + "already expired. An open HTTP request, a hosted service or a stop hook has used it up. Cancel those with "
+        + "IHostApplicationLifetime.ApplicationStopping.")]
+    private static partial void LogNoTimeLeft(ILogger logger);
 }

@@ -1,0 +1,24 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Orders.Tests;
+
+public sealed class ApplicationTests
+{
+    [Fact]
+    public async Task OpenRequest_ApplicationStops_Completes()
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        await using var orders = new TestOrders(port: 8946);
+        using var http = orders.CreateClient();
+        using var order = await http.PostAsync("/orders/north", null, timeout.Token);
+        Assert.Equal("1", await order.Content.ReadAsStringAsync(timeout.Token));
+        Assert.Single(orders.Data.GetFiles("journal.db"));
+        using var changes = new StreamReader(await http.GetStreamAsync("/orders/from/1", timeout.Token));
+        Assert.Equal("/orders/north 1", await changes.ReadLineAsync(timeout.Token));
+
+        orders.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        Assert.Empty(await changes.ReadToEndAsync(timeout.Token));
+    }
+}
