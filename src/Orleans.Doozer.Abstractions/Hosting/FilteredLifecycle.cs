@@ -38,6 +38,11 @@ internal class FilteredLifecycle : DispatchProxy
         bool Has(Type type) => services.Any(service => service.ServiceType == type);
     }
 
+    /// <summary>Puts the needed filters in front of a subscriber.</summary>
+    public static LifecycleSubscriber Chain(IEnumerable<ILifecycleFilter> filters, LifecycleSubscriber last) => filters
+        .Where(filter => filter.IsNeeded)
+        .Aggregate(last, (next, filter) => (name, stage, observer) => filter.Subscribe(name, stage, observer, next));
+
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         if (args is [string name, int stage, ILifecycleObserver observer])
@@ -53,21 +58,15 @@ internal class FilteredLifecycle : DispatchProxy
     private static object Decorate(Type contract, IServiceProvider silo)
     {
         var inner = (ILifecycleObservable)silo.GetRequiredService(Type.GetType(Implementation, throwOnError: true)!);
-        var filters = silo.GetServices<ILifecycleFilter>().Where(filter => filter.IsNeeded).ToList();
-        if (filters.Count == 0)
+        var filters = silo.GetServices<ILifecycleFilter>().ToList();
+        if (inner is ISelfFilteringLifecycle || !filters.Exists(filter => filter.IsNeeded))
         {
             return inner;
         }
 
         var proxy = (FilteredLifecycle)Create(contract, typeof(FilteredLifecycle));
         proxy._inner = inner;
-        proxy._subscribe = inner.Subscribe;
-        foreach (var filter in filters)
-        {
-            var next = proxy._subscribe;
-            proxy._subscribe = (name, stage, observer) => filter.Subscribe(name, stage, observer, next);
-        }
-
+        proxy._subscribe = Chain(filters, inner.Subscribe);
         return proxy;
     }
 }

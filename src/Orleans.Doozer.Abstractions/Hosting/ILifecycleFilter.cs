@@ -3,6 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>Subscribes an observer to a stage of the silo's lifecycle.</summary>
 internal delegate IDisposable LifecycleSubscriber(string name, int stage, ILifecycleObserver observer);
 
+/// <summary>Marks a lifecycle that applies the filters itself, and so needs no decorator.</summary>
+internal interface ISelfFilteringLifecycle;
+
 /// <summary>Changes the subscriptions to the silo's lifecycle; see <see cref="FilteredLifecycle"/>.</summary>
 internal interface ILifecycleFilter
 {

@@ -75,6 +75,7 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<StoreShutdown>();
         services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());
+        FilteredSiloLifecycle.AddTo(services);
         FilteredLifecycle.Add(
             services, provider => new StopHookFilter(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.AddSingleton<ShutdownDrain>();

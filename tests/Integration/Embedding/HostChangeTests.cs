@@ -22,7 +22,7 @@ public sealed class HostChangeTests
         grain:watch option:GrainTypeOptions.Classes option:SiloConnectionOptions option:SiloOptions.SiloName
         service:IActivationWorkingSetObserver service:IConfigurationValidator service:IGrainDirectoryResolver
         service:IGrainPropertiesProvider service:IGrainReferenceActivatorProvider service:IHostedService
-        service:ILifecycleParticipant`1 service:ISiloLifecycleSubject
+        service:ILifecycleParticipant`1 service:ISiloLifecycleSubject service:SiloLifecycleSubject
         """)]
     [InlineData("clustering", """
         option:ClusterMembershipOptions.EvictWhenMaxJoinAttemptTimeExceeded
