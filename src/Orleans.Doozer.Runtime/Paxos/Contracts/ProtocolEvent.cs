@@ -113,8 +113,8 @@ public sealed record ProtocolEvent
     public bool? IsGranted { get; init; }
 
     /// <summary>Gets the new voters.</summary>
-    [Id(11)]
-    public IReadOnlyList<NodeId>? Voters { get; init; }
+    [field: Id(11)]
+    public IReadOnlyList<NodeId>? Voters { get; init => field = SerializableList.From(value); }
 }
 
 /// <summary>A page of a node's protocol events.</summary>
