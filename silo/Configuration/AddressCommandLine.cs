@@ -39,6 +39,13 @@ internal static class AddressCommandLine
         HelpName = "uri",
     };
 
+    public static readonly Option<bool> DynamicPorts = new("--dynamic-ports")
+    {
+        Description = "For a launcher that reassigns addresses among clusters, as Aspire does. The node then ignores a cluster "
+            + "that is not on its -a list, even if that cluster had a member at this address. The list must name all nodes. "
+            + "[DOOZER_DYNAMIC_PORTS]",
+    };
+
     /// <summary>Reads the advertised address, both as written and resolved, and the listen address.</summary>
     /// <exception cref="SettingsException">An address is invalid or cannot be resolved.</exception>
     public static (ServerAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
@@ -71,7 +78,7 @@ internal static class AddressCommandLine
     /// <summary>Reads the value of -l.</summary>
     /// <exception cref="SettingsException">The value is not an address.</exception>
     public static ServerAddress ReadListenOption(GivenSettings given) =>
-        HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1:8046", 8046);
+        HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1", NodePorts.DefaultClient);
 
     /// <summary>
     /// Returns a warning if a host name resolves to a loopback address, as the machine's own name does on Debian; otherwise
@@ -117,7 +124,7 @@ internal static class AddressCommandLine
                 + "write the addresses of all nodes, or leave it out to bootstrap a cluster");
         }
 
-        var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, 8046)).Distinct().ToList();
+        var attach = (texts ?? []).Select(text => HostAddress.Parse("-a", text, NodePorts.DefaultClient)).Distinct().ToList();
         bool IsOwn(ServerAddress address) => address == name || ResolvesTo(address, listen);
         var own = attach.FindIndex(IsOwn);
         if (own >= 0 && (hasBoot || (own == 0 && attach.TrueForAll(IsOwn))))

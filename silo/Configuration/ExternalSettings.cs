@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using Orleans.Doozer;
 using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
@@ -131,27 +132,20 @@ internal sealed class ExternalSettings
             && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1;
     }
 
-    /// <summary>Removes the surrounding quotes that 'docker run --env-file' keeps.</summary>
     private string Clean(Setting setting, string text)
     {
-        var trimmed = text.Trim();
-        var isQuoted = trimmed.Length > 1 && trimmed[0] is '"' or '\'' && trimmed[^1] == trimmed[0];
         if (setting.IsSecret())
         {
-            if (isQuoted)
+            if (SettingText.DescribeQuotedSecret(setting.Variable(), text) is { } notice)
             {
-                // The quotes stay, because the whole cluster may have read the quoted secret from the same file.
-                _notices.Add($"the quotes around {setting.Variable()} are part of the secret; "
-                    + "other nodes and clients must include them too");
+                _notices.Add(notice);
             }
 
             return text;
         }
 
-        var clean = isQuoted ? trimmed[1..^1].Trim() : trimmed;
-
-        // An earlier version created the directory with the quotes in its name. Without that data the node would start as new.
-        return setting == Setting.Data && clean != text && Directory.Exists(text) ? text : clean;
+        var clean = SettingText.Unquote(text);
+        return setting == Setting.Data ? SettingText.ChooseDirectory(clean, earlier: text, Directory.Exists) : clean;
     }
 
     /// <summary>A source of settings and its naming convention.</summary>

@@ -1,11 +1,11 @@
 using System.CommandLine;
+using Orleans.Doozer;
 
 namespace Doozer.Silo;
 
 /// <summary>The settings from all sources. The command line takes precedence.</summary>
 internal sealed class GivenSettings(ParseResult result, ExternalSettings external)
 {
-    private static readonly char[] Separators = [',', ';', ' ', '\t', '\r', '\n'];
     private readonly List<string> _notices = [.. external.Notices];
     private readonly List<string> _warnings = [.. external.Warnings];
 
@@ -42,7 +42,7 @@ internal sealed class GivenSettings(ParseResult result, ExternalSettings externa
     /// <summary>Gets the items of a list, split at commas, semicolons and white space; null if it is not set.</summary>
     public IReadOnlyList<string>? GetList(Option<string[]> option, Setting setting) =>
         Choose(option, result.GetValue(option) is { Length: > 0 } given ? given : null, setting)?
-            .SelectMany(text => text.Split(Separators, StringSplitOptions.RemoveEmptyEntries)).ToList();
+            .SelectMany(SettingText.SplitList).ToList();
 
     /// <summary>Gets the value of a Boolean setting.</summary>
     public bool Flag(Option<bool> option, Setting setting) =>

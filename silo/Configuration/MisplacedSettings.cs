@@ -8,11 +8,6 @@ namespace Doozer.Silo;
 /// </summary>
 internal static class MisplacedSettings
 {
-    private const string Name = "DOOZER";
-    private static readonly string[] Names = [$"{Name}D", Name];
-
-    // The prefix may have one letter too few or too many.
-    private static readonly int[] LengthOffsets = [0, -1, 1];
     private static readonly string[] Sections = [SiloConfiguration.Section];
     private static readonly string[] OwnFiles = [Path.GetFileNameWithoutExtension(SiloConfiguration.FileName), "doozerd"];
     private static readonly string[] GenericFiles = ["settings", "config"];
@@ -26,9 +21,9 @@ internal static class MisplacedSettings
         from variable in variables
         where !variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase)
             && !SettingNames.IsForeign(variable.Name, variable.Value)
-        let setting = FindIntendedSetting(variable.Name)
+        let setting = SimilarNames.FindSetting(variable.Name, Enum.GetNames<Setting>())
         where setting is not null
-        select $"{variable.Name} is not known; did you mean {setting.Value.Variable()}?";
+        select $"{variable.Name} is not known; did you mean {Enum.Parse<Setting>(setting).Variable()}?";
 
     /// <summary>Describes each misnamed or misplaced section of appsettings.json.</summary>
     public static IEnumerable<string> OfSections(string directory)
@@ -128,32 +123,6 @@ internal static class MisplacedSettings
     private static bool IsMisspelled(string file) =>
         file.Length - SiloConfiguration.FileName.Length is >= -2 and <= 1 && char.IsLetter(file[^1])
         && Spelling.EditDistance(Spelling.Normalize(file), Spelling.Normalize(SiloConfiguration.FileName)) <= 2;
-
-    /// <summary>
-    /// Finds the setting whose name follows DOOZER in a variable name. Each of the two parts may have one wrong letter; with
-    /// two, DOCKER_DATA would match.
-    /// </summary>
-    private static Setting? FindIntendedSetting(string name) =>
-        (from start in Enumerable.Range(0, name.Length)
-         where start == 0
-            || !char.IsLetterOrDigit(name[start - 1])
-            || name.AsSpan(start).StartsWith(Name, StringComparison.OrdinalIgnoreCase)
-         let text = Spelling.Normalize(name[start..])
-         from first in Names
-         from offset in LengthOffsets
-         let length = first.Length + offset
-         where text.Length > length
-         let prefixDistance = Spelling.EditDistance(text[..length], first)
-         where prefixDistance <= 1
-         from setting in Enum.GetValues<Setting>()
-         let known = Spelling.Normalize($"{setting}")
-
-         // After another program's prefix, a longer name belongs to that program, as in SHOP_DOOZER_WEB_URL.
-         where start == 0 || Math.Abs(text.Length - length - known.Length) <= 1
-         let nameDistance = Spelling.EditDistance(text[length..], known)
-         where nameDistance <= 1
-         orderby prefixDistance + nameDistance
-         select (Setting?)setting).FirstOrDefault();
 
     /// <summary>Determines whether a file has a "Doozer" section, even if the file has a syntax error.</summary>
     private static bool HasSection(string directory, string file)

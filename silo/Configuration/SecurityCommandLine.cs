@@ -63,7 +63,7 @@ internal static class SecurityCommandLine
             Key = given.Text(TlsKey, Setting.Tlskey),
             Name = given.Text(TlsName, Setting.Tlsname),
         };
-        if (settings is { Authority: not null, Certificate: null })
+        if (NodeCredentials.LacksCertificate(settings))
         {
             throw new SettingsException("--tlsca needs --tlscert and --tlskey: a node must also present a certificate");
         }
@@ -100,7 +100,7 @@ internal static class SecurityCommandLine
     /// <exception cref="SettingsException">They can, and --insecure is not set.</exception>
     public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
-        if (!NodeSettings.IsExposed(identity, listen))
+        if (!NodeCredentials.IsExposed(identity, listen.Address))
         {
             return false;
         }

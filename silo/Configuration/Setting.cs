@@ -14,6 +14,7 @@ internal enum Setting
     WebHost,
     Attach,
     BootUri,
+    DynamicPorts,
     Cluster,
     Data,
     Memory,

@@ -23,25 +23,15 @@ internal static partial class SettingNames
     public static bool IsSecret(this Setting setting) => setting is Setting.Secret or Setting.Rwsecret or Setting.Rosecret;
 
     /// <summary>Determines whether a setting is Boolean.</summary>
-    public static bool IsSwitch(this Setting setting) => setting is Setting.Memory or Setting.WebRemote or Setting.Insecure;
+    public static bool IsSwitch(this Setting setting) =>
+        setting is Setting.Memory or Setting.WebRemote or Setting.Insecure or Setting.DynamicPorts;
 
-    /// <summary>
-    /// Determines whether a variable is meant for another program or is a Kubernetes service variable. A service named "doozer"
-    /// or "doozer-web" adds about a dozen of those to every container.
-    /// </summary>
+    /// <summary>Determines whether a variable is meant for another program or is a Kubernetes service variable.</summary>
     /// <param name="name">The variable's name, without its prefix.</param>
     public static bool IsForeign(string name, string value) =>
         CliVariables.Contains(name, StringComparer.Ordinal) || name.StartsWith("TEST_", StringComparison.Ordinal)
-        || ServiceVariable().IsMatch(name) || (name.EndsWith("PORT", StringComparison.Ordinal) && IsServiceAddress(value));
-
-    public static bool IsServiceAddress(string value) => ServiceAddress().IsMatch(value);
+        || SimilarNames.IsServiceVariable(name, value);
 
     [GeneratedRegex("(?<=[a-z])(?=[A-Z])")]
     private static partial Regex WordBoundary();
-
-    [GeneratedRegex("(^|_)(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)$")]
-    private static partial Regex ServiceVariable();
-
-    [GeneratedRegex("^(tcp|udp|sctp)://")]
-    private static partial Regex ServiceAddress();
 }

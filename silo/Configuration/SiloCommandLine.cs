@@ -3,6 +3,7 @@ using System.Globalization;
 using Doozer.Silo.Web;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Operations.Console;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo;
 
@@ -86,13 +87,13 @@ internal static class SiloCommandLine
 
     private static readonly Option<string> SiloPort = new("--silo-port")
     {
-        Description = "Port for the other nodes. [DOOZER_SILO_PORT, default: port of -l + 10000]",
+        Description = $"Port for the other nodes. [DOOZER_SILO_PORT, default: port of -l + {NodePorts.SiloOffset}]",
         HelpName = "port",
     };
 
     private static readonly Option<string> GatewayPort = new("--gateway-port")
     {
-        Description = "Port for Orleans clients. [DOOZER_GATEWAY_PORT, default: port of -l + 20000]",
+        Description = $"Port for Orleans clients. [DOOZER_GATEWAY_PORT, default: port of -l + {NodePorts.GatewayOffset}]",
         HelpName = "port",
     };
 
@@ -120,7 +121,7 @@ internal static class SiloCommandLine
         [
             AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
             AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
-            Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort,
+            Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort, AddressCommandLine.DynamicPorts,
             WebCommandLine.Remote, WebCommandLine.Host, Version,
         ];
         foreach (var option in all)
@@ -190,8 +191,8 @@ internal static class SiloCommandLine
             ReadVoters(given.Text(Voters, Setting.Voters) ?? "3"),
             ReadTimeout(given.Text(Timeout, Setting.Timeout) ?? "60"),
             given.Text(Zone, Setting.Zone),
-            ReadPort(given, SiloPort, Setting.SiloPort, listen.Port + SiloSettings.SiloOffset),
-            ReadPort(given, GatewayPort, Setting.GatewayPort, listen.Port + SiloSettings.GatewayOffset),
+            ReadPort(given, SiloPort, Setting.SiloPort, listen.Port + NodePorts.SiloOffset),
+            ReadPort(given, GatewayPort, Setting.GatewayPort, listen.Port + NodePorts.GatewayOffset),
             name.Plus("-l", SiloSettings.RegisterOffset).Port,
             identity,
             SecurityCommandLine.IsInsecure(given, identity, name, listen),
@@ -201,6 +202,7 @@ internal static class SiloCommandLine
             given.Notices)
         {
             Address = address.Address,
+            HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
             Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [SiloSettings.DefaultStore]),
             Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
@@ -288,7 +290,7 @@ internal static class SiloCommandLine
     private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)
     {
         var text = given.Text(option, setting);
-        if (text is not null && SettingNames.IsServiceAddress(text))
+        if (text is not null && SimilarNames.IsServiceAddress(text))
         {
             given.AddNotice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; "
                 + $"use {option.Name} to choose the port");

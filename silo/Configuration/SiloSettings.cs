@@ -51,14 +51,13 @@ internal sealed record SiloSettings(
     IReadOnlyList<string> Notices)
 {
     public const string DefaultStore = "default";
-    public const int SiloOffset = 10_000;
-    public const int GatewayOffset = 20_000;
-
-    // With the default -l, the port is below Linux's ephemeral range, so no outgoing connection occupies it.
-    public const int RegisterOffset = Orleans.Doozer.Clustering.RegisterAddress.PortOffset;
+    public const int RegisterOffset = NodePorts.RegisterOffset;
 
     /// <summary>Gets the IP address advertised to other silos.</summary>
     public required IPAddress Address { get; init; }
+
+    /// <summary>Gets whether addresses are reassigned among clusters (--dynamic-ports).</summary>
+    public bool HasDynamicPorts { get; init; }
 
     /// <summary>Gets the names of the stores, beginning with the default store.</summary>
     public IReadOnlyList<string> Stores { get; init; } = [DefaultStore];

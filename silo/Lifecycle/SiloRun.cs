@@ -162,7 +162,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         SiloProcess.AddLogging, text => Console.Error.WriteLine($"doozerd: {text}"))
     {
         IsRestored = isRestored,
-        Notices = store => NewCluster.WarningsOf(settings, store).Concat(lifecycle.AddressWarnings),
+        Notices = () => lifecycle.AddressWarnings,
         CreateListenError = failure => new SettingsException($"{failure}; choose another address with -l"),
     };
 
@@ -245,6 +245,8 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             ClusterName = settings.ClusterName,
             ListenEndpoint = new IPEndPoint(settings.Listen.Address, settings.RegisterPort),
             AdvertisedAddress = settings.RegisterAddress,
+            HasDynamicPorts = settings.HasDynamicPorts,
+            ListSetting = "-a",
             NameOf = address => HostAddress.Parse("-a", address, 0).Minus(SiloSettings.RegisterOffset).ToString(),
             CreateCluster = async cancellationToken =>
             {

@@ -24,8 +24,8 @@ internal static partial class Log
     public static partial void Restarted(
         this ILogger logger, string clusterId, string clusterName, string address, string acceptors);
 
-    [LoggerMessage(4, LogLevel.Warning, "Waiting to join: {Reason}. {Problems}")]
-    public static partial void WaitingToAttach(this ILogger logger, string reason, string problems);
+    [LoggerMessage(EventId = 4, Message = "Waiting to join: {Reason}. {Problems}")]
+    public static partial void WaitingToAttach(this ILogger logger, LogLevel level, string reason, string problems);
 
     [LoggerMessage(17, LogLevel.Warning, "Waiting to start: {Reason}.")]
     public static partial void WaitingToStart(this ILogger logger, string reason);

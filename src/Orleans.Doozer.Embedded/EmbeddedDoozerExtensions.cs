@@ -1,7 +1,5 @@
-using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Embedded;
-using Orleans.Doozer.Security;
 using Orleans.Providers;
 using Orleans.Storage;
 
@@ -21,63 +19,22 @@ public static class EmbeddedDoozerExtensions
     /// no prefix sets <c>GrainPrefix</c> to false.
     /// </remarks>
     /// <param name="builder">The silo.</param>
-    /// <param name="sectionName">The configuration section with the settings, which are read during this call.</param>
+    /// <param name="sectionName">The configuration section with the settings, which are read during this call. The startup
+    /// fails if <c>Peers</c>, <c>Address</c> or <c>DataDirectory</c> has changed since.</param>
     /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
     public static ISiloBuilder UseEmbeddedDoozer(this ISiloBuilder builder, string sectionName = "Orleans:Doozer")
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(sectionName);
-        if (Has<IMembershipTable>(builder))
-        {
-            throw MembershipValidator.CreateError();
-        }
-
-        var settings = new SiloSection(builder.Configuration, sectionName);
-        var plan = SiloPlan.Create(settings, Machine.Read());
-        AddMembership(builder, plan);
-        if (plan.DataDirectory is null)
+        var hasStore = EmbeddedNode.AddTo(builder, sectionName);
+        if (!hasStore)
         {
             builder.Services.AddHealthChecks().AddDoozer("doozer-ready", tags: ["ready"]);
-        }
-        else
-        {
-            AddStore(builder, plan);
-        }
-
-        if (settings.GrainPrefix)
-        {
-            builder.UseDoozerGrainPrefix();
         }
 
         builder.Services.AddDoozerClient();
         AddMissingProviders(builder);
         return builder;
-    }
-
-    private static void AddMembership(ISiloBuilder builder, SiloPlan plan)
-    {
-        var identity = Open(plan.Credentials);
-        builder.Services.AddSingleton<IConfigurationValidator, MembershipValidator>();
-        SiloEndpoints.AddTo(builder.Services, plan);
-        builder.UseDoozerClustering(
-            ListenAt(plan, plan.Self.RegisterPort), plan.Peers.Select(peer => peer.Register), directory: null);
-        builder.Configure<DoozerClusteringOptions>(clustering =>
-        {
-            clustering.AdvertisedAddress = plan.Self.Register;
-            clustering.Identity = identity;
-        });
-    }
-
-    private static void AddStore(ISiloBuilder builder, SiloPlan plan)
-    {
-        builder.AddDoozer(store => store.DataDirectory = plan.DataDirectory);
-        builder.AddDoozerEndpoints(endpoints =>
-        {
-            endpoints.Listen = ListenAt(plan, plan.Self.Port);
-            endpoints.Advertise = plan.Self.ToString();
-            endpoints.Web = ListenAt(plan, plan.Self.WebPort);
-        });
-        builder.Services.AddHealthChecks().AddDoozerNode();
     }
 
     private static void AddMissingProviders(ISiloBuilder builder)
@@ -93,20 +50,6 @@ public static class EmbeddedDoozerExtensions
             builder.UseDoozerReminderService();
         }
     }
-
-    private static ClusterIdentity? Open(IdentitySettings credentials)
-    {
-        try
-        {
-            return credentials.Open();
-        }
-        catch (FormatException exception)
-        {
-            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {exception.Message}.", exception);
-        }
-    }
-
-    private static string ListenAt(SiloPlan plan, int port) => new IPEndPoint(plan.Listen, port).ToString();
 
     private static bool Has<TService>(ISiloBuilder builder, string? key = null) =>
         builder.Services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));

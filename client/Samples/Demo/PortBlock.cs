@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Demo;
 
@@ -7,7 +8,7 @@ namespace Doozer.Demo;
 /// <param name="Client">The node's client port, from which the other ports follow.</param>
 internal sealed record PortBlock(int Client)
 {
-    private const int DefaultClient = 8046;
+    private const int DefaultClient = NodePorts.DefaultClient;
     private const int Attempts = 20;
     private const int AttemptDistance = 100;
 
@@ -15,8 +16,7 @@ internal sealed record PortBlock(int Client)
 
     public int Shop => Client + 34;
 
-    // doozerd derives its silo, register and gateway ports with these offsets.
-    private int[] All => [Client, Client + 10_000, Client + 15_000, Client + 20_000, Web, Shop];
+    private int[] All => [.. NodePorts.Of(Client), Web, Shop];
 
     /// <summary>Finds consecutive free blocks, and prefers doozerd's default ports.</summary>
     public static PortBlock[] FindFree(int count)

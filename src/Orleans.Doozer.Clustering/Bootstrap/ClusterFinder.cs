@@ -14,6 +14,9 @@ internal sealed class ClusterFinder(
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan InitialLogInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxLogInterval = TimeSpan.FromSeconds(30);
+
+    // Nodes that start together wait for each other briefly, which needs no warning.
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(10);
     private const int MaxMembers = 64;
 
     // The addresses of cluster members that probed this node. A member that has moved may be on no node list.
@@ -34,7 +37,7 @@ internal sealed class ClusterFinder(
     /// <summary>Records a probe from a cluster member. Its cluster can be joined, so no second one may be bootstrapped.</summary>
     public void OnMemberSeen(string address)
     {
-        if (_members.Count < MaxMembers)
+        if (!options.HasDynamicPorts && _members.Count < MaxMembers)
         {
             _members.TryAdd(address, true);
         }
@@ -110,7 +113,7 @@ internal sealed class ClusterFinder(
             if (waited >= nextLogAt)
             {
                 nextLogAt = waited + TimeSpan.FromTicks(Math.Min((waited + InitialLogInterval).Ticks, MaxLogInterval.Ticks));
-                logger.WaitingToAttach(reason, $"{problems}");
+                logger.WaitingToAttach(waited < WarningDelay ? LogLevel.Information : LogLevel.Warning, reason, $"{problems}");
             }
 
             // A new step shows that the other nodes are making progress, so the next one is probably near.
@@ -201,15 +204,15 @@ internal sealed class ClusterFinder(
     {
         _ when _claimant is { } caller =>
             $"cluster {caller} is still running and expects a member at this address, whose disk was replaced. "
-            + "To join it, name one "
-            + "of its nodes with -a. To abandon it, stop it permanently and restart this node",
+            + $"To join it, add one of its nodes to {options.ListSetting}. "
+            + "To abandon it, stop it permanently and restart this node",
         BootstrapStep.AwaitAnswers => $"no cluster is known yet, and bootstrapping one requires an answer from {about}",
         BootstrapStep.AwaitCandidate => $"there is no cluster yet; {about} will bootstrap it",
         BootstrapStep.Bootstrap => "there is no cluster yet, and another node is about to bootstrap it",
         _ when about.Length == 0 => "no address of the cluster is known",
         _ when isAnswered =>
             $"no cluster could be joined at {about}, and this node does not bootstrap one because its own address, "
-            + $"{options.NameOf(peers.Self.Address)}, is not on its node list",
+            + $"{options.NameOf(peers.Self.Address)}, is not on its node list ({options.ListSetting})",
         _ => $"no cluster could be joined at {about}",
     };
 

@@ -12,7 +12,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     public string? Data => (section["Data"], IsInMemory) switch
     {
         ({ Length: > 0 }, true) => throw CreateError("Data and InMemory are mutually exclusive: set only one."),
-        ({ Length: > 0 } data, false) => data,
+        ({ Length: > 0 } data, false) => SettingText.ChooseDirectory(SettingText.Unquote(data), data, Directory.Exists),
         (_, true) => null,
         _ => throw CreateError(
             "Data is not set: name the directory in which the silo keeps its identity and its votes, or set InMemory to true."),
@@ -20,9 +20,9 @@ internal sealed class ClusteringSection(IConfigurationSection section)
 
     public string? ClusterName => section["ClusterName"];
 
-    public string? Advertise => section["Advertise"];
+    public string? Advertise => Read("Advertise");
 
-    public int? Acceptors => section["Acceptors"] is not { } text ? null
+    public int? Acceptors => Read("Acceptors") is not { } text ? null
         : int.TryParse(text, out var number) ? number : throw CreateError($"Acceptors '{text}' is not a number.");
 
     /// <summary>Reads the credentials from <c>Secret</c> or <c>SecretFile</c>. Returns null if neither is set.</summary>
@@ -30,7 +30,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     {
         try
         {
-            return new IdentitySettings { Secret = section["Secret"], SecretFile = section["SecretFile"] }.Open();
+            return new IdentitySettings { Secret = section["Secret"], SecretFile = Read("SecretFile") }.Open();
         }
         catch (FormatException exception)
         {
@@ -38,13 +38,13 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         }
     }
 
-    private bool IsInMemory => section["InMemory"] is { } text
+    private bool IsInMemory => Read("InMemory") is { } text
         && (bool.TryParse(text, out var value) ? value : throw CreateError($"InMemory '{text}' is neither true nor false."));
 
     /// <summary>Reads the listen endpoint of this silo's register node.</summary>
     public IPEndPoint ReadListen()
     {
-        var text = section["Listen"] ?? throw CreateError(
+        var text = Read("Listen") ?? throw CreateError(
             "Listen is not set: the membership register needs an address of its own, for example 10.0.0.1:23046.");
         if (!RegisterAddress.TryParse(text, out var host, out var port))
         {
@@ -61,15 +61,21 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     /// </summary>
     public IReadOnlyList<string> ReadAddresses()
     {
-        var children = section.GetSection("Attach").GetChildren().Select(child => child.Value ?? "").ToList();
-        var addresses = children.Count > 0 ? children
-            : [.. (section["Attach"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
+        var attach = section.GetSection("Attach");
+        var list = new ListSetting(attach);
+        var addresses = attach.GetChildren().Any() ? list.Array : list.Text;
+        if (addresses.Count == 0 && (attach.GetChildren().Any() || attach.Value.AsSpan().ContainsAny("\"';")))
+        {
+            // A silo without a list would create a cluster of its own.
+            throw CreateError("Attach has only empty items: write host:port, or remove it.");
+        }
+
         foreach (var address in addresses.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
             throw CreateError($"Attach '{address}' is not an address: write host:port.");
         }
 
-        if (section["ConnectionString"] is { } uri)
+        if (Read("ConnectionString") is { } uri)
         {
             try
             {
@@ -99,4 +105,6 @@ internal sealed class ClusteringSection(IConfigurationSection section)
     }
 
     public Orleans.Runtime.OrleansConfigurationException CreateError(string message) => new($"{section.Path}: {message}");
+
+    private string? Read(string key) => section[key] is { } text ? SettingText.Unquote(text) : null;
 }

@@ -19,7 +19,7 @@ internal static class ClusteringSettings
         HostSettings.For<ClusterOptions>(services).Configure<HostSettings, IServiceProvider>(
             (options, host, silo) => options.ClusterId = host.Replace(
                 nameof(options.ClusterId), options.ClusterId, new ClusterOptions().ClusterId, getNames(silo).Cluster,
-                "To name a new cluster, set the configuration key Orleans:ClusterId, or DoozerClusteringOptions.ClusterName."));
+                $"{Advice} All silos must then restart together."));
         HostSettings.For<ClusterMembershipOptions>(services).Configure<HostSettings>(ConfigureMembership);
         HostSettings.For<ConnectionOptions>(services).Configure<HostSettings>(
             (options, host) => options.ConnectionRetryDelay = host.Replace(

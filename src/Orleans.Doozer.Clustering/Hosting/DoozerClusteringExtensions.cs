@@ -83,7 +83,7 @@ public static class DoozerClusteringExtensions
     // Adopting the environment's secret would split a cluster during its upgrade.
     private static void ExplainCredentials(DoozerClusteringOptions options, HostSettings host)
     {
-        options.CredentialsRemedy = "give every silo the same Secret in its configuration section, or the same 'secret:' in "
+        options.CredentialsRemedy ??= "give every silo the same Secret in its configuration section, or the same 'secret:' in "
             + "UseDoozerClustering, which, unlike UseEmbeddedDoozer, does not read DOOZER_SECRET";
         var environment = IdentitySettings.FromEnvironment();
         if (options.Identity is null && (environment.Secret ?? environment.SecretFile ?? environment.Certificate) is not null)
@@ -128,8 +128,10 @@ public static class DoozerClusteringExtensions
         builder.Services.AddSingleton<IMembershipTable>(services =>
         {
             var silo = services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>();
+            var register = services.GetRequiredService<RegisterNode>();
+            register.OrleansClusterId = silo.ClusterId;
             return new DoozerMembershipTable(
-                services.GetRequiredService<RegisterNode>(), new SiloIdentity(silo.Name, silo.SiloAddress), table(services),
+                register, new SiloIdentity(silo.Name, silo.SiloAddress), table(services),
                 services.GetRequiredService<ILogger<DoozerMembershipTable>>(), DoozerClock.Of(services),
                 leaving: services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default)
             {

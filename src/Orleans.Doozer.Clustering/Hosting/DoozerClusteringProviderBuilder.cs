@@ -51,6 +51,7 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
                 options.Attach.Add(address);
             }
         });
+        WarnOfIgnoredList(builder, configurationSection.GetSection("Attach"));
         if (data is null)
         {
             builder.Services.AddOptions<DoozerClusteringOptions>().Configure<IServiceProvider>((options, services) =>
@@ -83,6 +84,16 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
                         options.ClusterId ??= NewClusterId();
                     }
                 }));
+    }
+
+    private static void WarnOfIgnoredList(ISiloBuilder builder, IConfigurationSection attach)
+    {
+        var list = new ListSetting(attach);
+        if (list.HasConflict && !list.IsArrayLast(builder.Configuration))
+        {
+            HostSettings.For<DoozerClusteringOptions>(builder.Services).Configure<HostSettings>((_, host) => host.Warn(
+                attach.Path, $"The text in {attach.Path} is not read, because another source sets an array. Use one form."));
+        }
     }
 
     private static string NewClusterId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));

@@ -9,7 +9,7 @@ internal static class IdentityMessages
         "This node keeps its data, which may include acknowledged writes that the other cluster lacks.";
 
     private const string HowToJoin = "To join the other cluster, start this node with a new, empty data directory "
-        + "and the list of all nodes (doozerd: -a), and without a restore or a recovery.";
+        + "and the list of all nodes (doozerd: -a, embedded: Peers), and without a restore or a recovery.";
 
     /// <summary>Describes a conflict between two clusters.</summary>
     /// <param name="decision">The decision.</param>
@@ -42,7 +42,8 @@ internal static class IdentityMessages
     /// <summary>Describes a node that runs twice.</summary>
     public static string DescribeDuplicate(string node, string address) =>
         $"Node {node} is already running at {address} on a copy of this data directory. A data directory must not be copied. "
-        + "Stop one of the two permanently, or start this one with an empty directory and -a so that it joins as a new node.";
+        + "Stop one of the two permanently, or start this one with an empty directory and the list of all nodes, "
+        + "so that it joins as a new node.";
 
     private static string Fenced(string cause) => $"This node is fenced: {cause}. {DataIsKept} {HowToJoin}";
 }

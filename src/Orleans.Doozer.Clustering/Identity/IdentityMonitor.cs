@@ -150,7 +150,8 @@ internal sealed class IdentityMonitor(
         bool probesMembers, CancellationToken cancellationToken)
     {
         // Addresses known only from a hello are left out, because any process may reuse the address of a retired node.
-        var addresses = options.Attach.Concat(peers.Acceptors.Select(peer => peer.Address))
+        var remembered = options.HasDynamicPorts ? [] : peers.Acceptors.Select(peer => peer.Address);
+        var addresses = options.Attach.Concat(remembered)
             .Where(address => address != peers.Self.Address).Distinct(StringComparer.Ordinal).ToList();
         var duplicate = FindDuplicateAsync(cancellationToken);
         var answers = await ProbeAsync(

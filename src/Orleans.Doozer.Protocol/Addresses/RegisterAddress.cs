@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Clustering;
 internal static class RegisterAddress
 {
     /// <summary>The register of a doozerd node listens on its client port plus this offset.</summary>
-    public const int PortOffset = 15_000;
+    public const int PortOffset = NodePorts.RegisterOffset;
 
     /// <summary>Splits <c>host:port</c>.</summary>
     public static bool TryParse(string? address, out string host, out int port)

@@ -15,7 +15,7 @@ internal enum AddressError
 /// <summary>A host and a port. The host is kept as written, so a machine whose IP address changes is found again.</summary>
 internal readonly record struct ServerAddress(string Host, int Port)
 {
-    internal const int DefaultPort = 8046;
+    internal const int DefaultPort = NodePorts.DefaultClient;
 
     private const int MaxHostLength = 255;
 

@@ -57,6 +57,10 @@ internal sealed partial class MissingStore(
         {
             LogNotCreated(services.Logger, host.Store);
         }
+        else if (host.Runner?.Snapshots.JoinFailure is { } failure)
+        {
+            StoreLogMessages.SnapshotFailed(services.Logger, host.Store, failure);
+        }
         else
         {
             LogUnreachable(services.Logger, host.Store, row.BootstrapNode.Value);

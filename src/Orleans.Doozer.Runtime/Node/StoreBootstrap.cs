@@ -138,13 +138,13 @@ internal sealed class StoreBootstrap(
     /// <summary>Warns if this node bootstrapped a store without being able to see whether other silos have one.</summary>
     public void WarnIfAlone(string store, ISiloList? silos)
     {
-        if (silos is { Count: 1 } && options.HasApplication)
+        if (silos is { Count: 1, IsStandalone: false } && options.HasApplication)
         {
             StoreLogMessages.BootstrappedAlone(
                 logger,
                 store,
                 "the list of silos names only this one",
-                "give UseDoozerClustering the same list of all silos on each of them");
+                $"name all storage silos in {silos.Setting} on each of them");
         }
         else if (table.GetType().Name == DevelopmentTableType && !options.InMemory)
         {

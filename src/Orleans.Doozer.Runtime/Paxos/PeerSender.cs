@@ -114,6 +114,13 @@ internal sealed class PeerSender(string store, ReplicaRunner runner, StoreHostSe
     {
         StoreLogMessages.MessageLost(services.Logger, store, requests[0].To, exception.Message);
 
+        // These failures are expected of a peer that is down or lacks the store. Others come from a filter or a serializer.
+        var isExpected = exception is DoozerException or OrleansException or TimeoutException or OperationCanceledException;
+        if (requests[0].Message is Fetch && !isExpected)
+        {
+            runner.Snapshots.RecordFailure(exception);
+        }
+
         // A request that timed out may still be queued. Any other failure comes from the peer or from a closed connection.
         if (exception is not TimeoutException)
         {

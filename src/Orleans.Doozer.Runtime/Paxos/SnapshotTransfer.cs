@@ -25,9 +25,22 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
     private int _next;
     private long _lastReadAt;
     private volatile SnapshotProgress? _progress;
+    private volatile string? _failure;
 
     /// <summary>Gets the progress of the copy that this node is receiving, or null if there is none.</summary>
     public SnapshotProgress? Progress => _progress;
+
+    /// <summary>Gets why this node could not get its first copy of the store, or null.</summary>
+    public string? JoinFailure => host.Machine is null ? _failure : null;
+
+    /// <summary>Records why a request for the store's data has failed.</summary>
+    public void RecordFailure(Exception exception)
+    {
+        if (host.Machine is null)
+        {
+            _failure = $"{exception.GetType().Name}: {exception.Message.TrimEnd('.')}";
+        }
+    }
 
     /// <summary>Starts saving a base snapshot. The log below it is truncated once it is durable.</summary>
     public void BeginSave(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
@@ -133,6 +146,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
             }
             else if (!_stop.IsCancellationRequested && !host.Stopping.IsCancellationRequested)
             {
+                RecordFailure(exception);
                 StoreLogMessages.SnapshotFailed(services.Logger, host.Store, exception.Message);
             }
 
@@ -191,6 +205,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
             await services.Journal.SaveSnapshotAsync(host.Store, slot, chunks, host.Stopping);
         }
 
+        _failure = null;
         StoreLogMessages.SnapshotInstalled(services.Logger, host.Store, bytes, slot);
         runner.Post(new ActionInput((replica, now, effects) => replica.Install(snapshot, now, effects)));
     }

@@ -7,6 +7,10 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>Describes a node's catch-up for <c>doozer status</c> and the web UI.</summary>
 internal static class CatchUpNotice
 {
+    /// <summary>Returns the notice of a node whose first copy has failed and is not running, or null.</summary>
+    public static string? DescribeFailure(string address, SnapshotTransfer? transfer) =>
+        transfer is { JoinFailure: { } failure, Progress: null } ? $"{address} cannot copy the store: {failure}." : null;
+
     /// <summary>Returns the notice, or null if the node is neither copying a snapshot nor far behind.</summary>
     public static string? Describe(string address, long slotsBehind, CatchUpProgress? log, SnapshotProgress? snapshot)
     {

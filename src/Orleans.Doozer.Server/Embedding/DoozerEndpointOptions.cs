@@ -37,4 +37,7 @@ public sealed class DoozerEndpointOptions
     /// <summary>Gets or sets whether other machines may use the client port without authentication. The default is
     /// false.</summary>
     public bool Insecure { get; set; }
+
+    /// <summary>Gets or sets the section from which <c>UseEmbeddedDoozer</c> has derived these options, for messages.</summary>
+    internal string? Section { get; set; }
 }

@@ -27,7 +27,8 @@ public static class DoozerServerExtensions
         ArgumentNullException.ThrowIfNull(configure);
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
-        services.TryAddSingleton(provider => EmbeddedEndpoints.CreateHost(provider.GetRequiredService<ILoggerFactory>()));
+        services.TryAddSingleton(provider => EmbeddedEndpoints.CreateHost(
+            provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, provider.GetRequiredService<ILoggerFactory>()));
         NodeAssembly.AddTo(services);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>

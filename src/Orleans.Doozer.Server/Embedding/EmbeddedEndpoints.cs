@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Node;
@@ -8,17 +9,17 @@ namespace Orleans.Doozer.Server;
 
 /// <summary>Runs the web UI for the lifetime of an application's silo, and writes the node's notices to its log.</summary>
 internal sealed partial class EmbeddedEndpoints(
-    NodeSettings settings, ViewerNode viewer, NodeFault fault, ILoggerFactory loggers, ILogger<EmbeddedEndpoints> logger)
-    : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+    NodeSettings settings, ViewerNode viewer, NodeFault fault, IOptions<DoozerEndpointOptions> options, ILoggerFactory loggers,
+    ILogger<EmbeddedEndpoints> logger) : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private WebUi? _web;
 
-    public static NodeHost CreateHost(ILoggerFactory loggers)
+    public static NodeHost CreateHost(DoozerEndpointOptions options, ILoggerFactory loggers)
     {
         var log = loggers.CreateLogger<EmbeddedEndpoints>();
         return new(logging => ForwardingLoggerProvider.Add(logging, loggers), notice => LogWarning(log, notice))
         {
-            CreateListenError = failure => EmbeddedSettings.Invalid($"{failure}. Choose another address for Listen."),
+            CreateListenError = failure => EmbeddedSettings.CannotListen(options, nameof(options.Listen), failure),
         };
     }
 
@@ -51,7 +52,8 @@ internal sealed partial class EmbeddedEndpoints(
         }
         catch (IOException exception)
         {
-            throw EmbeddedSettings.Invalid($"the web UI cannot start: {exception.Message}. Choose another address for Web.");
+            throw EmbeddedSettings.CannotListen(
+                options.Value, nameof(options.Value.Web), $"the web UI cannot start: {exception.Message}");
         }
     }
 

@@ -9,6 +9,9 @@ namespace Orleans.Doozer.Server;
 /// </summary>
 internal static class EmbeddedSettings
 {
+    public const string MissingCertificate =
+        "a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.";
+
     private const string DefaultStore = "default";
     private const int DefaultWebPort = 8000;
 
@@ -73,6 +76,12 @@ internal static class EmbeddedSettings
     /// <summary>Creates the error for an invalid option.</summary>
     public static OrleansConfigurationException Invalid(string problem) => new($"AddDoozerEndpoints: {problem}");
 
+    /// <summary>Creates the error for a port that cannot be opened, with the setting from which that port follows.</summary>
+    public static OrleansConfigurationException CannotListen(DoozerEndpointOptions options, string option, string failure) =>
+        options.Section is { } section
+            ? new($"UseEmbeddedDoozer: {failure}. Choose another port in {section}:Address.")
+            : Invalid($"{failure}. Choose another address for {option}.");
+
     private static IPEndPoint? ReadListen(DoozerEndpointOptions options) =>
         options.Listen is { } text ? ParseEndpoint(nameof(options.Listen), text, ServerAddress.DefaultPort) : null;
 
@@ -100,12 +109,10 @@ internal static class EmbeddedSettings
             return clustering;
         }
 
-        // A token in the environment belongs to the application's client.
-        var settings = options.Identity ?? IdentitySettings.FromEnvironment() with { Token = null, TokenFile = null };
-        if (settings is { Authority: not null, Certificate: null })
+        var settings = options.Identity ?? NodeCredentials.Select(IdentitySettings.FromEnvironment());
+        if (NodeCredentials.LacksCertificate(settings))
         {
-            throw Invalid(
-                "a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.");
+            throw Invalid(MissingCertificate);
         }
 
         try
@@ -132,7 +139,7 @@ internal static class EmbeddedSettings
     }
 
     private static ServerAddress Parse(string option, string text, int defaultPort) =>
-        ServerAddress.ParseNodeSetting(text, defaultPort, out var address) == AddressError.None
+        ServerAddress.ParseNodeSetting(SettingText.Unquote(text), defaultPort, out var address) == AddressError.None
             ? address
             : throw Invalid($"{option} '{text}' is not an address. Write host:port, such as 127.0.0.1:{defaultPort}.");
 }

@@ -11,10 +11,17 @@ namespace Orleans.Doozer.Server;
 /// <param name="UsesTls">Whether the silo calls Orleans' <c>UseTls</c>.</param>
 internal sealed record PortProtection(bool HasRegister, bool UsesTls)
 {
+    /// <summary>Gets the section of <c>UseEmbeddedDoozer</c>, or null if the silo makes the individual calls.</summary>
+    public string? Section { get; init; }
+
     /// <summary>Gets the settings that protect all ports of such a silo.</summary>
-    public string Remedy => HasRegister
-        ? "pass the same 'secret:' to UseDoozerClustering on all silos, and 'identity:' on Orleans clients"
-        : "call Orleans' UseTls with client certificates on all silos and Orleans clients, and set DOOZER_SECRET for the endpoints";
+    public string Remedy => this switch
+    {
+        { Section: { } section } => $"set the same {section}:Secret or DOOZER_SECRET on all silos, and DOOZER_SECRET on clients",
+        { HasRegister: true } => "pass the same 'secret:' to UseDoozerClustering on all silos, and 'identity:' on Orleans clients",
+        _ => "call Orleans' UseTls with client certificates on all silos and Orleans clients, and set DOOZER_SECRET for the "
+            + "endpoints",
+    };
 
     public static PortProtection Of(IServiceProvider silo)
     {
@@ -22,7 +29,10 @@ internal sealed record PortProtection(bool HasRegister, bool UsesTls)
         var usesTls = silo.GetServices<IConfigureOptions<SiloConnectionOptions>>()
             .OfType<ConfigureNamedOptions<SiloConnectionOptions>>()
             .Any(configure => configure.Action?.Method.Module == typeof(TlsOptions).Module);
-        return new(silo.GetService<RegisterNode>() is not null, usesTls);
+        return new(silo.GetService<RegisterNode>() is not null, usesTls)
+        {
+            Section = silo.GetService<IOptions<DoozerEndpointOptions>>()?.Value.Section,
+        };
     }
 
     /// <summary>Describes the ports that need no credentials although others do, or returns null if there are none.</summary>

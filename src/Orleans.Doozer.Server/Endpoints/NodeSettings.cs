@@ -41,11 +41,7 @@ internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
     public IReadOnlyList<string> Stores { get; init; } = ["default"];
 
     /// <summary>Gets whether other machines can use the client port without authentication.</summary>
-    public bool IsInsecure => Listen is not null && IsExposed(Identity, Listen);
-
-    /// <summary>Determines whether other machines could connect without authentication, which the operator must allow.</summary>
-    public static bool IsExposed(ClusterIdentity? identity, IPEndPoint listen) =>
-        identity is not { AsksOthers: true } && !IPAddress.IsLoopback(listen.Address);
+    public bool IsInsecure => Listen is not null && NodeCredentials.IsExposed(Identity, Listen.Address);
 
     /// <summary>Determines whether Orleans' ports also accept a certificate that <see cref="Identity"/> has accepted.</summary>
     public bool IsOrleansPeer(X509Certificate2 certificate)

@@ -62,6 +62,8 @@ internal sealed class NodeAssembly : IAsyncDisposable
         services.TryAddSingleton<NodeAssembly>();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, Steps>());
         services.AddHostedService<SecurityMonitor>();
+        services.TryAddSingleton<SoleCopyMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<SoleCopyMonitor>());
         services.TryAddSingleton(provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeHost>().Notices));
         services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
     }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Server;
 
@@ -12,7 +11,7 @@ internal sealed record NodeHost(Action<ILoggingBuilder> Logging, Action<string> 
     public bool IsRestored { get; init; }
 
     /// <summary>Gets the function that returns the host's own notices for the operator.</summary>
-    public Func<IStoreNode, IEnumerable<string>> Notices { get; init; } = _ => [];
+    public Func<IEnumerable<string>> Notices { get; init; } = () => [];
 
     /// <summary>Gets the function that adds the host's remedy to a failure to bind the client port.</summary>
     public required Func<string, Exception> CreateListenError { get; init; }

@@ -10,12 +10,13 @@ namespace Orleans.Doozer.Server;
 /// <summary>Adds the node's warnings and the membership register's knowledge to the status of its stores.</summary>
 internal static class StatusHooks
 {
-    public static HostHooks Create(IServiceProvider provider, Func<IStoreNode, IEnumerable<string>> hostNotices)
+    public static HostHooks Create(IServiceProvider provider, Func<IEnumerable<string>> hostNotices)
     {
         var settings = provider.GetRequiredService<NodeSettings>();
 
         // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
         var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
+        var copies = new Lazy<SoleCopyMonitor>(provider.GetRequiredService<SoleCopyMonitor>);
         if (provider.GetService<RegisterNode>() is not { } register)
         {
             return new(Notices, () => []);
@@ -32,7 +33,7 @@ internal static class StatusHooks
 
         IStoreNode Store() => stores.Value.Get(settings.Stores[0]);
 
-        IEnumerable<string> Notices() => NodeNotices.Of(settings, Store()).Concat(hostNotices(Store()));
+        IEnumerable<string> Notices() => NodeNotices.Of(settings, Store()).Concat(copies.Value.Notices).Concat(hostNotices());
 
         Member? Find(Func<Member, bool> matches) =>
             Store() is { HasJoined: true } store ? ListMembers(store.Current, register).FirstOrDefault(matches) : null;

@@ -22,7 +22,9 @@ internal sealed class KnownHosts
         {
             var shown = name.Length <= 100 ? name : name[..100];
             throw ViewerException.Forbidden(
-                "host", $"the host name '{shown}' is not allowed; use the node's IP address, or allow the name with --web-host");
+                "host",
+                $"the host name '{shown}' is not allowed; use the node's IP address, or allow the name with --web-host "
+                    + "(embedded: DoozerEndpointOptions.WebHosts)");
         }
     }
 }

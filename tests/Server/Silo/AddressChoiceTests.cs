@@ -1,4 +1,5 @@
 using System.Net;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 

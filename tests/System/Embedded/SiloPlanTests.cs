@@ -1,19 +1,30 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Embedded;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
 /// <summary>Tests how <c>UseEmbeddedDoozer</c> interprets its settings, on a machine named app1.</summary>
 public sealed class SiloPlanTests
 {
+    private const string Secret = "4fb1c9d27e6a53088b0e7a95f3d1c642";
     private static readonly Machine App1 = new("app1", new(), host => host switch
     {
         "app1" => [IPAddress.Parse("127.0.1.1"), IPAddress.Parse("fd00::1"), IPAddress.Parse("10.0.0.1")],
         "app1.example" => [IPAddress.Parse("10.0.0.1")],
         "laptop" => [IPAddress.Parse("127.0.1.1")],
+        "moved" => [IPAddress.Parse("10.9.9.9"), IPAddress.Parse("10.0.0.1")],
         _ => [],
-    });
+    })
+    {
+        WorkingDirectory = Path.GetFullPath("/work"),
+        ContentRoot = Path.GetFullPath("/app"),
+        IsLocal = address => $"{address}" != "10.9.9.9",
+        HasDirectory = _ => false,
+        HasJournal = _ => false,
+        DescribeUnmounted = _ => [],
+    };
 
     [Theory]
     [InlineData("", "127.0.0.1:8046", "127.0.0.1", "127.0.0.1", "doozer-data")]
@@ -24,21 +35,24 @@ public sealed class SiloPlanTests
     [InlineData("Peers:0=app2 Peers:1=app3 Secret=s", "app1:8046", "10.0.0.1", "0.0.0.0", null)]
     [InlineData("Peers=app1 Address=10.0.0.1:8047 Secret=s", "10.0.0.1:8047", "10.0.0.1", "10.0.0.1", null)]
     [InlineData("Peers=[fd00::1]:8046 Address=fd00::9 Secret=s", "[fd00::9]:8046", "fd00::9", "fd00::9", null)]
+    [InlineData("Peers=app2 Address=moved Secret=s", "moved:8046", "10.0.0.1", "0.0.0.0", null)]
+    [InlineData("DATA_DIRECTORY=d", "127.0.0.1:8046", "127.0.0.1", "127.0.0.1", "d")]
     public void Settings_Valid_ChooseTheAddressesAndTheRole(
         string settings, string self, string advertised, string listen, string? directory)
     {
         var plan = Plan(settings, App1);
 
         Assert.Equal(
-            (self, advertised, listen, directory), ($"{plan.Self}", $"{plan.Advertised}", $"{plan.Listen}", plan.DataDirectory));
+            (self, advertised, listen, directory),
+            ($"{plan.Self}", $"{plan.Advertised}", $"{plan.Listen}", Path.GetFileName(plan.DataDirectory)));
     }
 
     [Theory]
     [InlineData("Peer=app1", "Doozer:Peer is not a setting")]
     [InlineData("Peers=", "Doozer:Peers is empty")]
-    [InlineData("Peers=app1,,app3", "Doozer:Peers has the invalid address ''")]
+    [InlineData("Peers=,,", "Doozer:Peers is empty")]
     [InlineData("Peers=doozer:?ca=app1", "Doozer:Peers has the invalid address")]
-    [InlineData("Peers=app1;app2", "Doozer:Peers has the invalid address")]
+    [InlineData("DataDirectory=a Data_Directory=b", "are the same setting with different values")]
     [InlineData("Address=0.0.0.0", "Doozer:Address has the invalid address")]
     [InlineData("Address=app1:45536", "The highest port is 45535")]
     [InlineData("Address=unknown", "Doozer:Address 'unknown' cannot be resolved")]
@@ -56,34 +70,71 @@ public sealed class SiloPlanTests
     }
 
     [Theory]
-    [InlineData("Doozer:Peers")]
-    [InlineData("DOOZER_PEERS")]
-    public void Peers_OutsideTheSection_FailInsteadOfRunningAlone(string key)
+    [InlineData("data", null, "/app/data")]
+    [InlineData("data", "/app/data", "/app/data")]
+    [InlineData("'data'", "/work/data", "/app/data")]
+    [InlineData("data", "/work/data", "/work/data")]
+    [InlineData("'/volume'", "/volume", "/volume")]
+    [InlineData("'/volume'", "/work/'/volume'", "/work/'/volume'")]
+    public void DataDirectory_RelativeOrQuoted_StaysWhereAnEarlierVersionPutIt(string written, string? existing, string expected)
     {
-        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine([$"{key}=app2"]).Build(), "Orleans:Doozer");
+        var machine = App1 with { HasDirectory = path => existing is not null && path == Path.GetFullPath(existing) };
 
-        var error = Assert.Throws<OrleansConfigurationException>(() => SiloPlan.Create(settings, App1));
+        var plan = Plan($"DataDirectory={written}", machine);
 
-        Assert.Contains($"{key} is not read", error.Message, StringComparison.Ordinal);
+        Assert.Equal(Path.GetFullPath(expected), plan.DataDirectory);
+        Assert.Equal(expected.StartsWith("/work", StringComparison.Ordinal), plan.Warnings.Count == 1);
+        Assert.Empty(plan.Doubts);
     }
 
     [Fact]
-    public void Credentials_OfTheEnvironment_SufficeOnlyIfTheyAuthenticatePeers()
+    public void DataDirectory_ThatHidesTheIntendedOne_IsDoubtful()
     {
-        const string Settings = "Peers=app2";
-        var withSecret = App1 with { Credentials = new() { Secret = "variable", Token = "token" } };
-        var withCertificate = App1 with { Credentials = new() { Certificate = "pem", Key = "key" } };
-        var withAuthority = App1 with { Credentials = withCertificate.Credentials with { Authority = "ca" } };
+        Assert.Single(Plan("DataDirectory=data", App1 with { HasDirectory = _ => true, HasJournal = _ => true }).Doubts);
+        Assert.Single(Plan("DataDirectory=data", App1 with { DescribeUnmounted = _ => ["not mounted"] }).Doubts);
+        Assert.Single(Plan("DataDirectory='/data", App1).Doubts);
+    }
 
-        Assert.Equal(new() { Secret = "variable" }, Plan(Settings, withSecret).Credentials);
-        Assert.Equal(new() { Secret = "setting" }, Plan($"{Settings} Secret=setting", withSecret).Credentials);
-        Assert.Equal(withAuthority.Credentials, Plan(Settings, withAuthority).Credentials);
-        Assert.Throws<OrleansConfigurationException>(() => Plan(Settings, withCertificate));
+    [Theory]
+    [InlineData("Doozer:Peers=a", true)]
+    [InlineData("DOOZER_PEERS=a", true)]
+    [InlineData("DOOZER_ATTACH=a", true)]
+    [InlineData("ORLEANS_DOOZER_PEERS=a", true)]
+    [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=b", true)]
+    [InlineData("ORLEANS_DOOZER_DATA_DIR=a", true)]
+    [InlineData("Orleans.Doozer.Secret=a", true)]
+    [InlineData("Orleans:Dozer:Peers:0=a", true)]
+    [InlineData("Orleans:Peers=a", true)]
+    [InlineData("Logging:Orleans:Doozer:Address=a", true)]
+    [InlineData("Orleans:Doozer=a", true)]
+    [InlineData("Orleans:Doozer:DataDirectory:0=a", true)]
+    [InlineData("Orleans:Doozer:Peers=a,,", true)]
+    [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=a", false)]
+    [InlineData("DOOZER_DATA=a Orleans:Doozer:DataDirectory=b", false)]
+    [InlineData("DOOZER_SECRET=a DOOZER_SECRET_FILE=a DOOZER_URI=a DOCKER_DATA=a ConnectionStrings:doozer=a", false)]
+    [InlineData("DOOZER_PEERS_SERVICE_HOST=a ORLEANS_DOOZER_PEERS_PORT=tcp://a:1", false)]
+    [InlineData("Logging:LogLevel:Orleans.Doozer.Server=Debug Orleans:ServiceId=a Peers=a", false)]
+    public void Keys_ThatAreNotRead_AreDoubtfulOnlyIfMeantForTheSilo(string keys, bool isDoubtful)
+    {
+        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine(keys.Split(' ')).Build(), "Orleans:Doozer");
+
+        Assert.Equal(isDoubtful ? 1 : 0, DoubtfulSettings.Find(settings).Count());
+    }
+
+    [Fact]
+    public void Credentials_OfTheEnvironment_YieldToTheSettingAndOmitAToken()
+    {
+        var variable = ClusterSecret.Create();
+        var machine = App1 with { Credentials = new() { Secret = variable, Token = "token" } };
+
+        Assert.True(Plan("Peers=app2", machine).Identity!.IsSecret(variable));
+        Assert.True(Plan("Peers=app2 Secret=s", machine).Identity!.IsSecret(Secret));
     }
 
     private static SiloPlan Plan(string settings, Machine machine)
     {
-        var arguments = settings.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        var arguments = settings.Replace("Secret=s", $"Secret={Secret}", StringComparison.Ordinal)
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(setting => $"Orleans:Doozer:{setting}");
         var configuration = new ConfigurationBuilder().AddCommandLine([.. arguments]).Build();
         return SiloPlan.Create(new(configuration, "Orleans:Doozer"), machine);

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using OpenTelemetry;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
@@ -25,6 +26,14 @@ internal static class Snippets
             .UseDoozerReminderService();
         silo.Services.AddDoozerClient();
         silo.Services.AddHealthChecks().AddDoozerNode();
+    }
+
+    public static void ExportTelemetry(IHostApplicationBuilder builder)
+    {
+        builder.Services.AddOpenTelemetry()
+            .WithMetrics(metrics => metrics.AddMeter("Orleans.Doozer*"))
+            .WithTracing(tracing => tracing.AddSource("Orleans.Doozer.Client"))
+            .UseOtlpExporter();
     }
 
     public static void AddStore(ISiloBuilder silo)

@@ -67,6 +67,13 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     int ISiloList.Count => _options.Attach.Append(Address).Distinct(StringComparer.Ordinal).Count();
 
+    string ISiloList.Setting => _options.ListSetting;
+
+    bool ISiloList.IsStandalone => _options.IsStandalone;
+
+    /// <summary>Gets or sets the <c>ClusterId</c> that the silo requires of Orleans clients, or null before it exists.</summary>
+    internal string? OrleansClusterId { get; set; }
+
     /// <summary>Gets the register's acceptors as this node knows them.</summary>
     public IReadOnlyList<RegisterPeer> Acceptors => _peers.Acceptors;
 
@@ -284,6 +291,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>Gets what this node waits for before it has a cluster or may start in it, or null.</summary>
     internal string? WaitReason => ClusterId.Length == 0 ? _finder.WaitReason : _monitor.WaitReason;
 
+    /// <summary>Returns whether a member of this cluster answered the last call to an address.</summary>
+    internal bool HasMemberAt(string address) => _client.HasMemberAt(address, ClusterId);
+
     /// <summary>Returns whether an acceptor failed to answer its last call. This needs no majority.</summary>
     internal bool IsUnresponsive(NodeId node) =>
         node != Self && Acceptors.Any(peer => peer.Node == node && !_client.HasMemberAt(_peers.AddressOf(peer), ClusterId));
@@ -443,7 +453,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 return CreateWelcome();
             }
 
-            if (!to.IsNone)
+            if (!to.IsNone && !_options.HasDynamicPorts)
             {
                 _monitor.OnClaimed(clusterId, isExplicit: request is HelloRequest);
             }
@@ -452,7 +462,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         // Addresses get reused. If this node answered a request meant for another node, its vote would be counted twice.
         if (!to.IsNone && to != Self)
         {
-            if (ClusterId.Length == 0 && clusterId.Length > 0)
+            if (ClusterId.Length == 0 && clusterId.Length > 0 && !_options.HasDynamicPorts)
             {
                 _finder.OnClaimed(clusterId);
             }
@@ -470,6 +480,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
             // Otherwise another leaving acceptor could choose this node as its replacement.
             case HelloRequest when _isLeaving:
                 return new RejectedReply($"node {Self} is stopping");
+            case HelloRequest { Node.Value: RegisterCallers.OrleansClient }:
+                return CreateWelcome() with { ClusterName = OrleansClusterId ?? ClusterName };
             case HelloRequest hello:
                 if (ClusterId.Length > 0 && clusterId == ClusterId)
                 {

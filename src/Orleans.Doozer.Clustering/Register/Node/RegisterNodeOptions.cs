@@ -72,6 +72,18 @@ public class RegisterNodeOptions
     /// <summary>Gets or sets how to correct <see cref="Identity"/>, or null if it comes from doozerd's settings.</summary>
     internal string? CredentialsRemedy { get; set; }
 
+    /// <summary>Gets or sets the name under which the operator knows <see cref="Attach"/>, for messages.</summary>
+    internal string ListSetting { get; set; } = "the list of UseDoozerClustering";
+
+    /// <summary>Gets or sets whether the node is meant to have no peers, as on a developer's machine.</summary>
+    internal bool IsStandalone { get; set; }
+
+    /// <summary>
+    /// Gets or sets whether addresses are reassigned among clusters. A remembered address then proves nothing, so only the nodes
+    /// at <see cref="Attach"/> can affect this node's cluster identity. That is safe if the list names all nodes.
+    /// </summary>
+    internal bool HasDynamicPorts { get; set; }
+
     /// <summary>Gets or sets the storage of the node's votes.</summary>
     public IRegisterStorage Storage { get; set; } = new MemoryRegisterStorage();
 

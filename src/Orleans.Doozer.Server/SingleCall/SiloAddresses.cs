@@ -1,21 +1,18 @@
 using System.Net;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Embedded;
 
 /// <summary>A silo's host and client port. Its other ports have the offsets of doozerd, so clients find both alike.</summary>
 internal sealed record SiloAddresses(string Host, int Port)
 {
-    public const int DefaultPort = 8046;
-    public const int MaxPort = IPEndPoint.MaxPort - GatewayOffset;
-    private const int GatewayOffset = 20_000;
+    public int WebPort => Port + NodePorts.WebOffset;
 
-    public int WebPort => Port + 5_000;
+    public int SiloPort => Port + NodePorts.SiloOffset;
 
-    public int SiloPort => Port + 10_000;
+    public int RegisterPort => Port + NodePorts.RegisterOffset;
 
-    public int RegisterPort => Port + 15_000;
-
-    public int GatewayPort => Port + GatewayOffset;
+    public int GatewayPort => Port + NodePorts.GatewayOffset;
 
     public string Register => $"{Host}:{RegisterPort}";
 
@@ -38,22 +35,24 @@ internal sealed record SiloAddresses(string Host, int Port)
     /// <summary>Parses <c>host</c>, <c>host:port</c>, <c>::1</c> or <c>[::1]:port</c>. Returns null for other text.</summary>
     public static SiloAddresses? Parse(string text)
     {
-        if (Uri.CheckHostName(text) == UriHostNameType.IPv6 && !text.StartsWith('['))
+        // Unlike doozerd, this call has always accepted an empty port.
+        if (text.EndsWith(':') && !text.EndsWith("::", StringComparison.Ordinal))
         {
-            text = $"[{text}]";
+            text = text[..^1];
         }
 
-        if (text.AsSpan().ContainsAny("/\\?#@") || !Uri.TryCreate($"tcp://{text}", UriKind.Absolute, out var uri))
-        {
-            return null;
-        }
-
-        if (uri.Host is "" or "0.0.0.0" or "[::]" || uri.Port is 0 or > MaxPort)
+        if (ServerAddress.ParseNodeSetting(text, NodePorts.DefaultClient, out var address) != AddressError.None)
         {
             return null;
         }
 
-        return new(uri.Host, uri.IsDefaultPort ? DefaultPort : uri.Port);
+        // Silos compare their addresses as text, so the host gets its canonical spelling.
+        if (!Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) || uri.Host is "0.0.0.0" or "[::]")
+        {
+            return null;
+        }
+
+        return address.Port <= NodePorts.MaxClient ? new(uri.Host, address.Port) : null;
     }
 
     public override string ToString() => $"{Host}:{Port}";

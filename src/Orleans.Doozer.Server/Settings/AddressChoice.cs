@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Doozer.Silo;
+namespace Orleans.Doozer.Server;
 
 /// <summary>Decides which IP address of its name a node advertises.</summary>
 internal static class AddressChoice

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Security;
+using Orleans.Doozer.Server;
 
 namespace Orleans.Doozer.Embedded;
 
@@ -10,7 +12,21 @@ namespace Orleans.Doozer.Embedded;
 /// <param name="Resolve">Returns the addresses of a name, or none if it cannot be resolved.</param>
 internal sealed record Machine(string HostName, IdentitySettings Credentials, Func<string, IPAddress[]> Resolve)
 {
-    public static Machine Read() => new(Dns.GetHostName(), IdentitySettings.FromEnvironment(), LookUp);
+    public string WorkingDirectory { get; init; } = Environment.CurrentDirectory;
+
+    /// <summary>Gets the host's content root, or null if there is no host.</summary>
+    public string? ContentRoot { get; init; }
+
+    public Func<IPAddress, bool> IsLocal { get; init; } = AddressChoice.IsLocal;
+
+    public Func<string, bool> HasDirectory { get; init; } = Directory.Exists;
+
+    public Func<string, bool> HasJournal { get; init; } = JournalFile.Exists;
+
+    public Func<string?, IEnumerable<string>> DescribeUnmounted { get; init; } = DiskWarnings.OfUnmounted;
+
+    public static Machine Read(string? contentRoot) =>
+        new(Dns.GetHostName(), IdentitySettings.FromEnvironment(), LookUp) { ContentRoot = contentRoot };
 
     private static IPAddress[] LookUp(string host)
     {

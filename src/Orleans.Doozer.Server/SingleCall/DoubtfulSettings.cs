@@ -1,0 +1,86 @@
+using Microsoft.Extensions.Configuration;
+using Orleans.Doozer.Operations.Console;
+using Orleans.Doozer.Server;
+
+namespace Orleans.Doozer.Embedded;
+
+/// <summary>Finds settings that probably lack their intended effect. The messages omit values, which may be secret.</summary>
+internal static class DoubtfulSettings
+{
+    // These are doozerd's name for the list, and the key one level too high.
+    private static readonly string[] PeerAliases = ["DOOZERATTACH", "ORLEANSDOOZERATTACH", "ORLEANSPEERS"];
+
+    public static IEnumerable<string> Find(SiloSection settings) => OfShapes(settings).Concat(OfStrayKeys(settings));
+
+    private static IEnumerable<string> OfShapes(SiloSection settings)
+    {
+        if (!string.IsNullOrEmpty(settings.Configuration[settings.Name]))
+        {
+            yield return $"The value of {settings.Name} is not read, because it is a section. Set each of its keys separately.";
+        }
+
+        var singleValues = SiloSection.Keys.Where(key => key != nameof(settings.Peers)).Select(settings.Find);
+        foreach (var key in singleValues.Where(key => key.GetChildren().Any()))
+        {
+            yield return $"The array or section in {key.Path} is not read. Write a single value.";
+        }
+
+        var peers = settings.Find(nameof(settings.Peers));
+        var list = new ListSetting(peers);
+        if (list.HasConflict && list.IsArrayLast(settings.Configuration))
+        {
+            yield return $"The array in {peers.Path} is not read, because a text is set too. Use the same form in all sources.";
+        }
+
+        // "$A,$B,$C" leaves such a list if two of the variables are not set.
+        var hasLostItems = list.Text.Count == 0
+            ? list.Array.Count == 1 && peers.GetChildren().Count() > 1
+            : list.Text.Count == 1 && peers.Value.AsSpan().ContainsAny(',', ';');
+        if (hasLostItems)
+        {
+            yield return $"{peers.Path} has one address, and empty items. List all storage silos, or remove those items.";
+        }
+    }
+
+    private static IEnumerable<string> OfStrayKeys(SiloSection settings)
+    {
+        var paths = settings.Configuration.AsEnumerable()
+            .Where(entry => !string.IsNullOrEmpty(entry.Value) && !SimilarNames.IsServiceVariable(entry.Key, entry.Value))
+            .Where(entry => !entry.Key.StartsWith(settings.PathOf(""), StringComparison.OrdinalIgnoreCase))
+            .Select(entry => WithoutIndex(entry.Key));
+        foreach (var path in paths.Distinct().Order(StringComparer.Ordinal))
+        {
+            if (FindIntendedKey(settings, path) is { } key)
+            {
+                var intended = settings.PathOf(key);
+                yield return $"{path} is not read. Rename it to {intended} "
+                    + $"(as a variable, {intended.Replace(":", "__", StringComparison.Ordinal)}), or remove it.";
+            }
+        }
+    }
+
+    private static string? FindIntendedKey(SiloSection settings, string path)
+    {
+        var name = Spelling.Normalize(path);
+        var section = Spelling.Normalize(settings.Name);
+        if (name.StartsWith(section, StringComparison.Ordinal) && FindKey(name[section.Length..]) is { } key)
+        {
+            // The application may have copied the value into the section.
+            var isInEffect = SiloSection.Flatten(settings.Configuration.GetSection(path)) == SiloSection.Flatten(settings.Find(key));
+            var isCredential = path is "DOOZER_SECRET" or "DOOZER_SECRET_FILE";
+            return isInEffect || isCredential ? null : key;
+        }
+
+        // Any other name may belong to another program, so it counts only if the silo lacks that setting.
+        var similar = PeerAliases.Contains(name) ? nameof(settings.Peers) : SimilarNames.FindSetting(path, SiloSection.StoreKeys);
+        return similar is not null && !settings.Find(similar).Exists() ? similar : null;
+    }
+
+    // A leading digit belongs to the name of another section, as in Store2:Peers beside Store:Peers.
+    private static string? FindKey(string name) => name is [var first, ..] && char.IsLetter(first)
+        ? Array.Find(SiloSection.Keys, key => Spelling.EditDistance(name, Spelling.Normalize(key)) <= 1)
+        : null;
+
+    private static string WithoutIndex(string path) =>
+        ConfigurationPath.GetSectionKey(path).All(char.IsAsciiDigit) ? ConfigurationPath.GetParentPath(path) ?? path : path;
+}

@@ -1,0 +1,76 @@
+using System.ComponentModel;
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Runtime;
+
+namespace Orleans.Doozer.Embedded;
+
+/// <summary>Implements the server's part of <c>UseEmbeddedDoozer</c>. Applications call that method; this type may change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class EmbeddedNode
+{
+    /// <summary>Adds membership and, on a storage silo, the store with its ports and health checks.</summary>
+    /// <returns>Whether the silo is a storage silo.</returns>
+    /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
+    public static bool AddTo(ISiloBuilder builder, string sectionName)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.Services.Any(service => service.ServiceType == typeof(IMembershipTable) && !service.IsKeyedService))
+        {
+            throw MembershipValidator.CreateError();
+        }
+
+        var host = builder.Services.Select(service => service.ImplementationInstance).OfType<IHostEnvironment>().LastOrDefault();
+        var settings = new SiloSection(builder.Configuration, sectionName);
+        var plan = SiloPlan.Create(settings, Machine.Read(host?.ContentRootPath));
+        AddMembership(builder, settings, plan);
+        FilteredSiloLifecycle.AddTo(builder.Services);
+        StartupCheck.AddTo(builder.Services, settings, plan);
+        if (plan.DataDirectory is not null)
+        {
+            AddStore(builder, sectionName, plan);
+        }
+
+        if (settings.GrainPrefix)
+        {
+            builder.UseDoozerGrainPrefix();
+        }
+
+        return plan.DataDirectory is not null;
+    }
+
+    private static void AddMembership(ISiloBuilder builder, SiloSection settings, SiloPlan plan)
+    {
+        var isStandalone = settings.Peers.Count == 0 && IPAddress.IsLoopback(plan.Advertised);
+        builder.Services.AddSingleton<IConfigurationValidator, MembershipValidator>();
+        SiloEndpoints.AddTo(builder.Services, plan);
+        builder.UseDoozerClustering(
+            ListenAt(plan, plan.Self.RegisterPort), plan.Peers.Select(peer => peer.Register), directory: null);
+        builder.Configure<DoozerClusteringOptions>(clustering =>
+        {
+            clustering.AdvertisedAddress = plan.Self.Register;
+            clustering.Identity = plan.Identity;
+            clustering.IsStandalone = isStandalone;
+            clustering.ListSetting = settings.PathOf(nameof(settings.Peers));
+            clustering.CredentialsRemedy = $"give every silo the same {settings.PathOf(nameof(settings.Secret))} or DOOZER_SECRET";
+            clustering.NameOf = register =>
+                plan.Peers.Append(plan.Self).FirstOrDefault(silo => silo.Register == register)?.ToString() ?? register;
+        });
+    }
+
+    private static void AddStore(ISiloBuilder builder, string sectionName, SiloPlan plan)
+    {
+        builder.AddDoozer(store => store.DataDirectory = plan.DataDirectory);
+        builder.AddDoozerEndpoints(endpoints =>
+        {
+            endpoints.Section = sectionName;
+            endpoints.Listen = ListenAt(plan, plan.Self.Port);
+            endpoints.Advertise = plan.Self.ToString();
+            endpoints.Web = ListenAt(plan, plan.Self.WebPort);
+        });
+        builder.Services.AddHealthChecks().AddDoozerNode();
+    }
+
+    private static string ListenAt(SiloPlan plan, int port) => new IPEndPoint(plan.Listen, port).ToString();
+}

@@ -1,0 +1,172 @@
+using System.Net;
+using System.Net.Sockets;
+using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
+using Orleans.Doozer.Server;
+
+namespace Orleans.Doozer.Embedded;
+
+/// <summary>The role, addresses and credentials that follow from a silo's settings.</summary>
+/// <param name="Self">The silo's advertised host and ports.</param>
+/// <param name="Advertised">The IP address by which Orleans identifies the silo.</param>
+/// <param name="Peers">The storage silos.</param>
+/// <param name="DataDirectory">The store's directory, or null for a routing silo.</param>
+/// <param name="Identity">The credentials of all ports, or null for none.</param>
+internal sealed record SiloPlan(
+    SiloAddresses Self, IPAddress Advertised, IReadOnlyList<SiloAddresses> Peers, string? DataDirectory,
+    ClusterIdentity? Identity)
+{
+    private const string DevelopmentDirectory = "doozer-data";
+
+    /// <summary>Gets the warnings that do not affect the startup.</summary>
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
+
+    /// <summary>Gets the reasons why the data directory must not get a new cluster.</summary>
+    public IReadOnlyList<string> Doubts { get; private init; } = [];
+
+    /// <summary>Gets the address of all listeners. A name may lead to any interface, or to a translated address.</summary>
+    public IPAddress Listen
+    {
+        get
+        {
+            if (Self.Literal is not null || IPAddress.IsLoopback(Advertised))
+            {
+                return Advertised;
+            }
+
+            return Advertised.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any;
+        }
+    }
+
+    /// <exception cref="OrleansConfigurationException">The settings are invalid or unsafe.</exception>
+    public static SiloPlan Create(SiloSection settings, Machine machine)
+    {
+        try
+        {
+            settings.RequireKnownKeys();
+            var data = DataLocation.Find(settings, machine);
+            return ChooseRole(settings, machine, data?.Directory).AddWarnings(settings, machine, data);
+        }
+        catch (OrleansConfigurationException exception) when (DoubtfulSettings.Find(settings).Any())
+        {
+            // A missing setting may have been misspelled.
+            throw new OrleansConfigurationException(string.Join(' ', DoubtfulSettings.Find(settings).Prepend(exception.Message)));
+        }
+    }
+
+    private SiloPlan AddWarnings(SiloSection settings, Machine machine, DataLocation? data)
+    {
+        List<string> warnings = [];
+        List<string> doubts = [.. machine.DescribeUnmounted(DataDirectory).Select(problem => $"{problem}.")];
+        if (data?.Warning is { } warning)
+        {
+            var list = data.IsDoubtful ? doubts : warnings;
+            list.Add(warning);
+        }
+
+        var source = settings.Secret is null ? "DOOZER_SECRET" : settings.PathOf(nameof(settings.Secret));
+        if (SettingText.DescribeQuotedSecret(source, settings.Secret ?? machine.Credentials.Secret) is { } notice)
+        {
+            warnings.Add($"{notice}.");
+        }
+
+        if (settings.Secret is null && NodeCredentials.LacksCertificate(machine.Credentials))
+        {
+            warnings.Add(EmbeddedSettings.MissingCertificate);
+        }
+
+        return this with { Warnings = warnings, Doubts = doubts };
+    }
+
+    private static SiloPlan ChooseRole(SiloSection settings, Machine machine, string? directory)
+    {
+        var peers = settings.Peers;
+        var isLocal = peers.TrueForAll(peer => peer.IsLoopback);
+        var self = settings.Address ?? new(isLocal ? "127.0.0.1" : machine.HostName, NodePorts.DefaultClient);
+        var advertised = ChooseAddress(self, settings, machine);
+        var credentials = ChooseCredentials(advertised, settings, machine);
+        if (peers.Count == 0)
+        {
+            // A routing silo that lacks its peers must not accept writes in a store of its own.
+            if (directory is null && !IPAddress.IsLoopback(advertised))
+            {
+                throw settings.Invalid(
+                    nameof(settings.Peers),
+                    "is not set, so this silo would create its own store. List the storage silos. To run alone, set "
+                        + "DataDirectory to a directory on a persistent disk.");
+            }
+
+            return new(self, advertised, [self], directory ?? DevelopmentDirectory, credentials);
+        }
+
+        if (peers.Find(peer => peer.IsLoopback != IPAddress.IsLoopback(advertised)) is { } unreachable)
+        {
+            throw settings.Invalid(
+                nameof(settings.Address),
+                $"{self} is at {advertised}, and the peer {unreachable} cannot share a cluster with it, because only one of them "
+                    + "is on loopback. Use IP addresses that all silos can reach.");
+        }
+
+        if (directory is null && peers.Find(peer => IsSameSilo(peer, self, machine)) is { } own)
+        {
+            throw settings.Invalid(
+                nameof(settings.DataDirectory),
+                $"is not set, but this silo is the peer {own}, and the peers store the data. Set it to a directory on a "
+                    + "persistent disk. For a routing silo, set an Address that is not among the Peers.");
+        }
+
+        return new(self, advertised, peers, directory, credentials);
+    }
+
+    private static IPAddress ChooseAddress(SiloAddresses self, SiloSection settings, Machine machine)
+    {
+        var resolved = AddressesOf(self, machine).Where(address => !address.IsIPv6LinkLocal).ToList();
+        if (resolved.Count == 0)
+        {
+            throw settings.Invalid(
+                nameof(settings.Address), $"'{self.Host}' cannot be resolved. Set it to this machine's name or IP address.");
+        }
+
+        // The default is the machine's name, which often resolves to a loopback address as well.
+        var routable = resolved.FindAll(AddressChoice.IsRoutable);
+        return AddressChoice.Choose(routable.Count > 0 ? routable : resolved, machine.IsLocal);
+    }
+
+    private static ClusterIdentity? ChooseCredentials(IPAddress advertised, SiloSection settings, Machine machine)
+    {
+        var credentials = settings.Secret is { } secret ? new() { Secret = secret } : NodeCredentials.Select(machine.Credentials);
+        if (NodeCredentials.LacksCertificate(credentials) && !IPAddress.IsLoopback(advertised))
+        {
+            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {EmbeddedSettings.MissingCertificate}");
+        }
+
+        var identity = Open(credentials);
+        if (NodeCredentials.IsExposed(identity, advertised))
+        {
+            throw settings.Invalid(
+                nameof(settings.Secret),
+                $"is not set, so any machine that reaches {advertised} could read and change all data. Set it, or DOOZER_SECRET, "
+                    + "to the same value on all silos; 'doozer secret' or 'openssl rand -hex 32' generates one.");
+        }
+
+        return identity;
+    }
+
+    private static ClusterIdentity? Open(IdentitySettings credentials)
+    {
+        try
+        {
+            return credentials.Open();
+        }
+        catch (FormatException exception)
+        {
+            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {exception.Message}.", exception);
+        }
+    }
+
+    private static bool IsSameSilo(SiloAddresses peer, SiloAddresses self, Machine machine) =>
+        peer.Port == self.Port && AddressesOf(peer, machine).Intersect(AddressesOf(self, machine)).Any();
+
+    private static IPAddress[] AddressesOf(SiloAddresses silo, Machine machine) =>
+        silo.Literal is { } address ? [address] : machine.Resolve(silo.Host);
+}
