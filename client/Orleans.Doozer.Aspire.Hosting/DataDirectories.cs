@@ -83,8 +83,19 @@ internal static partial class DataDirectories
         var automatic = clusters.SelectMany(cluster => cluster.Ports).Except(chosen).Order().ToList();
         var matches = chosen.Intersect(directories).ToDictionary(port => port, port => $"{port}");
 
+        // A resource that was added since would take another's directories, and the nodes of both would share one cluster.
+        var candidates = clusters.FindAll(cluster => cluster.FirstPort is null);
+        var available = directories.Except(chosen).ToList();
+        if (candidates.Count > 1 && available.Count > 0 && available.Count < automatic.Count)
+        {
+            throw new InvalidOperationException(
+                $"Cannot tell which of the resources {string.Join(", ", candidates.Select(cluster => cluster.Name))} owns the "
+                + $"directories {string.Join(", ", available)} in {candidates[0].DataDirectory}. List them there in the file "
+                + $"RESOURCE{Extension}, one on each line, or run once with only the resources that created them.");
+        }
+
         // Free ports are assigned in ascending order, so the nodes keep their order when the ports change.
-        var previous = directories.IsSupersetOf(automatic) ? automatic : directories.Except(chosen);
+        var previous = directories.IsSupersetOf(automatic) ? automatic : available;
         foreach (var (port, directory) in automatic.Zip(previous))
         {
             matches[port] = $"{directory}";

@@ -1,6 +1,7 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Aspire.Hosting;
+using Orleans.Doozer.Protocol.Wire;
 
 #pragma warning disable IDE0130 // By convention, Aspire hosting extensions are in this namespace.
 
@@ -144,7 +145,7 @@ public static class DoozerResourceBuilderExtensions
         var port = cluster.FirstPort is { } first
             ? first + cluster.Ports.Count
             : cluster.Reserved!.Reserve([.. builder.Resources.OfType<DoozerResource>().SelectMany(other => other.Ports)]);
-        var web = port + PortReservations.WebOffset;
+        var web = port + NodePorts.WebOffset;
         var index = cluster.Ports.Count;
         cluster.Ports.Add(port);
         return builder.AddResource(node)
@@ -160,6 +161,9 @@ public static class DoozerResourceBuilderExtensions
             .WithHttpEndpoint(port: web, targetPort: web, name: Web, isProxied: false)
             .WithHttpHealthCheck("/readyz", endpointName: Web)
             .WithEnvironment(SecretVariable, cluster.Secret)
+
+            // Another resource may have had this port in an earlier run, and its nodes then look for their peers here.
+            .WithEnvironment("DOOZER_DYNAMIC_PORTS", "true")
             .WithArgs(NodeTool.Command)
             .WithArgs("-l", $"127.0.0.1:{port}", "-w", $"127.0.0.1:{web}")
             .WithArgs(context =>

@@ -1,4 +1,5 @@
 using System.Net.NetworkInformation;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Aspire.Hosting;
 
@@ -8,19 +9,13 @@ namespace Orleans.Doozer.Aspire.Hosting;
 /// </summary>
 internal sealed class PortReservations : IDisposable
 {
-    /// <summary>The offset of a node's web UI port from its Doozer port.</summary>
-    public const int WebOffset = 5_000;
-
-    private const int First = 8046;
-
-    // The offsets of a node's ports from its Doozer port: clients, web UI, silo, membership register and Orleans gateway.
-    private static readonly int[] Offsets = [0, WebOffset, 10_000, 15_000, 20_000];
     private readonly List<FileStream> _lockFiles = [];
 
     /// <summary>Reserves the first Doozer port that is free together with all of its derived ports.</summary>
     /// <param name="assigned">The ports that this application host has already assigned.</param>
     public int Reserve(IReadOnlyCollection<int> assigned) =>
-        Enumerable.Range(First, WebOffset).First(port => !assigned.Contains(port) && AreFree(port) && TryLock(port));
+        Enumerable.Range(NodePorts.DefaultClient, NodePorts.WebOffset)
+            .First(port => !assigned.Contains(port) && AreFree(port) && TryLock(port));
 
     /// <summary>Returns whether none of a node's ports has a listener.</summary>
     public static bool AreFree(int port)
@@ -28,7 +23,7 @@ internal sealed class PortReservations : IDisposable
         var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
             .Select(listener => listener.Port)
             .ToHashSet();
-        return !Offsets.Any(offset => taken.Contains(port + offset));
+        return !NodePorts.Of(port).Append(port + NodePorts.WebOffset).Any(taken.Contains);
     }
 
     public void Dispose() => _lockFiles.ForEach(file => file.Dispose());

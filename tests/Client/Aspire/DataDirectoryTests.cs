@@ -42,6 +42,18 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void Cluster_AddedBeforeTheDataIsAdopted_TakesNoneOfIt()
+    {
+        CreateDirectories([8046, 8047, 8048]);
+        DoozerResource[] clusters = [Cluster("added", 8046), Cluster("one", 8049)];
+
+        Assert.Throws<InvalidOperationException>(() => Find(clusters));
+
+        File.WriteAllLines(Path.Combine(_root, "one.adopted"), ["8046", "8047", "8048"]);
+        Assert.Equal("added/1 added/2 added/3 8046 8047 8048", Find(clusters));
+    }
+
+    [Fact]
     public async Task Node_WhosePredecessorStillRuns_StartsAfterIt()
     {
         CreateDirectories([9000]);
