@@ -19,7 +19,8 @@ internal static class UserCertificateStore
             return;
         }
 
-        var profile = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+        var profile =
+            Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
         Environment.SetEnvironmentVariable(Home, profile.Length > 0 ? profile : "/");
         try
         {

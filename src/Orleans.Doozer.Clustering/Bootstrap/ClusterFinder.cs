@@ -108,12 +108,13 @@ internal sealed class ClusterFinder(
 
             // A node may wait for days, so the reason is logged immediately and then at growing intervals.
             var reason = Explain(step, string.Join(", ", about.Select(options.NameOf)), answers.Count > 0);
-            WaitReason = $"{reason}. {problems}".Trim();
+            var errors = $"{problems}";
+            WaitReason = $"{reason}. {errors}".Trim();
             var waited = time.GetElapsedTime(startedAt);
             if (waited >= nextLogAt)
             {
                 nextLogAt = waited + TimeSpan.FromTicks(Math.Min((waited + InitialLogInterval).Ticks, MaxLogInterval.Ticks));
-                logger.WaitingToAttach(waited < WarningDelay ? LogLevel.Information : LogLevel.Warning, reason, $"{problems}");
+                logger.WaitingToAttach(waited < WarningDelay ? LogLevel.Information : LogLevel.Warning, reason, errors);
             }
 
             // A new step shows that the other nodes are making progress, so the next one is probably near.

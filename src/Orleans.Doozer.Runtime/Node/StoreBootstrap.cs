@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Paxos;

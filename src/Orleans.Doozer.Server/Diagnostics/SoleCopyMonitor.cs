@@ -49,10 +49,11 @@ internal sealed partial class SoleCopyMonitor(
 
     private bool IsSoleCopy(OpenStore store) =>
         store.Services.Options.Voters > 1 && store.Host.Status.IsVoter && store.Host.Machine is { } machine
-        && ControlFiles.Nodes(machine.Current).Count == 1 && (register?.Options.Attach.Count >= 3 || ActivePeers(store).Count > 0);
+        && ControlFiles.Nodes(machine.Current).Count == 1
+        && (register?.Options.Attach.Count > 1 || ActivePeers(store).Count > 0);
 
-    private string Describe(string store) =>
-        $"{settings.Name} has the only copy of store '{store}'. {_causes.GetValueOrDefault(store, "No other node has joined yet.")}";
+    private string Describe(string store) => $"{settings.Name} has the only copy of store '{store}'. "
+        + _causes.GetValueOrDefault(store, "No other node has joined yet.");
 
     private async Task ReportAsync(OpenStore store)
     {

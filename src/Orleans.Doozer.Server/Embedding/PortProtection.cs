@@ -18,7 +18,8 @@ internal sealed record PortProtection(bool HasRegister, bool UsesTls)
     public string Remedy => this switch
     {
         { Section: { } section } => $"set the same {section}:Secret or DOOZER_SECRET on all silos, and DOOZER_SECRET on clients",
-        { HasRegister: true } => "pass the same 'secret:' to UseDoozerClustering on all silos, and 'identity:' on Orleans clients",
+        { HasRegister: true } =>
+            "pass the same 'secret:' to UseDoozerClustering on all silos, and 'identity:' on Orleans clients",
         _ => "call Orleans' UseTls with client certificates on all silos and Orleans clients, and set DOOZER_SECRET for the "
             + "endpoints",
     };

@@ -19,7 +19,11 @@ internal sealed record DataLocation(string Directory, string? Warning = null, bo
         var unquoted = SettingText.Unquote(written);
         if (unquoted is "" or ['"' or '\'', ..] or [.., '"'])
         {
-            return new(earlier, $"{setting} has stray quotes, so it means {earlier}. Write a path without them.", IsDoubtful: true);
+            return new(
+                earlier,
+                $"{setting} has stray quotes, so it means {earlier}. Set a path without quotes, and move any data there while "
+                    + "the silo is stopped.",
+                IsDoubtful: true);
         }
 
         var intended = Path.GetFullPath(unquoted, machine.ContentRoot ?? machine.WorkingDirectory);
@@ -31,7 +35,7 @@ internal sealed record DataLocation(string Directory, string? Warning = null, bo
         return new(
             earlier,
             $"{setting} means {intended}, but the silo uses {earlier}, which exists and which an earlier version would have "
-                + "used. Set it to the full path of the directory with the data, without surrounding quotes.",
+                + "used. Set the full path of the data, or move the directory while the silo is stopped.",
             IsDoubtful: machine.HasJournal(intended));
     }
 }

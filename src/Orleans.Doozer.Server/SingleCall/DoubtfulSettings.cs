@@ -66,7 +66,8 @@ internal static class DoubtfulSettings
         if (name.StartsWith(section, StringComparison.Ordinal) && FindKey(name[section.Length..]) is { } key)
         {
             // The application may have copied the value into the section.
-            var isInEffect = SiloSection.Flatten(settings.Configuration.GetSection(path)) == SiloSection.Flatten(settings.Find(key));
+            var value = SiloSection.Flatten(settings.Configuration.GetSection(path));
+            var isInEffect = value == SiloSection.Flatten(settings.Find(key));
             var isCredential = path is "DOOZER_SECRET" or "DOOZER_SECRET_FILE";
             return isInEffect || isCredential ? null : key;
         }

@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Embedded;
 
-/// <summary>Implements the server's part of <c>UseEmbeddedDoozer</c>. Applications call that method; this type may change.</summary>
+/// <summary>Implements the server's part of <c>UseEmbeddedDoozer</c>. This type is infrastructure, and may change.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmbeddedNode
 {
@@ -53,7 +53,8 @@ public static class EmbeddedNode
             clustering.Identity = plan.Identity;
             clustering.IsStandalone = isStandalone;
             clustering.ListSetting = settings.PathOf(nameof(settings.Peers));
-            clustering.CredentialsRemedy = $"give every silo the same {settings.PathOf(nameof(settings.Secret))} or DOOZER_SECRET";
+            clustering.CredentialsRemedy =
+                $"give every silo the same {settings.PathOf(nameof(settings.Secret))} or DOOZER_SECRET";
             clustering.NameOf = register =>
                 plan.Peers.Append(plan.Self).FirstOrDefault(silo => silo.Register == register)?.ToString() ?? register;
         });

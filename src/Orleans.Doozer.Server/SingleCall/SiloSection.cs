@@ -4,8 +4,8 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Embedded;
 
-/// <summary>Reads the settings of <c>UseEmbeddedDoozer</c>. A misspelled or empty one is an error, because ignoring it could start
-/// a second cluster with an empty store.</summary>
+/// <summary>Reads the settings of <c>UseEmbeddedDoozer</c>. A misspelled or empty one is an error, because ignoring it could
+/// start a second cluster with an empty store.</summary>
 internal sealed class SiloSection(IConfiguration configuration, string name)
 {
     /// <summary>The keys that decide which store a silo uses.</summary>

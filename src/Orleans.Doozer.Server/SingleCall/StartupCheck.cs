@@ -60,7 +60,7 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
             if (doubts.Count > 0 && !IdentityRules.MayStartWithWarnings(hasCluster))
             {
                 throw new OrleansConfigurationException(
-                    $"UseEmbeddedDoozer: this silo does not create a cluster with a doubtful setting: {string.Join(' ', doubts)}");
+                    $"UseEmbeddedDoozer: this silo creates no cluster with a doubtful setting: {string.Join(' ', doubts)}");
             }
 
             return create(cancellationToken);

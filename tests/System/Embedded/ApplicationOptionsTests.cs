@@ -56,7 +56,8 @@ public sealed class ApplicationOptionsTests : IDisposable
         await direct.SetAsync("/price", "12", Revision.Missing);
 
         Assert.Equal("12", await ReadAsync(client => client.UseDoozerClustering(silo.Uri, "prod")));
-        Assert.Equal("12", await ReadAsync(client => client.UseDoozerClustering(silo.Uri).Configure<ClusterOptions>(NameCluster)));
+        Assert.Equal(
+            "12", await ReadAsync(client => client.UseDoozerClustering(silo.Uri).Configure<ClusterOptions>(NameCluster)));
         var error = await Assert.ThrowsAnyAsync<Exception>(() => ReadAsync(client => client.UseDoozerClustering(silo.Uri)));
         Assert.Contains("'prod'", error.Message, StringComparison.Ordinal);
 

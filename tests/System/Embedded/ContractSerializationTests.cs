@@ -111,7 +111,8 @@ public sealed class ContractSerializationTests : IDisposable
 
     private object Construct(Type type)
     {
-        var constructor = type.GetConstructors(Members).Where(each => each.GetParameters().All(other => other.ParameterType != type))
+        var constructor = type.GetConstructors(Members)
+            .Where(each => each.GetParameters().All(other => other.ParameterType != type))
             .OrderByDescending(each => each.IsPublic).First();
         var value = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Create(parameter.ParameterType))]);
         var properties = type.GetProperties(Members).Where(each => each.CanWrite && value is not Exception)
