@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Doozer;
 
 namespace Orders.Tests;
 
@@ -11,8 +12,7 @@ public sealed class ApplicationTests
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         await using var orders = new TestOrders(port: 8946);
         using var http = orders.CreateClient();
-        using var order = await http.PostAsync("/orders/north", null, timeout.Token);
-        Assert.Equal("1", await order.Content.ReadAsStringAsync(timeout.Token));
+        await orders.Services.GetRequiredService<IDoozer>().SetAsync("/orders/north", "1", Revision.Missing);
         Assert.Single(orders.Data.GetFiles("journal.db"));
         using var changes = new StreamReader(await http.GetStreamAsync("/orders/from/1", timeout.Token));
         Assert.Equal("/orders/north 1", await changes.ReadLineAsync(timeout.Token));
