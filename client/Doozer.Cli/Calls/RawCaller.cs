@@ -39,7 +39,7 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
 
     private static bool IsWrite(Request request) => request.Verb == DoozerVerb.Transaction || IsUnsafeToRepeat(request);
 
-    private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State))).Tried = tried;
+    private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State.Progress))).Tried = tried;
 
     private async Task<CompatibleConnection> ConnectAsync(List<string> readOnly, CancellationToken cancellationToken)
     {

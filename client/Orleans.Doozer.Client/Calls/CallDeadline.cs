@@ -7,12 +7,13 @@ namespace Orleans.Doozer;
 /// step of connecting and excludes the time in which this process was starved of CPU. The <see cref="StoreStartup"/> of a silo
 /// extends it.
 /// </summary>
-internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, ClusterConnection connection, StoreStartup? startup = null)
+internal readonly struct CallDeadline(
+    TimeProvider time, TimeSpan limit, ConnectionProgress progress, StoreStartup? startup = null)
 {
     // Timers have millisecond resolution, so a shorter remainder counts as expired.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
     private readonly long _started = time.GetTimestamp();
-    private readonly TimeSpan _stalledAtStart = connection.StalledTime;
+    private readonly TimeSpan _stalledAtStart = progress.StalledTime;
     private readonly StoreStartup? _startup = startup is { IsWaiting: true } ? startup : null;
 
     /// <summary>The maximum timeout that a timer supports, in whole days.</summary>
@@ -40,8 +41,8 @@ internal readonly struct CallDeadline(TimeProvider time, TimeSpan limit, Cluster
     {
         get
         {
-            var allowed = limit + (connection.StalledTime - _stalledAtStart);
-            var remaining = allowed - time.GetElapsedTime(Math.Max(_started, connection.AdvancedAt));
+            var allowed = limit + (progress.StalledTime - _stalledAtStart);
+            var remaining = allowed - time.GetElapsedTime(Math.Max(_started, progress.AdvancedAt));
             if (_startup?.Extend(time.GetElapsedTime(_started), limit) is { } extended && extended > remaining)
             {
                 remaining = extended;

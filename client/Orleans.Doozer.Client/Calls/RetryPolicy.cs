@@ -15,10 +15,6 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
         _ => true,
     };
 
-    /// <summary>Observes the exception of a call that is no longer awaited, so that it is not reported as unobserved.</summary>
-    public static void Abandon(Task call) => _ = call.ContinueWith(
-        static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-
     /// <summary>
     /// Returns the silence timeout. It doubles with each attempt, so that retries do not overload a slow store.
     /// </summary>
@@ -33,7 +29,7 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
     {
         if (connection.IsClosed)
         {
-            Abandon(call);
+            call.Abandon();
             throw new ObjectDisposedException(nameof(DoozerClient), connection.Problem);
         }
 
@@ -44,7 +40,7 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
         }
         catch (Exception) when (!guarded.IsCompleted)
         {
-            Abandon(guarded);
+            guarded.Abandon();
             throw;
         }
     }
@@ -74,7 +70,7 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
                 var probe = isAlive(cancellationToken);
                 if (await Task.WhenAny(call, probe).ConfigureAwait(false) == probe && !await probe.ConfigureAwait(false))
                 {
-                    Abandon(call);
+                    call.Abandon();
                     throw new TimeoutException("the node is unresponsive");
                 }
             }

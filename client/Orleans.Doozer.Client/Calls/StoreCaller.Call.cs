@@ -53,7 +53,7 @@ internal sealed partial class StoreCaller
             if (!_connection.Opened.IsCompleted)
             {
                 await caller.RequireAsync(_connection.Opened, deadline, null, cancellationToken).ConfigureAwait(false);
-                _connection.Advance(ConnectionStep.Open, caller._time.GetTimestamp());
+                _connection.Progress.Advance(ConnectionStep.Open, caller._time.GetTimestamp());
             }
 
             if (!before.IsCompleted)
@@ -85,8 +85,8 @@ internal sealed partial class StoreCaller
                         return await reply.ConfigureAwait(false);
                     }
 
-                    RetryPolicy.Abandon(reply);
-                    RetryPolicy.Abandon(_sent.Reply);
+                    reply.Abandon();
+                    _sent.Reply.Abandon();
                     return await TakeLateReplyAsync().ConfigureAwait(false);
                 }
                 catch (TimeoutException) when (
@@ -246,7 +246,7 @@ internal sealed partial class StoreCaller
             }
             catch (Exception) when (!reply.IsCompleted)
             {
-                RetryPolicy.Abandon(reply);
+                reply.Abandon();
                 throw;
             }
         }

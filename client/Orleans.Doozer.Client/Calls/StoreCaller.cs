@@ -55,7 +55,7 @@ internal sealed partial class StoreCaller
     }
 
     /// <summary>Creates the deadline of a call that starts now.</summary>
-    public CallDeadline CreateDeadline() => new(_time, _options.RequestTimeout, _connection, _connection.Startup);
+    public CallDeadline CreateDeadline() => new(_time, _options.RequestTimeout, _connection.Progress, _connection.Startup);
 
     /// <summary>Waits for a request that several calls share, until this call's own deadline.</summary>
     /// <exception cref="DoozerUnavailableException">The reply did not arrive in time.</exception>

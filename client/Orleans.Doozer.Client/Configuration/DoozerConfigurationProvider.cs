@@ -162,9 +162,9 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     {
         // Both deadlines restart when the client makes progress in connecting, and exclude time in which this process is
         // paused, so that a busy machine is not mistaken for an outage.
-        var connection = (doozer as DoozerClient)?.Connection ?? new();
-        var deadline = new CallDeadline(TimeProvider.System, timeout < TimeSpan.Zero ? MaxWait : timeout, connection);
-        var warningDeadline = new CallDeadline(TimeProvider.System, source.SlowStartThreshold, connection);
+        var progress = (doozer as DoozerClient)?.Connection.Progress ?? new();
+        var deadline = new CallDeadline(TimeProvider.System, timeout < TimeSpan.Zero ? MaxWait : timeout, progress);
+        var warningDeadline = new CallDeadline(TimeProvider.System, source.SlowStartThreshold, progress);
         var hasWarned = false;
         while (!_initialLoad.Task.IsCompleted && !deadline.IsExpired)
         {

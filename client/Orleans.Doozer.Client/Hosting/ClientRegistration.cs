@@ -45,7 +45,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         {
             RoutingSilo.AddTo(services);
             KubernetesAgentFilter.AddTo(services, _ => true);
-            StoreStartup.AddTo(services);
+            AddStartup(services);
         }
 
         services.AddSingleton(this);
@@ -68,6 +68,17 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         provider.GetService<IGrainContextAccessor>()?.GrainContext is { } context && !context.GrainId.IsClient()
             ? new(provider.GetRequiredService<IDoozer>(), context)
             : throw new InvalidOperationException("GrainDoozer is available only in a grain. Inject IDoozer elsewhere.");
+
+    private static void AddStartup(IServiceCollection services)
+    {
+        services.TryAddSingleton<StoreStartup>();
+
+        // A program without Orleans' server package is no silo, so its calls need not pass the filter.
+        if (services.Any(service => service.ServiceType == typeof(Grains.IStoreRouter)))
+        {
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, StartupCallFilter>());
+        }
+    }
 
     private static void AddLog(IServiceCollection services) =>
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogBinder>());

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Security;
@@ -97,32 +96,6 @@ public static class DoozerClientBuilderExtensions
             services => GatewayFinder.Create(nodes, identity, clusterName, services.GetRequiredService<ILogger<GatewayFinder>>()),
             clusterName,
             identity);
-
-    internal static IClientBuilder UseGateways(
-        this IClientBuilder builder, Func<IServiceProvider, GatewayFinder> finder, string clusterName, ClusterIdentity? identity)
-    {
-        ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.Configure<ClusterOptions>(cluster =>
-        {
-            // Orleans rejects connections between different ids. Unlike Doozer's cluster id, the name is known before joining.
-            cluster.ClusterId = clusterName;
-        });
-        builder.Services.Configure<GatewayOptions>(gateway => gateway.GatewayListRefreshPeriod = GatewayFinder.RefreshPeriod);
-        builder.Services.AddSingleton<IGatewayListProvider>(finder);
-        return builder.Configure<ClientConnectionOptions>(connections => connections.ConfigureConnection(connection =>
-        {
-            if (identity is not null)
-            {
-                connection.Encrypt(identity);
-            }
-
-            if (connection.ApplicationServices.GetRequiredService<IGatewayListProvider>() is GatewayFinder gateways)
-            {
-                connection.UseGuard(
-                    context => gateways.VerifyGatewayAsync(context.RemoteEndPoint, context.ConnectionClosed));
-            }
-        }));
-    }
 
     internal static T ParseSetting<T>(Func<T> parse)
     {

@@ -174,7 +174,7 @@ internal sealed class ChannelPool
             // Any failure makes the channel unusable.
             if (call is { IsCompleted: false })
             {
-                RetryPolicy.Abandon(call);
+                call.Abandon();
             }
 
             return null;

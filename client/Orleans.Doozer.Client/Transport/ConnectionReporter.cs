@@ -26,7 +26,7 @@ internal sealed partial class ConnectionReporter(ClusterConnection connection, s
 
         connection.OutageReason = null;
         connection.ClearRefusal();
-        connection.Advance(ConnectionStep.Open, time.GetTimestamp());
+        connection.Progress.Advance(ConnectionStep.Open, time.GetTimestamp());
         LogOnce("connected", () => LogConnected(nodes));
     }
 

@@ -64,7 +64,7 @@ internal sealed class WatchConnection
             var call = Node.WaitAsync(poll, timeout, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
-                RetryPolicy.Abandon(call);
+                call.Abandon();
                 return null;
             }
 

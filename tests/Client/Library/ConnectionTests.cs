@@ -57,7 +57,7 @@ public sealed class ConnectionTests
         foreach (var step in Enum.GetValues<ConnectionStep>().Skip(1))
         {
             _time.Advance(almost);
-            _connection.Advance(step, _time.GetTimestamp());
+            _connection.Progress.Advance(step, _time.GetTimestamp());
         }
 
         _time.Advance(almost);
@@ -72,7 +72,7 @@ public sealed class ConnectionTests
     {
         var limit = new DoozerClientOptions().RequestTimeout;
         var write = _client.NopAsync();
-        _connection.RecordStall(limit);
+        _connection.Progress.RecordStall(limit);
         _time.Advance(limit);
         Assert.False(write.IsCompleted);
 
@@ -88,11 +88,11 @@ public sealed class ConnectionTests
     public async Task Call_SameStepRepeats_DoesNotCountAsProgress()
     {
         var write = _client.NopAsync();
-        _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
+        _connection.Progress.Advance(ConnectionStep.Found, _time.GetTimestamp());
         for (var second = 0; second < 15; second++)
         {
             _time.Advance(TimeSpan.FromSeconds(1));
-            _connection.Advance(ConnectionStep.Found, _time.GetTimestamp());
+            _connection.Progress.Advance(ConnectionStep.Found, _time.GetTimestamp());
         }
 
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => write.WaitAsync(TestTimes.Hang));
@@ -141,7 +141,7 @@ public sealed class ConnectionTests
     public async Task Connect_MachineIsOverloaded_ReportsTheLoad()
     {
         var log = new Lines();
-        _connection.RecordStall(TimeSpan.FromSeconds(7));
+        _connection.Progress.RecordStall(TimeSpan.FromSeconds(7));
 
         var again = new ConnectionRetry(_connection, new Gateways(), log, _time).ShouldRetryConnectionAttempt(new IOException("no answer"), CancellationToken.None);
         _time.Advance(ConnectionRetry.RetryDelay);

@@ -213,7 +213,7 @@ public sealed class SettingFilesTests : IDisposable
     {
         var connection = new ClusterConnection(new TaskCompletionSource().Task);
         var nearerAt = TimeProvider.System.GetTimestamp() + (TimeProvider.System.TimestampFrequency / 5);
-        connection.Advance(ConnectionStep.Reached, nearerAt);
+        connection.Progress.Advance(ConnectionStep.Reached, nearerAt);
         var (client, source) = Unanswered(connection);
         var saidAt = new List<long>();
         (source.Timeout, source.Optional) = (TimeSpan.FromMilliseconds(20), true);

@@ -60,7 +60,7 @@ internal sealed class LockUser(World world, AppProcess process)
         if (world.Chance(0.2))
         {
             var write = holder.Lock.Transaction().Set(LockCheck.Guarded, Encoding.UTF8.GetBytes(holder.Entry));
-            RetryPolicy.Abandon(write.CommitAsync(process.Stopping));
+            write.CommitAsync(process.Stopping).Abandon();
         }
 
         world.Locks.Released(holder);

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>Keeps the structure of the Runtime project. It reads the sources, because an assembly has no folders.</summary>
+/// <summary>Keeps the structure of Runtime and the client. It reads the sources, because an assembly has no folders.</summary>
 public sealed partial class LayerTests
 {
     private static readonly string[] Layers =
@@ -10,16 +10,35 @@ public sealed partial class LayerTests
 
     private static readonly List<Source> Sources = Read(Path.Combine("src", "Orleans.Doozer.Runtime"));
 
+    private static readonly string[] ClientLayers =
+    [
+        "Common", "Connection", "Routing", "Calls", "Transport", "Watching", "Locks", "DistributedLocks", "Recipes",
+        "Activations", "Health", "Configuration", "Discovery", "Jobs", "Membership", "Hosting",
+    ];
+
+    // The files beside the folders are the client's entry points, which belong to no layer.
+    private static readonly List<Source> ClientSources =
+        Read(Path.Combine("client", "Orleans.Doozer.Client")).FindAll(source => !Path.HasExtension(source.Folder));
+
+    [Fact]
+    public void Folders_OfTheClient_AreItsLayers() =>
+        Assert.Equal(ClientLayers.Order(), ClientSources.Select(source => source.Folder).Distinct().Order());
+
+    [Fact]
+    public void ClientLayers_EachFile_UsesOnlyItsOwnAndEarlierOnes() =>
+        Assert.Empty(FindUpwardReferences(ClientLayers, ClientSources));
+
     [Fact]
     public void Folders_OfTheProject_AreTheLayers() =>
         Assert.Equal(Layers.Order(), Sources.Select(source => source.Folder).Distinct().Order());
 
     [Fact]
-    public void Layers_EachFile_UsesOnlyItsOwnAndEarlierOnes() => Assert.Empty(FindUpwardReferences(Sources));
+    public void Layers_EachFile_UsesOnlyItsOwnAndEarlierOnes() => Assert.Empty(FindUpwardReferences(Layers, Sources));
 
     [Fact]
     public void Layers_JournalUsesAReplica_IsDetected() => Assert.Equal(
-        ["Journal/Wrong uses Paxos/StoreHost"], FindUpwardReferences([.. Sources, new("Journal", "Wrong", "StoreHost host;")]));
+        ["Journal/Wrong uses Paxos/StoreHost"],
+        FindUpwardReferences(Layers, [.. Sources, new("Journal", "Wrong", "StoreHost host;")]));
 
     [Theory]
     [InlineData(@"\bnew StoreHost\(", "OpenStore")]
@@ -37,11 +56,11 @@ public sealed partial class LayerTests
             files.Split(' '), product.Where(source => Regex.IsMatch(source.Code, pattern)).Select(source => source.Name).Order());
     }
 
-    private static IEnumerable<string> FindUpwardReferences(List<Source> sources) =>
+    private static IEnumerable<string> FindUpwardReferences(string[] layers, List<Source> sources) =>
         from user in sources
         from name in TypeName().Matches(user.Code).Select(match => match.Value).Distinct()
         join type in sources.SelectMany(ListTypes) on name equals type.Name
-        where Array.IndexOf(Layers, type.Folder) > Array.IndexOf(Layers, user.Folder)
+        where Array.IndexOf(layers, type.Folder) > Array.IndexOf(layers, user.Folder)
         select $"{user.Folder}/{user.Name} uses {type.Folder}/{name}";
 
     private static IEnumerable<(string Folder, string Name)> ListTypes(Source source) =>

@@ -27,9 +27,9 @@ internal sealed class ConnectionRetry(
             return false;
         }
 
-        var reason = connection.StalledTime > StallThreshold
+        var reason = connection.Progress.StalledTime > StallThreshold
             ? $"{cause.Message}; this machine is overloaded, "
-                + $"and this program has waited {connection.StalledTime.TotalSeconds:0} s for CPU time"
+                + $"and this program has waited {connection.Progress.StalledTime.TotalSeconds:0} s for CPU time"
             : cause.Message;
         _reporter.ReportFailure(reason, cause is NodeNotReadyException);
         await Task.Delay(RetryDelay, _time, cancellationToken).ConfigureAwait(false);

@@ -58,7 +58,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         _reporter = new(Connection, $"{_finder}", logger, time);
         _retry = new(Connection, _finder, loggers.CreateLogger<ConnectionRetry>(), time);
         _finder.Connector.GetSeenRevision = () => Connection.GetLatestRevision();
-        _ = Connection.MeasureStallsAsync();
+        _ = Connection.Progress.MeasureStallsAsync(() => !_opened.Task.IsCompleted && !Connection.IsClosed);
         _opening = Task.Run(OpenAsync);
     }
 
@@ -218,7 +218,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         return provider;
     }
 
-    private void Advance(ConnectionStep step) => Connection.Advance(step, _time.GetTimestamp());
+    private void Advance(ConnectionStep step) => Connection.Progress.Advance(step, _time.GetTimestamp());
 
     /// <summary>Orleans connects to gateways on demand, so its last connection may close while other nodes are healthy.</summary>
     private void OnGatewayCountChanged(GatewayCountChangedEventArgs gateways)

@@ -138,7 +138,7 @@ internal sealed class GatewayFinder : IGatewayListProvider
         }
         catch (Exception exception) when (table is null && exception is TimeoutException or OperationCanceledException)
         {
-            RetryPolicy.Abandon(query.Answer);
+            query.Answer.Abandon();
             _lateQueries[node.Register] = query;
             var (kind, reason) = query.Hello.IsCompleted
                 ? (FailureKind.NotReady, NodeNotReadyException.NoMajority)

@@ -12,10 +12,6 @@ internal sealed record ConnectionSettings(bool IsOnDemand, string? ClusterName =
     public TimeSpan SurveyTime { get; init; } = TimeSpan.FromMilliseconds(300);
 }
 
-/// <summary>A node's answer to the handshake. The Go doozerd has no cluster ID, and a register no revision.</summary>
-internal record NodeInfo(
-    string ClusterId, string ClusterName, string Node, Revision? Revision, IReadOnlyList<(string Node, string Address)> Members);
-
 /// <summary>Why a client does not use an address.</summary>
 internal enum FailureKind
 {

@@ -5,11 +5,6 @@ using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer;
 
-/// <summary>A cluster's client ports.</summary>
-/// <param name="Uri">The addresses and the credentials that the application specified.</param>
-/// <param name="GetCluster">Returns the cluster that the transport uses, with its members' client addresses, or null.</param>
-internal sealed record ClientPorts(DoozerUri Uri, Func<NodeInfo?> GetCluster);
-
 /// <summary>
 /// Calls any node without the thread pool, by performing the <see cref="ConnectionPolicy"/>'s actions synchronously. It uses only
 /// the cluster that the client's other calls use. Only one thread at a time may call it.

@@ -137,7 +137,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
         {
             var request = new Request { Verb = DoozerVerb.Wait, Path = pattern.Glob, Rev = pattern.From };
             _waits[pattern.Glob] = wait = (pattern.From, wire.CallAsync(request, CancellationToken.None));
-            RetryPolicy.Abandon(wait.Change);
+            wait.Change.Abandon();
         }
 
         await ((Task)wait.Change).WaitAsync(TimeSpan.FromMilliseconds(call.WaitMs), time, cancellationToken)

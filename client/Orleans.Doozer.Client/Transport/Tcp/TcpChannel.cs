@@ -315,7 +315,7 @@ internal sealed class TcpChannel(
             var extraConnection = await _side.GetAsync().ConfigureAwait(false);
             var second = CallAsync(verb, call, timeout.Token, connection: extraConnection);
             var answered = await Task.WhenAny(first, second).ConfigureAwait(false);
-            RetryPolicy.Abandon(answered == first ? second : first);
+            (answered == first ? second : first).Abandon();
             return await answered.ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is SocketException or IOException or ConnectionLostException

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -56,17 +55,6 @@ internal sealed partial class StoreStartup : IDisposable
 
     /// <summary>Gets a task that completes when the host has started, and fails or is canceled if it will not.</summary>
     public Task Ended => _ended.Task;
-
-    public static void AddTo(IServiceCollection services)
-    {
-        services.TryAddSingleton<StoreStartup>();
-
-        // A program without Orleans' server package is no silo, so its calls need not pass the filter.
-        if (services.Any(service => service.ServiceType == typeof(Grains.IStoreRouter)))
-        {
-            services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, StartupCallFilter>());
-        }
-    }
 
     /// <summary>Returns the time that remains at least for a call of this period, and logs a long wait.</summary>
     /// <param name="elapsed">The age of the call.</param>

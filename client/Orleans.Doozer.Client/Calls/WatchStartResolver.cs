@@ -34,7 +34,7 @@ internal sealed class WatchStartResolver(Task connected, Func<Task<ReadStatus>> 
             Volatile.Write(ref _latest, request);
 
             // The caller may never enumerate the watch.
-            RetryPolicy.Abandon(request);
+            request.Abandon();
             return request;
         }
     }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -14,13 +12,8 @@ namespace Orleans.Doozer;
 /// <param name="opened">Completes on the first connection. Null means that there is nothing to wait for, as in a silo.</param>
 internal sealed class ClusterConnection(Task? opened = null)
 {
-    private static readonly TimeSpan StallCheckInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan StallTolerance = TimeSpan.FromMilliseconds(20);
     private TaskCompletionSource _gatewayLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _step;
-    private long _advancedAt;
-    private long _stalledTicks;
 
     /// <summary>Gets a task that completes on the first connection.</summary>
     public Task Opened { get; } = opened ?? Task.CompletedTask;
@@ -59,14 +52,8 @@ internal sealed class ClusterConnection(Task? opened = null)
             + "call after 'await app.StartAsync()'"
         : null;
 
-    /// <summary>
-    /// Gets when the first connection last completed a step. Call timeouts restart from then, because a slow start on a busy
-    /// machine is not an outage.
-    /// </summary>
-    public long AdvancedAt => Volatile.Read(ref _advancedAt);
-
-    /// <summary>Gets how long the process was starved of CPU before the first connection. Timeouts exclude this time.</summary>
-    public TimeSpan StalledTime => new(Interlocked.Read(ref _stalledTicks));
+    /// <summary>Gets the progress of the first connection.</summary>
+    public ConnectionProgress Progress { get; } = new();
 
     /// <summary>
     /// Gets a task that completes when the cluster rejects this client. Calls then fail without waiting, and
@@ -76,34 +63,6 @@ internal sealed class ClusterConnection(Task? opened = null)
 
     /// <summary>Gets whether the client or its host has shut down.</summary>
     public bool IsClosed { get; private set; }
-
-    /// <summary>Records a step of the first connection. Each step counts only once, so no call can wait forever.</summary>
-    public void Advance(ConnectionStep step, long now)
-    {
-        var before = Volatile.Read(ref _step);
-        if (before < (int)step && Interlocked.CompareExchange(ref _step, (int)step, before) == before)
-        {
-            Volatile.Write(ref _advancedAt, now);
-        }
-    }
-
-    /// <summary>Measures CPU starvation until the first connection, by how late a short delay completes.</summary>
-    public async Task MeasureStallsAsync()
-    {
-        while (!Opened.IsCompleted && !IsClosed)
-        {
-            var started = Stopwatch.GetTimestamp();
-            await Task.Delay(StallCheckInterval).ConfigureAwait(false);
-            var late = Stopwatch.GetElapsedTime(started) - StallCheckInterval;
-            if (late > StallTolerance)
-            {
-                RecordStall(late);
-            }
-        }
-    }
-
-    /// <summary>Records a period in which this process did not run.</summary>
-    public void RecordStall(TimeSpan time) => Interlocked.Add(ref _stalledTicks, time.Ticks);
 
     /// <summary>Closes the connection permanently and fails all pending calls.</summary>
     public void Close(string reason = "the client was disposed of")
@@ -148,28 +107,10 @@ internal sealed class ClusterConnection(Task? opened = null)
     {
         if (await Task.WhenAny(call, Volatile.Read(ref _gatewayLost).Task).ConfigureAwait(false) != call)
         {
-            RetryPolicy.Abandon(call);
+            call.Abandon();
             throw new IOException("the connection to an Orleans gateway closed during the call");
         }
 
         return await call.ConfigureAwait(false);
     }
-}
-
-/// <summary>The steps of a client's first connection.</summary>
-internal enum ConnectionStep
-{
-    Begun,
-
-    /// <summary>A node has identified its cluster.</summary>
-    Found,
-
-    /// <summary>The Orleans client's services have been created.</summary>
-    Prepared,
-
-    /// <summary>A gateway has answered.</summary>
-    Reached,
-
-    /// <summary>Calls can be made.</summary>
-    Open,
 }

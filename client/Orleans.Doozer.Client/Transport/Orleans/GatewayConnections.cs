@@ -1,0 +1,36 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Doozer.Security;
+using Orleans.Messaging;
+
+namespace Orleans.Doozer;
+
+/// <summary>Configures how an Orleans client finds its gateways and connects to them.</summary>
+internal static class GatewayConnections
+{
+    public static IClientBuilder UseGateways(
+        this IClientBuilder builder, Func<IServiceProvider, GatewayFinder> finder, string clusterName, ClusterIdentity? identity)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.Configure<ClusterOptions>(cluster =>
+        {
+            // Orleans rejects connections between different ids. Unlike Doozer's cluster id, the name is known before joining.
+            cluster.ClusterId = clusterName;
+        });
+        builder.Services.Configure<GatewayOptions>(gateway => gateway.GatewayListRefreshPeriod = GatewayFinder.RefreshPeriod);
+        builder.Services.AddSingleton<IGatewayListProvider>(finder);
+        return builder.Configure<ClientConnectionOptions>(connections => connections.ConfigureConnection(connection =>
+        {
+            if (identity is not null)
+            {
+                connection.Encrypt(identity);
+            }
+
+            if (connection.ApplicationServices.GetRequiredService<IGatewayListProvider>() is GatewayFinder gateways)
+            {
+                connection.UseGuard(
+                    context => gateways.VerifyGatewayAsync(context.RemoteEndPoint, context.ConnectionClosed));
+            }
+        }));
+    }
+}
