@@ -26,7 +26,7 @@ internal static class Program
 
     public static int Main(string[] args)
     {
-        var command = new RootCommand("Runs the real client against three real nodes in virtual time.")
+        var command = new RootCommand("Runs the real client against real nodes in virtual time.")
         {
             From, Seeds, Scenarios, Bugs, Trace, Hashes,
         };

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Consensus;
+
 namespace Orleans.Doozer.ClientSimulation;
 
 internal enum ScenarioName
@@ -19,6 +21,7 @@ internal enum ScenarioName
     Operator,
     Handover,
     BusyWatch,
+    Minority,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -27,8 +30,13 @@ internal abstract class Scenario
     /// <summary>The wall clock time at which the run starts.</summary>
     public virtual DateTimeOffset Epoch => new(2026, 6, 1, 12, 0, 3, TimeSpan.Zero);
 
-    /// <summary>Whether the three real nodes run.</summary>
+    /// <summary>Whether the real nodes run.</summary>
     public virtual bool UsesNodes => true;
+
+    public virtual int NodeCount => 3;
+
+    /// <summary>The nodes' timers. Heartbeats are four times rarer than the default, as they would dominate a run.</summary>
+    public virtual ConsensusTimes Times => new() { HeartbeatMs = 300, ElectionMinMs = 700, ElectionMaxMs = 1200 };
 
     /// <summary>The numbers of revisions that the nodes may keep. Each run picks one.</summary>
     public virtual int[] Histories => [8, 30, 1000];
@@ -61,6 +69,7 @@ internal abstract class Scenario
         ScenarioName.Recipes => new RecipeScenario(world),
         ScenarioName.Operator => new OperatorScenario(world),
         ScenarioName.Handover => new HandoverScenario(world),
+        ScenarioName.Minority => new MinorityScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 

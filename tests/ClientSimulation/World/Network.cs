@@ -12,6 +12,12 @@ internal sealed class Network(World world)
     /// <summary>Whether no node reaches another, so that the cluster has no leader. Clients still reach the nodes.</summary>
     public bool IsSplit { get; set; }
 
+    /// <summary>The nodes that reach only one another. Clients still reach them.</summary>
+    public HashSet<Node> Minority { get; } = [];
+
+    /// <summary>The additional round trip between the clients and some nodes.</summary>
+    public Dictionary<Node, TimeSpan> Distances { get; } = [];
+
     /// <summary>Partitions a node instead of the current one, or none.</summary>
     public void Partition(Node? node)
     {
@@ -33,7 +39,8 @@ internal sealed class Network(World world)
     }
 
     public bool Connects(Node one, Node other) =>
-        !IsSplit && one != Partitioned && other != Partitioned && !other.Process.Machine.IsDead;
+        !IsSplit && one != Partitioned && other != Partitioned && !other.Process.Machine.IsDead
+        && Minority.Contains(one) == Minority.Contains(other);
 
     public Task<T> SendAsync<T>(Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble = 0)
     {

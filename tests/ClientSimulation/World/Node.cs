@@ -22,9 +22,6 @@ internal sealed class Node(World world, NodeId id) : IPeers
 {
     public const string StoreName = "default";
     private static readonly DoozerMetrics Metrics = DoozerMetrics.CreateUnpublished();
-
-    // Heartbeats are four times rarer than the default, because they would take most of a run's time.
-    private static readonly ConsensusTimes Times = new() { HeartbeatMs = 300, ElectionMinMs = 700, ElectionMaxMs = 1200 };
     private readonly Disk _disk = new(world);
 
     public NodeId Id => id;
@@ -47,7 +44,7 @@ internal sealed class Node(World world, NodeId id) : IPeers
         var options = new ReplicaOptions
         {
             Alpha = 4,
-            Times = Times,
+            Times = world.Times,
             Voters = new() { Count = 0 },
             State = new() { History = world.History },
         };

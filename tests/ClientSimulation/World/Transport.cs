@@ -17,12 +17,15 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
     public bool HasLargeTransfer(int index) => false;
 
     /// <summary>A channel whose calls go to the node that <paramref name="route"/> returns at that moment.</summary>
-    internal sealed class Channel(World world, Machine client, Func<Node> route, BugInjector bugs, LimitedLink? link = null)
+    internal class Channel(World world, Machine client, Func<Node> route, BugInjector bugs, LimitedLink? link = null)
         : IStoreChannel, IWatchChannel
     {
         // The credit is small, so that pushed pages often alternate with requests.
         private const int Credit = 4;
         private Node? _node;
+
+        /// <summary>The size of the writes that wait for their replies.</summary>
+        protected int PendingBytes { get; private set; }
 
         // One node answers like a released version, so that clients mix the new code paths with their fallbacks.
         private bool IsReleased => _node == world.Nodes[0];
@@ -128,7 +131,20 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
                 await link.SendAsync(node, bytes);
             }
 
-            return await world.Network.CallAsync(client, node, call);
+            if (world.Network.Distances.TryGetValue(node, out var distance))
+            {
+                await Task.Delay(distance, client);
+            }
+
+            PendingBytes += bytes;
+            try
+            {
+                return await world.Network.CallAsync(client, node, call);
+            }
+            finally
+            {
+                PendingBytes -= bytes;
+            }
         }
     }
 }

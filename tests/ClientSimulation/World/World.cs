@@ -20,7 +20,7 @@ internal sealed class World
         _epoch = _scenario.Epoch;
         History = Pick<int>(_scenario.Histories);
         Network = new(this);
-        Nodes = [.. ((string[])["A", "B", "C"]).Select(name => new Node(this, NodeId.Parse(name)))];
+        Nodes = [.. "ABCDE".Take(_scenario.NodeCount).Select(name => new Node(this, NodeId.Parse($"{name}")))];
         (Locks, Watches, Jobs, Claims) = (new(this), new(this), new(this), new(this));
         Retries = new(this);
         Turns = new(this);
@@ -43,6 +43,8 @@ internal sealed class World
 
     /// <summary>How many revisions the nodes keep.</summary>
     public int History { get; }
+
+    public ConsensusTimes Times => _scenario.Times;
 
     public Network Network { get; }
 
@@ -71,7 +73,8 @@ internal sealed class World
     public DateTimeOffset? HealedAt { get; private set; }
 
     /// <summary>The last time at which a fault of a node may have affected the clients.</summary>
-    public TimeSpan LastClusterFault => Network.Partitioned is null ? Nodes.Max(node => node.Process.Machine.LastFault) : Now;
+    public TimeSpan LastClusterFault =>
+        Network is { Partitioned: null, Minority.Count: 0 } ? Nodes.Max(node => node.Process.Machine.LastFault) : Now;
 
     /// <summary>Runs to the end; returns the first violation, or null.</summary>
     public string? Run()
