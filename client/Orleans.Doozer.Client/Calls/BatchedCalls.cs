@@ -12,6 +12,9 @@ internal class Attempt<TReply>(Task<TReply> reply)
     /// <summary>Gets or sets the timestamp at which the attempt started.</summary>
     public long StartedAt { get; set; }
 
+    /// <summary>Gets or sets the latest probe of the channel, if the request waits for a revision.</summary>
+    public Task<bool>? Probe { get; set; }
+
     public Task<TReply> Reply => reply;
 }
 
@@ -24,6 +27,8 @@ internal sealed class BatchedCalls<TRequest, TReply>
     private readonly Func<ChannelState> _selectChannel;
     private readonly Func<IStoreChannel, TRequest, Task<TReply>> _sendOne;
     private readonly Func<IStoreChannel, TRequest[], Task<TReply?[]>> _sendBatch;
+    private readonly Func<TRequest, TReply, bool> _isServed;
+    private readonly TimeProvider _time;
     private readonly RequestBatcher<Call> _batcher;
 
     /// <param name="channels">The channels.</param>
@@ -33,6 +38,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
     /// <param name="sendOne">Sends one request.</param>
     /// <param name="sendBatch">Sends a batch. A null reply means that its request must be resent alone.</param>
     /// <param name="sizeOf">Estimates the size of a request in bytes.</param>
+    /// <param name="isServed">Determines whether a reply needed a majority.</param>
     public BatchedCalls(
         ChannelPool channels,
         ClusterConnection connection,
@@ -40,8 +46,11 @@ internal sealed class BatchedCalls<TRequest, TReply>
         Func<ChannelState> selectChannel,
         Func<IStoreChannel, TRequest, Task<TReply>> sendOne,
         Func<IStoreChannel, TRequest[], Task<TReply?[]>> sendBatch,
-        Func<TRequest, int> sizeOf)
+        Func<TRequest, int> sizeOf,
+        Func<TRequest, TReply, bool> isServed)
     {
+        _isServed = isServed;
+        _time = time;
         (_channels, _connection) = (channels, connection);
         (_selectChannel, _sendOne, _sendBatch) = (selectChannel, sendOne, sendBatch);
         _batcher = new(StoreBatches.MaxRequests, StoreBatches.FullBytes, call => sizeOf(call.Request), SendByContext, time);
@@ -79,6 +88,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
         calls[0].Context?.Restore();
         var channel = _selectChannel();
         calls.ForEach(call => call.Channel = channel);
+        var sentAt = _time.GetTimestamp();
         TReply?[] replies;
         try
         {
@@ -99,7 +109,7 @@ internal sealed class BatchedCalls<TRequest, TReply>
             return;
         }
 
-        _channels.RecordReply(channel);
+        _channels.RecordReply(channel, sentAt, IsAnyServed(calls, replies));
         _batcher.Complete(replies.Count(reply => reply is not null));
         for (var i = 0; i < calls.Count; i++)
         {
@@ -112,6 +122,19 @@ internal sealed class BatchedCalls<TRequest, TReply>
                 _ = SendAsync([calls[i]]);
             }
         }
+    }
+
+    private bool IsAnyServed(List<Call> calls, TReply?[] replies)
+    {
+        for (var i = 0; i < replies.Length; i++)
+        {
+            if (replies[i] is { } reply && _isServed(calls[i].Request, reply))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private sealed class Call(TRequest request, TaskCompletionSource<TReply> completion) : Attempt<TReply>(completion.Task)

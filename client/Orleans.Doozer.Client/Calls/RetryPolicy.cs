@@ -6,6 +6,9 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
     /// <summary>Gets the clock of the timeouts.</summary>
     public TimeProvider Time => time;
 
+    /// <inheritdoc cref="ClusterConnection.IsClosed"/>
+    public bool IsClosed => connection.IsClosed;
+
     /// <summary>Determines whether a failure is transient, so that a retry on another route may succeed.</summary>
     public static bool IsTransient(Exception exception, CancellationToken cancellationToken) => exception switch
     {

@@ -11,6 +11,7 @@ internal sealed partial class StoreCaller
         CallDeadline deadline, CancellationToken cancellationToken)
         : RetriedCall<TReply>(isWrite)
     {
+        private const double ProbeShare = 0.95;
         private readonly ClusterConnection _connection = caller._connection;
         private Attempt<TReply> _sent = null!;
 
@@ -25,6 +26,9 @@ internal sealed partial class StoreCaller
 
         /// <summary>Gets whether the call waits for a revision. It is then silent, so its channel is probed.</summary>
         public bool Waits { get; init; }
+
+        /// <summary>Gets whether an isolated node can answer the call.</summary>
+        public bool IsLocal { get; init; }
 
         /// <summary>Gets the callback for each reply, with its channel.</summary>
         public Action<StoreCaller, TReply, ChannelState>? Replied { get; init; }
@@ -63,7 +67,7 @@ internal sealed partial class StoreCaller
             }
         }
 
-        /// <summary>Makes one attempt, and extends its timeout while its channel has a large transfer in flight.</summary>
+        /// <summary>Makes one attempt, which the late reply to an earlier one can overtake.</summary>
         protected override async Task<TReply> SendAsync(int attempt)
         {
             if (HasLateReply)
@@ -74,28 +78,15 @@ internal sealed partial class StoreCaller
             var started = caller._time.GetTimestamp();
             _sent = send();
             _sent.StartedAt = started;
-            var timeout = Waits && caller._options.AttemptTimeout < RevisionWait ? RevisionWait : caller._options.AttemptTimeout;
-            while (true)
+            var reply = WaitForReplyAsync(_sent, attempt);
+            if (_late is null || await Task.WhenAny(_late.Task, reply).ConfigureAwait(false) == reply)
             {
-                try
-                {
-                    var reply = WaitForReplyAsync(_sent, attempt, started, Min(timeout, deadline.Remaining));
-                    if (_late is null || await Task.WhenAny(_late.Task, reply).ConfigureAwait(false) == reply)
-                    {
-                        return await reply.ConfigureAwait(false);
-                    }
-
-                    reply.Abandon();
-                    _sent.Reply.Abandon();
-                    return await TakeLateReplyAsync().ConfigureAwait(false);
-                }
-                catch (TimeoutException) when (
-                    !_sent.Reply.IsCompleted && !deadline.IsExpired && caller._channels.HasLargeTransfer(_sent.Channel))
-                {
-                    // The reply is only delayed. It cannot be lost unless the connection closes.
-                    started = caller._time.GetTimestamp();
-                }
+                return await reply.ConfigureAwait(false);
             }
+
+            reply.Abandon();
+            _sent.Reply.Abandon();
+            return await TakeLateReplyAsync().ConfigureAwait(false);
         }
 
         protected override DoozerErrorCode ErrorOf(TReply reply) => statusOf(reply).Error;
@@ -105,7 +96,6 @@ internal sealed partial class StoreCaller
             var channel = _sent.Channel!;
             if (settles)
             {
-                caller._channels.RecordSuccess(channel, _sent.StartedAt);
                 caller._budget.RecordSuccess();
             }
             else
@@ -122,6 +112,12 @@ internal sealed partial class StoreCaller
         {
             if (!RetryPolicy.IsTransient(loss, cancellationToken))
             {
+                // The silence of a waiting read is normal, and its probes report on its node.
+                if (loss is OperationCanceledException && !Waits)
+                {
+                    _ = ObserveCanceledAsync(_sent);
+                }
+
                 return false;
             }
 
@@ -132,7 +128,7 @@ internal sealed partial class StoreCaller
                 // A node without a majority accepts requests but can answer only some of them.
                 _failure = "a node did not answer in time, possibly because it cannot reach a majority";
                 caller._transport.OnSilent();
-                _wasSilent = _sent.Channel is { } channel && caller._channels.IsSilent(channel);
+                _wasSilent = _sent.Channel is { } channel && caller._channels.IsSilent(channel, IsLocal);
                 _late ??= new();
                 _ = ObserveLateReplyAsync(_sent, _late);
             }
@@ -164,6 +160,23 @@ internal sealed partial class StoreCaller
             }
         }
 
+        /// <summary>Counts a canceled attempt against its node if it is still unanswered after the silence timeout.</summary>
+        private async Task ObserveCanceledAsync(Attempt<TReply> attempt)
+        {
+            var rest = caller._options.SilenceTimeout - caller._time.GetElapsedTime(attempt.StartedAt);
+            if (rest > TimeSpan.Zero)
+            {
+                await ((Task)attempt.Reply).WaitAsync(rest, caller._time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (!attempt.Reply.IsCompleted && attempt.Channel is { HasLargeTransfer: false } channel && !HasProgressed(attempt))
+            {
+                caller._channels.RecordFailure(channel, attempt.StartedAt);
+            }
+        }
+
+        private bool HasProgressed(Attempt<TReply> attempt) => attempt.Channel?.ProgressedAt(IsLocal) > attempt.StartedAt;
+
         private async Task<TReply> TakeLateReplyAsync()
         {
             _sent = await _late!.Task.ConfigureAwait(false);
@@ -182,7 +195,7 @@ internal sealed partial class StoreCaller
             return TryMove() || caller._budget.TrySpend(caller._time.GetTimestamp());
         }
 
-        /// <summary>Uses the call's one free move from a silent node to one that has answered since.</summary>
+        /// <summary>Uses the call's one free move from a silent node to one that has served since.</summary>
         private bool TryMove()
         {
             if (_hasMoved || _sent.Channel is not { } channel)
@@ -190,14 +203,15 @@ internal sealed partial class StoreCaller
                 return false;
             }
 
-            if (!_wasSilent && caller._channels.IsSilent(channel))
+            if (!_wasSilent && caller._channels.IsSilent(channel, IsLocal))
             {
                 // The node was only slow when the attempt timed out, and its replies may have ended its exclusion.
                 _wasSilent = true;
                 caller._channels.RecordFailure(channel, _sent.StartedAt);
             }
 
-            _hasMoved = _wasSilent && caller._channels.IsOvertaken(channel, _sent.StartedAt);
+            _hasMoved = caller._channels.IsInMinority(channel.Health)
+                || (_wasSilent && caller._channels.IsOvertaken(channel, _sent.StartedAt, IsLocal));
             return _hasMoved;
         }
 
@@ -226,29 +240,68 @@ internal sealed partial class StoreCaller
             }
         }
 
-        /// <summary>Times out early if the channel answers nothing, because its gateway is paused or partitioned.</summary>
-        private async Task<TReply> WaitForReplyAsync(Attempt<TReply> sent, int attempt, long started, TimeSpan timeout)
+        /// <summary>Waits for a reply, and decides after each silence timeout whether the attempt can still succeed.</summary>
+        private async Task<TReply> WaitForReplyAsync(Attempt<TReply> sent, int attempt)
         {
-            var (reply, policy, pool) = (sent.Reply, caller._retryPolicy, caller._channels);
-            var silence = policy.GetSilenceTimeout(attempt);
-            try
+            var options = caller._options;
+            var timeout = Waits && options.AttemptTimeout < RevisionWait ? RevisionWait : options.AttemptTimeout;
+            var silence = caller._retryPolicy.GetSilenceTimeout(attempt);
+            var waited = TimeSpan.Zero;
+            while (true)
             {
-                var waiting = Waits
-                    ? policy.WaitAsync(reply, _ => pool.IsAliveAsync(sent.Channel!, silence), silence, timeout, cancellationToken)
-                    : reply.WaitAsync(Min(silence, timeout), caller._time, cancellationToken);
-                return await waiting.ConfigureAwait(false);
-            }
-            catch (TimeoutException) when (!Waits
-                && (reply.IsCompletedSuccessfully || (silence < timeout && pool.HasAnsweredSince(sent.Channel, started))))
-            {
-                // The silence timeout exceeds the attempt's timeout after several retries and near the call's deadline.
-                return await policy.WaitAsync(reply, timeout - Min(silence, timeout), cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception) when (!reply.IsCompleted)
-            {
-                reply.Abandon();
-                throw;
+                var step = Min(Min(options.SilenceTimeout, timeout - waited), deadline.Remaining);
+                await ((Task)sent.Reply).WaitAsync(step, caller._time, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (sent.Reply.IsCompleted)
+                {
+                    return await sent.Reply.ConfigureAwait(false);
+                }
+
+                sent.Reply.Abandon();
+                cancellationToken.ThrowIfCancellationRequested();
+                if (deadline.IsExpired || HasLateReply || IsStranded(sent))
+                {
+                    throw new TimeoutException();
+                }
+
+                // During a large transfer, the reply is only delayed. It cannot be lost unless the connection closes.
+                waited = sent.Channel is { HasLargeTransfer: true } ? TimeSpan.Zero : waited + step;
+                if (waited >= timeout || (waited >= silence && !IsResponsive(sent, silence)))
+                {
+                    throw new TimeoutException();
+                }
+
+                if (!IsLocal && sent.Channel is { } channel)
+                {
+                    caller._channels.Verify(channel);
+                }
             }
         }
+
+        /// <summary>Determines whether a delayed attempt's channel responds. A waiting read needs probes for that.</summary>
+        private bool IsResponsive(Attempt<TReply> sent, TimeSpan silence)
+        {
+            if (!Waits)
+            {
+                return HasProgressed(sent);
+            }
+
+            if (sent.Probe is { IsCompleted: false })
+            {
+                return true;
+            }
+
+            if (sent.Probe?.Result == false)
+            {
+                return false;
+            }
+
+            // The probe's timer must expire before the check that follows it.
+            sent.Probe = caller._channels.IsAliveAsync(sent.Channel!, silence * ProbeShare);
+            return true;
+        }
+
+        private bool IsStranded(Attempt<TReply> sent) =>
+            !IsLocal && sent.Channel is { } channel && caller._channels.IsInMinority(channel.Health);
     }
 }

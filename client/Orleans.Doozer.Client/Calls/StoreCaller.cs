@@ -43,7 +43,8 @@ internal sealed partial class StoreCaller
             _channels.NextToLeader,
             static (channel, request) => channel.Write(request, CancellationToken.None),
             static async (channel, requests) => await channel.WriteAll(requests).ConfigureAwait(false),
-            static request => request.Transaction.SizeBytes);
+            static request => request.Transaction.SizeBytes,
+            static (_, reply) => MajorityReplies.Includes(reply));
         _gets = new(
             _channels,
             connection,
@@ -51,8 +52,12 @@ internal sealed partial class StoreCaller
             _channels.Next,
             static (channel, request) => channel.Get(request, CancellationToken.None),
             static (channel, requests) => channel.GetAll(requests),
-            static request => request.Path.Length);
+            static request => request.Path.Length,
+            static (request, reply) => MajorityReplies.Includes(request, request.Read, reply.Status));
     }
+
+    /// <summary>Gets the channels and the health of their nodes, which watches share with calls.</summary>
+    public ChannelPool Channels => _channels;
 
     /// <summary>Creates the deadline of a call that starts now.</summary>
     public CallDeadline CreateDeadline() => new(_time, _options.RequestTimeout, _connection.Progress, _connection.Startup);
@@ -124,8 +129,9 @@ internal sealed partial class StoreCaller
         async Task<TReply> CallAsync(ChannelState channel)
         {
             var token = MayWait(read) ? cancellationToken : CancellationToken.None;
+            var sentAt = _time.GetTimestamp();
             var reply = await _connection.WaitAsync(call(_channels[channel], request, token)).ConfigureAwait(false);
-            _channels.RecordReply(channel);
+            _channels.RecordReply(channel, sentAt, MajorityReplies.Includes(request, read, statusOf(reply)));
             return reply;
         }
     }
@@ -173,6 +179,7 @@ internal sealed partial class StoreCaller
         {
             Request = request,
             Waits = MayWait(read),
+            IsLocal = MajorityReplies.IsLocal(request, read),
         };
         var reply = await call.RunAsync().ConfigureAwait(false);
         var status = statusOf(reply);

@@ -14,21 +14,18 @@ internal interface IStoreTransport
     /// <summary>Gets further routes, or null if the transport itself spreads its channels over the nodes.</summary>
     IPinnedRoutes? PinnedRoutes => null;
 
+    /// <summary>
+    /// Gets the open connections, which replace the indexed channels, or null if the transport does not connect to nodes itself.
+    /// Each change creates a new list.
+    /// </summary>
+    IReadOnlyList<IConnectedChannel>? Connections => null;
+
     /// <summary>Captures the context that a call made now would carry, or returns null if it would carry none.</summary>
     CallContext? CaptureContext() => null;
 
     /// <summary>Returns the watch channel of a node.</summary>
     /// <exception cref="NotSentException">There is no connection to the node now.</exception>
     IWatchChannel GetWatchChannel(string node);
-
-    /// <summary>Determines whether a channel is known to have received any data since a timestamp.</summary>
-    bool HasReceivedSince(int index, long timestamp);
-
-    /// <summary>
-    /// Determines whether a channel has a large request or response in flight. On a slow link, a retry would only add to the
-    /// delay.
-    /// </summary>
-    bool HasLargeTransfer(int index);
 
     /// <summary>Connects before a retry, if the transport does not reconnect in the background.</summary>
     Task ReconnectAsync() => Task.CompletedTask;
@@ -83,6 +80,15 @@ internal interface IStoreChannel
     Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken);
 
     Task<RouteReply> Route();
+}
+
+/// <summary>A channel that has its own connection to one node.</summary>
+internal interface IConnectedChannel : IStoreChannel
+{
+    string NodeId { get; }
+
+    /// <summary>Gets whether a large message is in flight. On a slow link, a retry would only add to the delay.</summary>
+    bool HasLargeTransfer { get; }
 }
 
 /// <summary>Makes the calls of <see cref="IWatchGrain"/> on one node.</summary>

@@ -4,8 +4,8 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Selects the channel for each call to a store, and sends the probes that <see cref="ChannelTable"/> asks for. Calls use the
-/// table's preferred channels round robin, and writes prefer those that are known to lead to the leader. Only calls start
-/// probes, so an idle client sends nothing. A call through a healthy channel takes no lock.
+/// table's preferred channels round robin, and writes prefer those that are known to lead to the leader. Only calls and
+/// failed watches start probes, so an idle client sends nothing. A call through a healthy channel takes no lock.
 /// </summary>
 internal sealed class ChannelPool
 {
@@ -18,6 +18,7 @@ internal sealed class ChannelPool
     private readonly TimeProvider _time;
     private readonly ChannelTable _table;
     private readonly long _silenceTicks;
+    private volatile IReadOnlyList<IConnectedChannel>? _connections;
     private long _nextCheckAt;
     private uint _turn;
 
@@ -36,8 +37,18 @@ internal sealed class ChannelPool
     {
         ChannelKind.Initial => _transport[channel.Key],
         ChannelKind.Spare => channel.Opened ??= _transport.PinnedRoutes!.OpenSpare(channel.Key),
-        _ => channel.Opened ??= _transport.PinnedRoutes!.OpenRelay(channel.Node!),
+        ChannelKind.Relay => channel.Opened ??= _transport.PinnedRoutes!.OpenRelay(channel.Node!),
+        _ => channel.Opened!,
     };
+
+    private ChannelState[] Preferred
+    {
+        get
+        {
+            UpdateConnections();
+            return _table.Preferred;
+        }
+    }
 
     /// <inheritdoc cref="IStoreTransport.CaptureContext"/>
     public CallContext? CaptureContext() => _transport.CaptureContext();
@@ -45,7 +56,7 @@ internal sealed class ChannelPool
     /// <summary>Selects the next of the preferred channels.</summary>
     public ChannelState Next()
     {
-        var channels = _table.Preferred;
+        var channels = Preferred;
         return channels[Interlocked.Increment(ref _turn) % (uint)channels.Length];
     }
 
@@ -55,7 +66,7 @@ internal sealed class ChannelPool
     /// </summary>
     public ChannelState NextToLeader()
     {
-        var channels = _table.Preferred;
+        var channels = Preferred;
         var turn = Interlocked.Increment(ref _turn);
         var first = (int)(turn % (uint)channels.Length);
         foreach (var channel in channels)
@@ -80,7 +91,7 @@ internal sealed class ChannelPool
     }
 
     /// <summary>Selects a channel that is known to lead to the leader, which applies each change first, or else any.</summary>
-    public ChannelState NextAtLeader() => Array.Find(_table.Preferred, static channel => channel.IsAtLeader) ?? Next();
+    public ChannelState NextAtLeader() => Array.Find(Preferred, static channel => channel.IsAtLeader) ?? Next();
 
     /// <inheritdoc cref="ChannelTable.RecordWrite"/>
     public void RecordWrite(ChannelState channel, bool atLeader)
@@ -97,25 +108,21 @@ internal sealed class ChannelPool
     }
 
     /// <summary>Records that a channel has delivered a reply, whether or not a caller still waits for it.</summary>
-    public void RecordReply(ChannelState channel)
+    /// <param name="channel">The channel.</param>
+    /// <param name="sentAt">When the request was sent.</param>
+    /// <param name="isServed">Whether the reply needed a majority.</param>
+    public void RecordReply(ChannelState channel, long sentAt, bool isServed)
     {
         var now = _time.GetTimestamp();
-        channel.AnsweredAt = now;
+        if (!ChannelTable.TryRecordRoutineReply(channel, sentAt, isServed, now))
+        {
+            lock (_lock)
+            {
+                _table.RecordReply(channel, sentAt, isServed, now);
+            }
+        }
+
         ProbeIfDue(now);
-    }
-
-    /// <inheritdoc cref="ChannelTable.RecordSuccess"/>
-    public void RecordSuccess(ChannelState channel, long sentAt)
-    {
-        if (channel.IsHealthy && !_table.IsInDoubt(channel))
-        {
-            return;
-        }
-
-        lock (_lock)
-        {
-            _table.RecordSuccess(channel, sentAt);
-        }
     }
 
     /// <summary>Excludes a channel's node, because it has lost a call or could not serve it.</summary>
@@ -136,49 +143,104 @@ internal sealed class ChannelPool
         ProbeNow(now);
     }
 
-    /// <summary>Determines whether a channel has received a reply, or part of one, since a timestamp.</summary>
-    public bool HasAnsweredSince(ChannelState? channel, long timestamp) => channel is not null
-        && (channel.AnsweredAt > timestamp || _transport.HasReceivedSince(channel.Key, timestamp));
-
-    /// <summary>
-    /// Determines whether a channel has answered no call for the silence timeout. Pings and probes do not count, because a node
-    /// without a majority still answers them.
-    /// </summary>
-    public bool IsSilent(ChannelState channel) =>
-        channel.AnsweredAt <= _time.GetTimestamp() - _silenceTicks && !HasLargeTransfer(channel);
-
-    /// <inheritdoc cref="ChannelTable.IsOvertaken"/>
-    public bool IsOvertaken(ChannelState silent, long sentAt)
+    /// <summary>Excludes a node, because it has lost a watch or could not serve it.</summary>
+    public void RecordWatchFailure(NodeHealth node)
     {
-        ProbeIfDue(_time.GetTimestamp());
-        return _table.IsOvertaken(silent, sentAt);
+        var now = _time.GetTimestamp();
+        lock (_lock)
+        {
+            _table.RecordFailure(node, NodeEvent.RequestFailed, now - _silenceTicks, now);
+        }
+
+        ProbeNow(now);
     }
 
-    /// <summary>Determines whether a large transfer may be delaying the calls of a channel.</summary>
-    public bool HasLargeTransfer(ChannelState? channel) => channel is not null && _transport.HasLargeTransfer(channel.Key);
+    /// <inheritdoc cref="ChannelTable.HealthOf"/>
+    public NodeHealth HealthOf(string node)
+    {
+        lock (_lock)
+        {
+            return _table.HealthOf(node);
+        }
+    }
+
+    /// <inheritdoc cref="ChannelTable.IsInMinority"/>
+    public bool IsInMinority(NodeHealth node) => _table.IsInMinority(node);
+
+    /// <summary>Determines whether a channel has made no progress for the silence timeout, and has no large transfer.</summary>
+    public bool IsSilent(ChannelState channel, bool isLocal) =>
+        channel.ProgressedAt(isLocal) <= _time.GetTimestamp() - _silenceTicks && !channel.HasLargeTransfer;
+
+    /// <inheritdoc cref="ChannelTable.IsOvertaken"/>
+    public bool IsOvertaken(ChannelState silent, long sentAt, bool isLocal)
+    {
+        Verify(Preferred[0], sentAt);
+        return _table.IsOvertaken(silent, sentAt, isLocal);
+    }
+
+    /// <summary>Probes whether the node of a delayed call reaches a majority, unless it has just shown that.</summary>
+    public void Verify(ChannelState channel) => Verify(channel, _time.GetTimestamp() - _silenceTicks);
 
     /// <summary>Checks whether a channel's node has joined and responds in time. The check needs no majority.</summary>
     public async Task<bool> IsAliveAsync(ChannelState channel, TimeSpan timeout) =>
         await QueryRouteAsync(channel, timeout).ConfigureAwait(false) is { Status.Error: DoozerErrorCode.None };
 
+    private void Verify(ChannelState channel, long since)
+    {
+        var now = _time.GetTimestamp();
+        if (!channel.IsServing || channel.Health.ConfirmedAt > since || channel.Probes.IsVerifying)
+        {
+            ProbeIfDue(now);
+            return;
+        }
+
+        lock (_lock)
+        {
+            channel.Probes.Request(ProbeDepth.Majority);
+        }
+
+        ProbeNow(now);
+    }
+
+    private void UpdateConnections()
+    {
+        if (ReferenceEquals(_transport.Connections, _connections))
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            var connections = _transport.Connections!;
+            _table.RecordConnections(connections);
+            _connections = connections;
+        }
+    }
+
     private async Task<RouteReply?> QueryRouteAsync(ChannelState channel, TimeSpan timeout)
     {
-        Task<RouteReply>? call = null;
-        try
-        {
-            call = this[channel].Route();
-            return await call.WaitAsync(timeout, _time).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            // Any failure makes the channel unusable.
-            if (call is { IsCompleted: false })
-            {
-                call.Abandon();
-            }
+        var call = SendAsync();
+        return await SucceedsAsync(call, timeout).ConfigureAwait(false) ? await call.ConfigureAwait(false) : null;
 
-            return null;
-        }
+        async Task<RouteReply> SendAsync() => await this[channel].Route().ConfigureAwait(false);
+    }
+
+    private async Task<bool> ReachesMajorityAsync(ChannelState channel)
+    {
+        var call = SendAsync();
+        return await SucceedsAsync(call, ProbePlanner.Period).ConfigureAwait(false)
+            && (await call.ConfigureAwait(false)).Error == DoozerErrorCode.None;
+
+        async Task<ReadStatus> SendAsync() =>
+            await this[channel].Position(DoozerRead.Linearizable, CancellationToken.None).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for a probe. The cause of a failure does not matter, because calls report their own errors.</summary>
+    private async Task<bool> SucceedsAsync(Task probe, TimeSpan timeout)
+    {
+        probe.Abandon();
+        await probe.WaitAsync(timeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return probe.IsCompletedSuccessfully;
     }
 
     private void ProbeIfDue(long now)
@@ -197,6 +259,7 @@ internal sealed class ChannelPool
 
     private void StartProbes()
     {
+        UpdateConnections();
         List<ChannelState> probes;
         lock (_lock)
         {
@@ -211,28 +274,44 @@ internal sealed class ChannelPool
 
     private async Task ProbeAsync(ChannelState channel)
     {
-        var probe = QueryRouteAsync(channel, ChannelTable.ProbePeriod);
-        await ((Task)probe).WaitAsync(ChannelTable.ProbeGap, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!probe.IsCompleted)
+        var query = QueryRouteAsync(channel, ProbePlanner.Period);
+        if (!await SucceedsAsync(query, ProbePlanner.Gap).ConfigureAwait(false))
         {
-            Apply(() => _table.RecordOverdueProbe(channel));
+            Apply(() => _table.RecordOverdueRoute(channel));
         }
 
-        var route = await probe.ConfigureAwait(false);
-        Apply(() => _table.RecordProbe(channel, route, _time.GetTimestamp()));
-
-        void Apply(Action result)
+        var route = await query.ConfigureAwait(false);
+        var needsRead = false;
+        Apply(() => needsRead = _table.RecordRoute(channel, route));
+        if (!needsRead)
         {
-            lock (_lock)
-            {
-                result();
-            }
+            return;
+        }
 
-            // A result may call for further probes, but probes must not sustain themselves after the calls have stopped.
-            if (_time.GetElapsedTime(Volatile.Read(ref _nextCheckAt)) < ChannelTable.ProbePeriod)
-            {
-                StartProbes();
-            }
+        // The route query has measured the round trip, for which the node is not responsible.
+        var sentAt = _time.GetTimestamp();
+        var patience = ProbePlanner.Gap + _time.GetElapsedTime(channel.Probes.StartedAt, sentAt);
+        var read = ReachesMajorityAsync(channel);
+        if (!await SucceedsAsync(read, patience).ConfigureAwait(false))
+        {
+            Apply(() => _table.RecordOverdueRead(channel, sentAt, _time.GetTimestamp()));
+        }
+
+        var isServed = await read.ConfigureAwait(false);
+        Apply(() => _table.RecordRead(channel, isServed, sentAt, _time.GetTimestamp()));
+    }
+
+    private void Apply(Action probeResult)
+    {
+        lock (_lock)
+        {
+            probeResult();
+        }
+
+        // A result may call for further probes, but probes must not sustain themselves after the calls have stopped.
+        if (_time.GetElapsedTime(Volatile.Read(ref _nextCheckAt)) < ProbePlanner.Period)
+        {
+            StartProbes();
         }
     }
 }

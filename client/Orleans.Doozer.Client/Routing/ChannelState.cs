@@ -11,10 +11,29 @@ internal enum ChannelKind
 
     /// <summary>A channel whose grain key names its node. It may take an extra hop, so it is only a fallback.</summary>
     Relay,
+
+    /// <summary>A connection that the transport has opened to a known node.</summary>
+    Connection,
+}
+
+/// <summary>Whether a channel reaches its node. It can fail while the node serves, because it may pass a gateway.</summary>
+internal enum RouteState
+{
+    /// <summary>The channel has answered since the last failure of any node, or no node has failed yet.</summary>
+    Open,
+
+    /// <summary>A request has failed on this channel, or on one that may share its gateway.</summary>
+    InDoubt,
+
+    /// <summary>The last probe is overdue, has failed, or found a node without a replica.</summary>
+    Unresponsive,
 }
 
 /// <summary>What a client knows about one channel. All times are timestamps, and 0 means never.</summary>
-/// <remarks>Calls read these properties without a lock. A stale value can only misdirect a single attempt.</remarks>
+/// <remarks>
+/// Only <see cref="ChannelTable"/> changes a channel's health. Calls read it without a lock, because a stale value can only
+/// misdirect a single attempt.
+/// </remarks>
 internal sealed class ChannelState(ChannelKind kind, int key)
 {
     public ChannelKind Kind => kind;
@@ -22,32 +41,31 @@ internal sealed class ChannelState(ChannelKind kind, int key)
     /// <summary>Gets the channel's number among those of its kind.</summary>
     public int Key => key;
 
-    /// <summary>Gets or sets the transport's channel, once a spare key or a relay has been opened.</summary>
+    /// <summary>Gets or sets the transport's channel. An initial channel has none, as it is resolved on each use.</summary>
     public IStoreChannel? Opened { get; set; }
 
-    /// <summary>Gets or sets the node that the channel leads to, or null until a probe has reported it.</summary>
-    public string? Node { get; set; }
+    /// <summary>Gets or sets the node's record, which all channels to that node share.</summary>
+    public NodeHealth Health { get; set; } = new(id: null, NodeState.Serving);
+
+    /// <summary>Gets the node that the channel leads to, or null until a probe has reported it.</summary>
+    public string? Node => Health.Id;
+
+    public RouteState Route { get; set; }
 
     /// <summary>Gets or sets when a call last received any reply, even a late one or a rejection.</summary>
     public long AnsweredAt { get; set; }
 
-    /// <summary>Gets or sets when the request was sent that last showed the channel to work.</summary>
-    public long ConfirmedAt { get; set; }
+    /// <summary>Gets or sets when a call last received a reply that needed a majority.</summary>
+    public long ServedAt { get; set; }
 
-    /// <summary>Gets or sets when the channel was excluded, or 0 if it is not.</summary>
-    public long ExcludedAt { get; set; }
+    public ProbeSchedule Probes { get; } = new();
 
-    public long ProbedAt { get; set; }
+    public bool IsUnresponsive => Route == RouteState.Unresponsive;
 
-    public bool IsProbing { get; set; }
+    public bool IsServing => Route == RouteState.Open && Health.IsServing;
 
-    /// <summary>Gets or sets whether the channel may have moved or failed since its last probe.</summary>
-    public bool NeedsProbe { get; set; }
-
-    /// <summary>Gets or sets whether the last probe is overdue, has failed, or found a node that cannot serve.</summary>
-    public bool IsUnresponsive { get; set; }
-
-    public bool IsHealthy => ExcludedAt == 0 && !IsUnresponsive;
+    /// <summary>Gets whether a large transfer may be delaying the channel's calls.</summary>
+    public bool HasLargeTransfer => Opened is IConnectedChannel { HasLargeTransfer: true };
 
     /// <summary>Gets or sets whether the last write arrived directly at the leader.</summary>
     public bool IsAtLeader { get; set; }
@@ -55,7 +73,10 @@ internal sealed class ChannelState(ChannelKind kind, int key)
     /// <summary>Gets or sets whether a write has used the channel since the leader last changed.</summary>
     public bool IsTried { get; set; }
 
+    /// <summary>Returns when the channel last showed that it can complete a local read, or else any other call.</summary>
+    public long ProgressedAt(bool isLocal) => isLocal ? AnsweredAt : ServedAt;
+
     /// <summary>Determines whether both channels are known to lead to the same node.</summary>
     public bool SharesNodeWith(ChannelState other) =>
-        this == other || (Node is not null && Node == other.Node) || (IsAtLeader && other.IsAtLeader);
+        Health == other.Health || (IsAtLeader && other.IsAtLeader && (Node is null || other.Node is null));
 }

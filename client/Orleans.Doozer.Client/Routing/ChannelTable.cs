@@ -3,39 +3,37 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Decides which channels calls use, and which need a probe. A failure excludes every channel to the same node. It also puts the
-/// others in doubt until they answer, because they may share a gateway with the failed one. This class does no I/O, and its
-/// caller serializes all changes.
+/// The only writer of the health of nodes and channels. It ranks the channels for calls. A failure excludes its node, and puts
+/// all others in doubt until they have served a later request, because they may share its partition or its gateway. This class
+/// does no I/O, and its caller serializes all changes except <see cref="TryRecordRoutineReply"/>.
 /// </summary>
 internal sealed class ChannelTable
 {
-    /// <summary>The duration of an exclusion, the timeout of a probe, and the interval of routine probes.</summary>
-    public static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(2);
-
-    /// <summary>The time after which a probe is overdue, and the minimum interval between a channel's probes.</summary>
-    public static readonly TimeSpan ProbeGap = TimeSpan.FromMilliseconds(500);
-
     private const int MaxRelays = 8;
+    private const int MaxNodes = 256;
     private readonly TimeProvider _time;
     private readonly KeySearch _search;
-    private readonly ChannelState[] _direct;
+    private readonly ProbePlanner _planner;
+    private readonly int _count;
+    private readonly Dictionary<string, NodeHealth> _health = new(StringComparer.Ordinal);
     private readonly List<ChannelState> _relays = [];
+    private ChannelState[] _direct;
     private volatile ChannelState[] _preferred;
-    private string[] _nodes = [];
-    private long _doubtedAt = -1;
-    private long _routineAt;
+    private string[] _listed = [];
+    private long _doubtedAt;
 
-    /// <param name="count">The number of direct channels.</param>
+    /// <param name="count">The number of channels over which calls are spread.</param>
     /// <param name="seed">Selects the first spare key.</param>
     /// <param name="now">The current timestamp.</param>
     /// <param name="time">Converts timestamps to durations.</param>
     public ChannelTable(int count, int seed, long now, TimeProvider time)
     {
         _time = time;
+        _count = count;
         _search = new(seed, time);
+        _planner = new(_search, now, time);
         _direct = [.. Enumerable.Range(0, count).Select(key => new ChannelState(ChannelKind.Initial, key))];
         _preferred = [.. _direct];
-        _routineAt = now;
     }
 
     /// <summary>Gets the channels that are most likely to work. The array is never empty, and never changes.</summary>
@@ -43,39 +41,109 @@ internal sealed class ChannelTable
 
     private IEnumerable<ChannelState> All => _direct.Concat(_relays);
 
-    /// <summary>Determines whether a channel has not been shown to work since the last failure of any channel.</summary>
-    public bool IsInDoubt(ChannelState channel) =>
-        channel.IsUnresponsive || channel.ConfirmedAt <= Volatile.Read(ref _doubtedAt);
+    /// <summary>Records the time of a reply. If that returns false, the caller must also call <see cref="RecordReply"/>.</summary>
+    public static bool TryRecordRoutineReply(ChannelState channel, long sentAt, bool isServed, long now)
+    {
+        channel.AnsweredAt = now;
+        if (isServed)
+        {
+            channel.ServedAt = now;
+            channel.Health.Confirm(sentAt);
+        }
+
+        return channel.Route == RouteState.Open && (!isServed || channel.Health.State == NodeState.Serving);
+    }
+
+    /// <summary>Returns a node's record, and creates it on first use.</summary>
+    public NodeHealth HealthOf(string node)
+    {
+        if (_health.TryGetValue(node, out var health))
+        {
+            return health;
+        }
+
+        if (_health.Count >= MaxNodes)
+        {
+            // Each replaced node leaves a record behind.
+            var gone = _health.Keys.Except(_listed).Except(All.Select(channel => channel.Node)).ToList();
+            gone.ForEach(id => _health.Remove(id!));
+        }
+
+        health = new(node, _doubtedAt == 0 ? NodeState.Serving : NodeState.InDoubt);
+        _health.Add(node, health);
+        return health;
+    }
+
+    /// <summary>Determines whether a node cannot reach a majority while another one serves. No wait there can succeed.</summary>
+    public bool IsInMinority(NodeHealth node) =>
+        node.State == NodeState.Isolated && Array.TrueForAll(_preferred, static channel => channel.IsServing);
 
     /// <summary>
-    /// Determines whether another node has answered a request that was sent after a silent one. The delay is then not caused by
+    /// Determines whether another node has served a request that was sent after a silent one. The delay is then not caused by
     /// a queue that all channels share. If the channel answers no probe either, any other channel counts.
     /// </summary>
-    public bool IsOvertaken(ChannelState silent, long sentAt) => Array.Exists(
-        _preferred,
-        other => other != silent && other.ConfirmedAt > sentAt && (silent.IsUnresponsive || !other.SharesNodeWith(silent)));
-
-    /// <summary>Records that a channel has served a call.</summary>
-    public void RecordSuccess(ChannelState channel, long sentAt)
+    /// <param name="silent">The request's channel.</param>
+    /// <param name="sentAt">When the request was sent.</param>
+    /// <param name="isLocal">Whether any node can answer the request, so that it can also move while no node serves.</param>
+    public bool IsOvertaken(ChannelState silent, long sentAt, bool isLocal)
     {
-        Confirm(channel, sentAt);
-        channel.ExcludedAt = 0;
+        if (isLocal && silent.IsUnresponsive && Array.TrueForAll(_preferred, other => other.Route == RouteState.Open))
+        {
+            return true;
+        }
+
+        return Array.Exists(_preferred, other => other.IsServing
+            && other.Health.ConfirmedAt > sentAt
+            && (silent.IsUnresponsive || !other.SharesNodeWith(silent)));
+    }
+
+    /// <summary>Replaces the channels with one for each of the transport's connections.</summary>
+    public void RecordConnections(IReadOnlyList<IConnectedChannel> connections)
+    {
+        _relays.Clear();
+        _direct = [.. connections.Select(FindOrCreate).DefaultIfEmpty(new(ChannelKind.Initial, 0))];
+        Rank();
+
+        ChannelState FindOrCreate(IConnectedChannel connection) => Array.Find(_direct, channel => channel.Opened == connection)
+            ?? new(ChannelKind.Connection, 0) { Opened = connection, Health = HealthOf(connection.NodeId) };
+    }
+
+    /// <summary>Records a call's reply. <paramref name="isServed"/> specifies whether it needed a majority.</summary>
+    public void RecordReply(ChannelState channel, long sentAt, bool isServed, long now)
+    {
+        RecordAnswer(channel, sentAt);
+        if (isServed)
+        {
+            RecordServed(channel.Health, NodeEvent.Served, sentAt, now);
+        }
+
         Rank();
     }
 
     /// <summary>Records that a channel has not served calls since a timestamp.</summary>
     public void RecordFailure(ChannelState failed, long since, long now)
     {
-        Volatile.Write(ref _doubtedAt, Math.Max(_doubtedAt, since));
-        foreach (var channel in All.Where(failed.SharesNodeWith).ToArray())
+        Doubt(failed);
+        foreach (var node in All.Append(failed).Where(failed.SharesNodeWith).Select(each => each.Health).Distinct().ToArray())
         {
-            channel.ExcludedAt = now;
-            RecordWrite(channel, atLeader: false);
+            RecordFailure(node, NodeEvent.RequestFailed, since, now);
+        }
+    }
+
+    /// <summary>Records that a node has not served since a timestamp.</summary>
+    public void RecordFailure(NodeHealth failed, NodeEvent failure, long since, long now)
+    {
+        // One fault fails many requests. If each renewed the doubt, no probe would be recent enough to end it.
+        if (since >= _doubtedAt && !failed.HasFailed)
+        {
+            DoubtAll(now);
         }
 
-        foreach (var channel in All)
+        failed.Apply(failure, now);
+        foreach (var channel in All.Where(channel => channel.Health == failed))
         {
-            channel.NeedsProbe |= IsInDoubt(channel) && channel.ProbedAt <= _doubtedAt;
+            RecordWrite(channel, atLeader: false);
+            channel.IsTried = false;
         }
 
         Rank();
@@ -96,78 +164,146 @@ internal sealed class ChannelTable
         channel.IsAtLeader = atLeader;
     }
 
-    /// <summary>Records that a channel's probe has had no answer for <see cref="ProbeGap"/>.</summary>
-    public void RecordOverdueProbe(ChannelState channel)
-    {
-        channel.IsUnresponsive |= channel.AnsweredAt <= channel.ProbedAt;
-        Rank();
-    }
-
-    /// <summary>Records the result of a probe. <paramref name="route"/> is null if there was no answer.</summary>
-    public void RecordProbe(ChannelState channel, RouteReply? route, long now)
-    {
-        channel.IsProbing = false;
-        if (route is not null && channel.Kind != ChannelKind.Relay)
-        {
-            RecordRoute(channel, route);
-        }
-
-        if (route is { Status.Error: DoozerErrorCode.None })
-        {
-            RecordServing(channel);
-        }
-        else if (route is not null || channel.AnsweredAt <= channel.ProbedAt)
-        {
-            channel.IsUnresponsive = true;
-            channel.ExcludedAt = now;
-        }
-
-        Rank();
-    }
-
-    /// <summary>Returns the channels to probe now. The caller must pass each result to <see cref="RecordProbe"/>.</summary>
-    /// <param name="spareKeys">The number of spare keys, or 0 if the transport spreads its channels itself.</param>
+    /// <summary>Returns the channels to probe now. The caller must pass each result to <see cref="RecordRoute"/>.</summary>
+    /// <param name="spareKeys">The number of spare keys, or 0 if the transport connects to each node itself.</param>
     /// <param name="now">The current timestamp.</param>
     public List<ChannelState> TakeProbes(int spareKeys, long now)
     {
-        if (_direct.Length == 1 && spareKeys == 0)
-        {
-            // Without a choice of channels, no result would matter.
-            return [];
-        }
-
-        if (HasElapsed(ProbePeriod, _routineAt, now))
-        {
-            // One answer lists all nodes, so it reveals a node that has returned.
-            _routineAt = now;
-            _direct.MinBy(channel => channel.ProbedAt)!.NeedsProbe = true;
-        }
-
-        var probes = _direct.Where(channel => IsProbeDue(channel, now)).ToList();
         if (spareKeys > 0)
         {
             UpdateRelays();
-            probes.AddRange(_relays.Where(relay => IsRelayProbeDue(relay, now)));
-            probes.AddRange(_search.TakeCandidates(_direct, _relays, spareKeys, now));
         }
 
-        foreach (var channel in probes)
-        {
-            channel.IsProbing = true;
-            channel.NeedsProbe = false;
-            channel.ProbedAt = now;
-        }
-
-        return probes;
+        return _planner.Take(_direct, _relays, spareKeys, now);
     }
 
-    private static void Confirm(ChannelState channel, long sentAt)
+    /// <summary>Records that a probe's route query is overdue.</summary>
+    public void RecordOverdueRoute(ChannelState channel)
     {
-        channel.ConfirmedAt = Math.Max(channel.ConfirmedAt, sentAt);
-        channel.IsUnresponsive = false;
+        if (channel.AnsweredAt <= channel.Probes.StartedAt)
+        {
+            channel.Route = RouteState.Unresponsive;
+            Rank();
+        }
     }
 
-    private void RecordRoute(ChannelState channel, RouteReply route)
+    /// <summary>Records the result of a probe's route query. <paramref name="route"/> is null if there was no answer.</summary>
+    /// <returns>Whether the probe continues with a linearizable read, whose result goes to <see cref="RecordRead"/>.</returns>
+    public bool RecordRoute(ChannelState channel, RouteReply? route)
+    {
+        if (route is not null && channel.Kind is ChannelKind.Initial or ChannelKind.Spare)
+        {
+            RecordNodeOf(channel, route);
+        }
+
+        var needsRead = false;
+        if (route is null)
+        {
+            RecordOverdueRoute(channel);
+        }
+        else if (route.Status.Error != DoozerErrorCode.None)
+        {
+            channel.Route = RouteState.Unresponsive;
+        }
+        else
+        {
+            RecordAnswer(channel, channel.Probes.StartedAt);
+            AdoptIfUseful(channel);
+            needsRead = channel.Health.State != NodeState.Serving || channel.Probes.Running == ProbeDepth.Majority;
+        }
+
+        if (!needsRead)
+        {
+            channel.Probes.Complete();
+        }
+
+        Rank();
+        return needsRead;
+    }
+
+    /// <summary>Records that a probe's read is overdue. If the node has served other requests meanwhile, it is only slow.</summary>
+    public void RecordOverdueRead(ChannelState channel, long sentAt, long now)
+    {
+        var node = channel.Health;
+        if (node.ConfirmedAt < sentAt && !All.Any(other => other.Health == node && other.ServedAt > sentAt))
+        {
+            // A node that was in doubt confirms the known fault, and reveals no new one.
+            RecordFailure(node, NodeEvent.MajorityMissed, since: node.IsServing ? now : 0, now);
+        }
+    }
+
+    /// <summary>Records the result of a probe's read.</summary>
+    public void RecordRead(ChannelState channel, bool isServed, long sentAt, long now)
+    {
+        channel.Probes.Complete();
+        if (!isServed)
+        {
+            RecordOverdueRead(channel, sentAt, now);
+            return;
+        }
+
+        var isExcluded = _time.GetElapsedTime(channel.Health.FailedAt, sentAt) < ProbePlanner.Period;
+        RecordServed(channel.Health, isExcluded ? NodeEvent.ServedWhileExcluded : NodeEvent.Served, sentAt, now);
+        RecordAnswer(channel, sentAt);
+        Rank();
+    }
+
+    private static void Doubt(ChannelState channel)
+    {
+        if (channel.Route == RouteState.Open)
+        {
+            channel.Route = RouteState.InDoubt;
+        }
+    }
+
+    /// <summary>Ranks a channel; the lowest is best. Among failed nodes, the oldest failure wins, so retries rotate.</summary>
+    private static (int Tier, long FailedAt, bool IsRelay) RankOf(ChannelState channel)
+    {
+        var tier = (channel.Route, channel.Health.State) switch
+        {
+            (RouteState.Open, NodeState.Serving) => 0,
+            (not RouteState.Unresponsive, NodeState.Serving or NodeState.InDoubt) => 1,
+            (RouteState.Open, NodeState.Recovering) => 2,
+            (RouteState.Open, _) => 3,
+            (RouteState.InDoubt, _) => 4,
+            _ => 5,
+        };
+        return (tier, channel.Health.IsExcluded ? channel.Health.FailedAt : 0, channel.Kind == ChannelKind.Relay);
+    }
+
+    private void DoubtAll(long now)
+    {
+        _doubtedAt = now;
+        foreach (var node in _health.Values.Union(All.Select(channel => channel.Health)))
+        {
+            node.Apply(NodeEvent.OtherNodeFailed, now);
+        }
+
+        foreach (var channel in All)
+        {
+            Doubt(channel);
+        }
+    }
+
+    private void RecordAnswer(ChannelState channel, long sentAt)
+    {
+        if (sentAt >= _doubtedAt)
+        {
+            channel.Route = RouteState.Open;
+        }
+        else if (channel.IsUnresponsive)
+        {
+            channel.Route = RouteState.InDoubt;
+        }
+    }
+
+    private void RecordServed(NodeHealth node, NodeEvent served, long sentAt, long now)
+    {
+        node.Confirm(sentAt);
+        node.Apply(sentAt >= _doubtedAt ? served : NodeEvent.ServedBeforeDoubt, now);
+    }
+
+    private void RecordNodeOf(ChannelState channel, RouteReply route)
     {
         var hasMoved = channel.Node is not null && channel.Node != route.Node;
         if (hasMoved)
@@ -175,59 +311,33 @@ internal sealed class ChannelTable
             _search.Reset();
         }
 
-        if (hasMoved || !route.Nodes.AsSpan().SequenceEqual(_nodes))
+        if (hasMoved || !route.Nodes.AsSpan().SequenceEqual(_listed))
         {
-            foreach (var other in _direct)
+            foreach (var other in _direct.Where(other => other.Probes.StartedAt < channel.Probes.StartedAt))
             {
-                other.NeedsProbe |= other.ProbedAt < channel.ProbedAt;
+                other.Probes.Request(ProbeDepth.Route);
             }
         }
 
-        channel.Node = route.Node;
-        _nodes = route.Nodes;
-    }
-
-    private void RecordServing(ChannelState channel)
-    {
-        Confirm(channel, channel.ProbedAt);
-
-        // A node without a majority answers probes too, so an answer does not shorten an exclusion.
-        if (channel.ExcludedAt != 0 && HasElapsed(ProbePeriod, channel.ExcludedAt, channel.ProbedAt))
+        var node = HealthOf(route.Node);
+        if (channel.Health is { Id: null, HasFailed: true } unknown)
         {
-            channel.ExcludedAt = 0;
-            channel.IsTried = false;
+            node.Apply(NodeEvent.RequestFailed, unknown.FailedAt);
         }
 
-        if (channel.Kind != ChannelKind.Relay && KeySearch.FindReplaced(_direct, channel) is { } replaced)
+        channel.Health = node;
+        _listed = route.Nodes;
+    }
+
+    private void AdoptIfUseful(ChannelState channel)
+    {
+        if (channel.Kind == ChannelKind.Spare && KeySearch.FindReplaced(_direct, channel) is { } replaced)
         {
             _direct[Array.IndexOf(_direct, replaced)] = channel;
 
             // Orleans lists nodes that return together at about the same time, so a search for the others can now succeed too.
             _search.Reset();
         }
-    }
-
-    private bool IsProbeDue(ChannelState channel, long now)
-    {
-        // Orleans logs each call that it cannot deliver, so a long outage must not cause many probes.
-        var interval = channel.IsUnresponsive ? ProbePeriod : ProbeGap;
-        if (channel.IsProbing || !HasElapsed(interval, channel.ProbedAt, now))
-        {
-            return false;
-        }
-
-        return channel.NeedsProbe || (channel.ExcludedAt != 0 && HasElapsed(ProbePeriod, channel.ExcludedAt, now));
-    }
-
-    /// <summary>Probes a relay only while calls need it, or to learn whether a search for its node can succeed.</summary>
-    private bool IsRelayProbeDue(ChannelState relay, long now)
-    {
-        if (!Array.Exists(_direct, channel => channel.IsHealthy))
-        {
-            return IsProbeDue(relay, now);
-        }
-
-        return !relay.IsProbing && HasElapsed(ProbePeriod, relay.ProbedAt, now) && _search.IsDue(_direct, relay.Node!, now);
     }
 
     /// <summary>Keeps a relay for each listed node that no direct channel leads to.</summary>
@@ -238,7 +348,7 @@ internal sealed class ChannelTable
             return;
         }
 
-        var missing = _nodes.Except(_direct.Select(channel => channel.Node)).Take(MaxRelays).ToArray();
+        var missing = _listed.Except(_direct.Select(channel => channel.Node)).Take(MaxRelays).ToArray();
         if (_relays.RemoveAll(relay => !missing.Contains(relay.Node)) > 0)
         {
             Rank();
@@ -246,11 +356,10 @@ internal sealed class ChannelTable
 
         foreach (var node in missing.Except(_relays.ConvertAll(relay => relay.Node)))
         {
-            _relays.Add(new(ChannelKind.Relay, 0) { Node = node, IsUnresponsive = true, NeedsProbe = true });
+            _relays.Add(new(ChannelKind.Relay, 0) { Health = HealthOf(node!), Route = RouteState.Unresponsive });
         }
     }
 
-    /// <summary>Selects the best channels. If all nodes are excluded, the oldest exclusion wins, so retries rotate.</summary>
     private void Rank()
     {
         var usable = _direct.Concat(_relays.Where(relay => !relay.IsUnresponsive)).ToArray();
@@ -263,11 +372,6 @@ internal sealed class ChannelTable
             }
         }
 
-        _preferred = Array.FindAll(usable, channel => RankOf(channel) == RankOf(best));
+        _preferred = [.. usable.Where(channel => RankOf(channel) == RankOf(best)).Take(_count)];
     }
-
-    private (bool IsInDoubt, long ExcludedAt, bool IsUnresponsive, bool IsRelay) RankOf(ChannelState channel) =>
-        (IsInDoubt(channel), channel.ExcludedAt, channel.IsUnresponsive, channel.Kind == ChannelKind.Relay);
-
-    private bool HasElapsed(TimeSpan duration, long since, long now) => _time.GetElapsedTime(since, now) >= duration;
 }

@@ -55,8 +55,9 @@ internal sealed class KeySearch(int seed, TimeProvider time)
     {
         var alive = relays.FindAll(relay => !relay.IsUnresponsive);
         var targets = alive.ConvertAll(relay => relay.Node!);
-        var isDue = alive.Exists(relay =>
-            time.GetElapsedTime(relay.ConfirmedAt, now) < ChannelTable.ProbePeriod && IsDue(direct, relay.Node!, now));
+        var isDue = alive.Exists(relay => relay.Probes.Running == ProbeDepth.None
+            && time.GetElapsedTime(relay.Probes.StartedAt, now) < ProbePlanner.Period
+            && IsDue(direct, relay.Node!, now));
         if (Array.TrueForAll(direct, channel => channel.IsUnresponsive))
         {
             targets.Add(AnyNode);
@@ -93,5 +94,5 @@ internal sealed class KeySearch(int seed, TimeProvider time)
     }
 
     private bool HasBackedOff(string target, long now) =>
-        time.GetElapsedTime(_searchedAt, now) >= ChannelTable.ProbeGap * (1 << _searches.GetValueOrDefault(target));
+        time.GetElapsedTime(_searchedAt, now) >= ProbePlanner.Gap * (1 << _searches.GetValueOrDefault(target));
 }

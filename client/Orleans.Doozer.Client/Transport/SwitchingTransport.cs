@@ -7,13 +7,11 @@ internal sealed class SwitchingTransport(Func<IStoreTransport> current) : IStore
 
     public IPinnedRoutes? PinnedRoutes => current().PinnedRoutes;
 
+    public IReadOnlyList<IConnectedChannel>? Connections => current().Connections;
+
     public CallContext? CaptureContext() => current().CaptureContext();
 
     public IWatchChannel GetWatchChannel(string node) => current().GetWatchChannel(node);
-
-    public bool HasReceivedSince(int index, long timestamp) => current().HasReceivedSince(index, timestamp);
-
-    public bool HasLargeTransfer(int index) => current().HasLargeTransfer(index);
 
     public Task ReconnectAsync() => current().ReconnectAsync();
 

@@ -8,7 +8,7 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
     private KnownNodes _known = new(null, []);
 
     /// <summary>
-    /// Selects a node. After a failure, it is the first other node that answers. Otherwise, it is the node behind a channel,
+    /// Selects a node. After a failure, it is the best other node that answers. Otherwise, it is the node behind a channel,
     /// unless that node has rejected the watch, or has just failed and does not answer through that channel either. If all nodes
     /// have rejected the watch, one of them is returned and its answer is final.
     /// </summary>
@@ -65,7 +65,7 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
     }
 
     private WatchNode CreateNode(string node, TimeSpan silence) =>
-        new(node, () => transport.GetWatchChannel(node), retryPolicy, silence);
+        new(node, () => transport.GetWatchChannel(node), caller.Channels, retryPolicy, silence);
 
     /// <summary>
     /// Tries the channel that has just reached a node. Each watch grain has only one key, and Orleans may have pinned all of
@@ -80,7 +80,7 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
 
         try
         {
-            var node = new WatchNode(id, () => watches, retryPolicy, silence);
+            var node = new WatchNode(id, () => watches, caller.Channels, retryPolicy, silence);
             return await node.IsAliveAsync(cancellationToken).ConfigureAwait(false) ? node : null;
         }
         catch (Exception exception) when (exception is DoozerException or ArgumentException)
@@ -91,17 +91,22 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
     }
 
     /// <summary>
-    /// Probes nodes in parallel and returns the first that answers. A paused gateway may block the store's channels, as well as
-    /// the route to any of these nodes.
+    /// Probes nodes in parallel, because a paused gateway may block the route to any of them. An isolated node answers too, so
+    /// the oldest failure wins, and the first answer decides only among equals. A watch thus tries every node in turn.
     /// </summary>
     private async Task<WatchNode?> FindAliveAsync(
         IEnumerable<string> nodes, TimeSpan silence, CancellationToken cancellationToken)
     {
-        await foreach (var answer in Task.WhenEach(nodes.Select(ProbeAsync)).ConfigureAwait(false))
+        var probes = nodes.Select(id => (caller.Channels.HealthOf(id).FailedAt, Answer: ProbeAsync(id))).ToList();
+        probes.ForEach(probe => probe.Answer.Abandon());
+        foreach (var equals in probes.OrderBy(probe => probe.FailedAt).GroupBy(probe => probe.FailedAt, probe => probe.Answer))
         {
-            if (await answer.ConfigureAwait(false) is { } alive)
+            await foreach (var answer in Task.WhenEach(equals).ConfigureAwait(false))
             {
-                return alive;
+                if (await answer.ConfigureAwait(false) is { } alive)
+                {
+                    return alive;
+                }
             }
         }
 
@@ -110,7 +115,13 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
         async Task<WatchNode?> ProbeAsync(string id)
         {
             var node = CreateNode(id, silence);
-            return await node.IsAliveAsync(cancellationToken).ConfigureAwait(false) ? node : null;
+            if (await node.IsAliveAsync(cancellationToken).ConfigureAwait(false))
+            {
+                return node;
+            }
+
+            node.RecordFailure();
+            return null;
         }
     }
 

@@ -72,12 +72,14 @@ internal sealed class WatchConnection
             _readPushed = page.ReadPushed;
             var reply = page.Reply;
             Node.RecordPage(reply.Events);
+            RecordStatus(reply.Status);
             var isUsable = reply.Status.Error == DoozerErrorCode.None
                 && await WaitForAcknowledgmentAsync(reply.Changes).ConfigureAwait(false);
             return isUsable ? reply : null;
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
+            Node.RecordFailure();
             return null;
         }
     }
@@ -96,6 +98,15 @@ internal sealed class WatchConnection
         }
 
         return answered.IsCompleted || await Task.WhenAny(answered, _failed.Task).ConfigureAwait(false) == answered;
+    }
+
+    /// <summary>Records a node that cannot serve. A limit or a compacted history says nothing about its health.</summary>
+    private void RecordStatus(ReadStatus status)
+    {
+        if (status.Error == DoozerErrorCode.Unavailable)
+        {
+            Node.RecordFailure();
+        }
     }
 
     private void Send()
@@ -126,6 +137,7 @@ internal sealed class WatchConnection
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
             // The stream is abandoned, and its watches resume on a new one.
+            Node.RecordFailure();
         }
         finally
         {
@@ -154,6 +166,7 @@ internal sealed class WatchConnection
     {
         var reply = await Node.WaitAsync(Node.Measure(Node.Watches.Change(change)), UpdateTimeout, CancellationToken.None)
             .ConfigureAwait(false);
+        RecordStatus(reply.Status);
         var refused = reply.Status.Error == DoozerErrorCode.LimitExceeded
             ? change.Added.Select(added => new RefusedGlob(added.Glob, reply.Status.Error, reply.Status.Detail ?? ""))
             : reply.Refused;

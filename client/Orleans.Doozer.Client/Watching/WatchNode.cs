@@ -8,17 +8,22 @@ namespace Orleans.Doozer;
 /// </summary>
 /// <param name="id">The node's id.</param>
 /// <param name="watches">Resolves the node's current watch channel.</param>
+/// <param name="channels">Keeps the node's health.</param>
 /// <param name="retryPolicy">Applies timeouts to calls.</param>
 /// <param name="silence">
 /// The period of silence before the node is probed, and the probe's timeout. Earlier failures may have lengthened it, so it
 /// applies only until the node has answered a request quickly, and the stream has caught up.
 /// </param>
-internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPolicy retryPolicy, TimeSpan silence)
+internal sealed class WatchNode(
+    string id, Func<IWatchChannel> watches, ChannelPool channels, RetryPolicy retryPolicy, TimeSpan silence)
 {
     private const int SmallPageBytes = 16 << 10;
 
     // No stream has this id, so every node answers immediately.
     private static readonly WatchStreamRequest ProbeRequest = new(Guid.Empty, TimeSpan.Zero, 1);
+
+    // A node that was in a minority is picked only if no other answers, so the watch has nowhere to move.
+    private readonly bool _isLastResort = channels.IsInMinority(channels.HealthOf(id));
     private volatile bool _isQuick = silence == retryPolicy.ProbeTimeout(0);
     private volatile bool _hasCaughtUp;
 
@@ -46,7 +51,17 @@ internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPol
     /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
     /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>
     public Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, CancellationToken cancellationToken) =>
-        retryPolicy.WaitAsync(call, IsAliveAsync, Silence, timeout, cancellationToken);
+        retryPolicy.WaitAsync(call, CanServeAsync, Silence, timeout, cancellationToken);
+
+    /// <summary>Records that the node has lost a watch's request, or has reported that it cannot serve it.</summary>
+    public void RecordFailure()
+    {
+        // Closing the client fails its watches, which must not start probes.
+        if (!retryPolicy.IsClosed)
+        {
+            channels.RecordWatchFailure(channels.HealthOf(id));
+        }
+    }
 
     /// <summary>Checks whether the node answers.</summary>
     public async Task<bool> IsAliveAsync(CancellationToken cancellationToken)
@@ -62,6 +77,9 @@ internal sealed class WatchNode(string id, Func<IWatchChannel> watches, RetryPol
             return false;
         }
     }
+
+    private Task<bool> CanServeAsync(CancellationToken cancellationToken) =>
+        !_isLastResort && channels.IsInMinority(channels.HealthOf(id)) ? Task.FromResult(false) : IsAliveAsync(cancellationToken);
 
     private async Task<T> MeasureAsync<T>(Task<T> request)
     {

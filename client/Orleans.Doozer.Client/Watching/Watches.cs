@@ -140,6 +140,11 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
             // One node may have too many watches, or less history because it recently copied its state. A rejection is therefore
             // final only when all nodes have rejected the watch.
             ThrowUnlessRetryable(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
+            if (reply is null or { Status.Error: DoozerErrorCode.Unavailable })
+            {
+                node?.RecordFailure();
+            }
+
             (failed, node) = (node?.Id, null);
             if (reply is null && !isCompacted)
             {

@@ -39,9 +39,5 @@ public sealed class WatchFallbackTests
         public IStoreChannel OpenSpare(int key) => inner.OpenSpare(key);
 
         public IStoreChannel OpenRelay(string node) => inner.OpenRelay(node);
-
-        public bool HasReceivedSince(int index, long timestamp) => false;
-
-        public bool HasLargeTransfer(int index) => false;
     }
 }

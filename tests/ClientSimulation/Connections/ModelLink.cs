@@ -24,7 +24,7 @@ internal sealed class ModelLink(World world, ModelNode node, ConnectionCheck che
 
     public Task Closed => _closed.Task;
 
-    public (bool IsSuspected, long ReceivedAt) Liveness => default;
+    public bool IsSuspected => false;
 
     public bool HasLargeTransfer => false;
 

@@ -8,12 +8,10 @@ internal sealed class NodeLink : Transport.Channel, INodeChannel
 {
     private const int LargeBytes = 16 << 10;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Machine _client;
 
     private NodeLink(World world, Machine client, Node node)
         : base(world, client, () => node, new(world.Bug))
     {
-        _client = client;
         var members = Array.ConvertAll(world.Nodes, member => (member.Id.Value, AddressOf(member)));
         Node = new("simulation", "local", node.Id.Value, world.Log.State.Revision, members);
     }
@@ -24,7 +22,7 @@ internal sealed class NodeLink : Transport.Channel, INodeChannel
 
     public Task Closed => _closed.Task;
 
-    public (bool IsSuspected, long ReceivedAt) Liveness => (false, _client.GetTimestamp());
+    public bool IsSuspected => false;
 
     public bool HasLargeTransfer => PendingBytes > LargeBytes;
 

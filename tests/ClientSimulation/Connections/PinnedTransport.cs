@@ -40,10 +40,6 @@ internal sealed class PinnedTransport(World world, Machine client, int channels,
 
     public IWatchChannel GetWatchChannel(string node) => _nodes.GetWatchChannel(node);
 
-    public bool HasReceivedSince(int index, long timestamp) => false;
-
-    public bool HasLargeTransfer(int index) => false;
-
     private Node Route(int key)
     {
         if (!_pins.TryGetValue(key, out var pin) || pin.Process.IsDead)

@@ -12,10 +12,6 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
 
     public IWatchChannel GetWatchChannel(string node) => _channels[Array.FindIndex(world.Nodes, each => each.Id.Value == node)];
 
-    public bool HasReceivedSince(int index, long timestamp) => false;
-
-    public bool HasLargeTransfer(int index) => false;
-
     /// <summary>A channel whose calls go to the node that <paramref name="route"/> returns at that moment.</summary>
     internal class Channel(World world, Machine client, Func<Node> route, BugInjector bugs, LimitedLink? link = null)
         : IStoreChannel, IWatchChannel

@@ -49,10 +49,6 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
         return new WatchChannel(Resolve<IWatchGrain>(NodeGrainKeys.Create(options.Store, node)), this);
     }
 
-    public bool HasReceivedSince(int index, long timestamp) => false;
-
-    public bool HasLargeTransfer(int index) => false;
-
     private StoreChannel Open(int index) =>
         new(Resolve<IStoreGrain>(StoreGrainKeys.Create(options.Store, index)), this, isDirect: true);
 

@@ -39,7 +39,7 @@ internal sealed class TcpChannel(
 
     public Task Closed => wire.Closed;
 
-    public (bool IsSuspected, long ReceivedAt) Liveness => (wire.IsSuspected, wire.LastReceivedAt);
+    public bool IsSuspected => wire.IsSuspected;
 
     public bool HasLargeTransfer => wire.HasLargeTransfer;
 

@@ -5,12 +5,12 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Orleans.Doozer;
 
 /// <summary>A connection that carries calls to one node.</summary>
-internal interface INodeChannel : INodeLink, IStoreChannel, IWatchChannel
+internal interface INodeChannel : INodeLink, IConnectedChannel, IWatchChannel
 {
-    /// <summary>Gets whether the node may be unresponsive, and when it last sent data.</summary>
-    (bool IsSuspected, long ReceivedAt) Liveness { get; }
+    /// <summary>Gets whether the node has missed a ping.</summary>
+    bool IsSuspected { get; }
 
-    bool HasLargeTransfer { get; }
+    string IConnectedChannel.NodeId => Node.Node;
 }
 
 /// <summary>The TCP transport. Calls use the connections that the policy chose, and never wait here.</summary>
@@ -69,8 +69,11 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
     /// <summary>Gets the cluster as the latest connection described it, or null before the first one.</summary>
     public NodeInfo? Cluster => _cluster;
 
-    public IStoreChannel this[int index] =>
-        Pick(index) ?? throw new NotSentException(Connection.OutageReason ?? Connection.Problem);
+    public IReadOnlyList<IConnectedChannel> Connections => Connector.Links;
+
+    public IStoreChannel this[int index] => Connector.Links is [_, ..] open
+        ? open[index % open.Length]
+        : throw new NotSentException(Connection.OutageReason ?? Connection.Problem);
 
     /// <summary>Creates an application's transport, which keeps a connection to each node.</summary>
     /// <exception cref="FormatException">The URI or the identity is invalid.</exception>
@@ -102,10 +105,6 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
     public IWatchChannel GetWatchChannel(string node) => Array.Find(Connector.Links, channel => channel.Node.Node == node)
         ?? throw new NotSentException($"there is no connection to node {node}");
 
-    public bool HasReceivedSince(int index, long timestamp) => Pick(index)?.Liveness.ReceivedAt > timestamp;
-
-    public bool HasLargeTransfer(int index) => Connector.Links is [_, ..] open && open[index % open.Length].HasLargeTransfer;
-
     public Task ReconnectAsync() => _isOnDemand ? Connector.ConnectAsync([], asksAll: false) : Task.CompletedTask;
 
     public void OnSilent() => Connector.Handle(static policy => policy.OnSilent());
@@ -127,22 +126,6 @@ internal sealed class TcpTransport : IStoreTransport, IAsyncDisposable
     {
         var open = Connector.Links;
         return open.DistinctBy(channel => channel.Node.Node).Count() >= _cluster?.Members.Count
-            && Array.TrueForAll(open, channel => channel.Liveness.IsSuspected);
-    }
-
-    /// <summary>Spreads the channel indexes over the connections, and skips a suspected node if another is open.</summary>
-    private INodeChannel? Pick(int index)
-    {
-        var open = Connector.Links;
-        for (var i = 0; i < open.Length; i++)
-        {
-            var channel = open[(index + i) % open.Length];
-            if (!channel.Liveness.IsSuspected)
-            {
-                return channel;
-            }
-        }
-
-        return open.Length > 0 ? open[index % open.Length] : null;
+            && Array.TrueForAll(open, channel => channel.IsSuspected);
     }
 }
