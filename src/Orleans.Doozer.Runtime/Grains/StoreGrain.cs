@@ -54,7 +54,7 @@ internal sealed class StoreGrain(
 
     public Task<RouteReply> Route()
     {
-        var route = new RouteReply(Node.Self.Value, [.. locator!.ActiveNodes().Select(node => node.Value)], default);
+        var route = new RouteReply(Node.Self.Value, [.. locator!.ConfirmedNodes().Select(node => node.Value)], default);
         try
         {
             var now = Node.Current;

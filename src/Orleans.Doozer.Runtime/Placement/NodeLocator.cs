@@ -54,6 +54,13 @@ public sealed class NodeLocator(
         return [.. nodes];
     }
 
+    /// <summary>Lists the active nodes that a client may call. A silo without a manifest may be a routing silo.</summary>
+    internal IEnumerable<NodeId> ConfirmedNodes()
+    {
+        var known = manifests?.Current.Silos;
+        return ActiveNodes().Where(node => known is null || (Find(node.Value) is { } silo && known.ContainsKey(silo)));
+    }
+
     /// <summary>Updates this silo's view of the membership to at least a version of the table.</summary>
     internal ValueTask RefreshAsync(TableVersion version, CancellationToken cancellationToken) =>
         membership.Refresh(new(version.Version), cancellationToken);
