@@ -1,3 +1,5 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Doozer.Security;
@@ -19,6 +21,9 @@ internal static class GatewayConnections
         });
         builder.Services.Configure<GatewayOptions>(gateway => gateway.GatewayListRefreshPeriod = GatewayFinder.RefreshPeriod);
         builder.Services.AddSingleton<IGatewayListProvider>(finder);
+        builder.Services.AddSingleton<GatewayDialer>();
+        builder.Services.AddSingleton(services =>
+            new GatewayReconnector(services.GetRequiredService<GatewayDialer>().TryConnectAsync, TimeProvider.System));
         return builder.Configure<ClientConnectionOptions>(connections => connections.ConfigureConnection(connection =>
         {
             if (identity is not null)
@@ -31,6 +36,25 @@ internal static class GatewayConnections
                 connection.UseGuard(
                     context => gateways.VerifyGatewayAsync(context.RemoteEndPoint, context.ConnectionClosed));
             }
+
+            connection.Use(next => context => RunAndReconnectAsync(next, context, connection.ApplicationServices));
         }));
+    }
+
+    private static async Task RunAndReconnectAsync(ConnectionDelegate next, ConnectionContext context, IServiceProvider services)
+    {
+        var reconnector = services.GetRequiredService<GatewayReconnector>();
+        var remote = context.RemoteEndPoint;
+        try
+        {
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (remote is IPEndPoint gateway)
+            {
+                reconnector.OnClosed(gateway);
+            }
+        }
     }
 }
