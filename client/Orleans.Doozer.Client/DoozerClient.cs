@@ -348,8 +348,10 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     internal string UnavailableReason => _connection.UnstartedReason
         ?? _connection.OutageReason
         ?? (_connection.Opened.IsCompleted
-            ? $"no majority of its nodes answers ({CallDeadline.ThreadPoolState})"
+            ? $"no majority of its nodes answers{RejectionClause} ({CallDeadline.ThreadPoolState})"
             : _connection.Problem);
+
+    private string RejectionClause => _caller.Rejection is { } reason ? $"; the last request was rejected: {reason}" : "";
 
     /// <summary>Determines whether all nodes support <see cref="WriteKind.Add"/>.</summary>
     internal async ValueTask<bool> SupportsAddAsync(CancellationToken cancellationToken) =>
@@ -483,7 +485,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         var reply = await WriteAsync(transaction, null, cancellationToken).ConfigureAwait(false);
         return reply.Error == DoozerErrorCode.None
             ? reply.Revision
-            : throw ErrorMessages.CreateException(reply.Error, reply.Detail, kind == WriteKind.Nop ? null : path, expected);
+            : throw ErrorMessages.CreateException(reply, kind == WriteKind.Nop ? null : path, expected);
     }
 
     private async Task<WriteReply> WriteAsync(DoozerTransaction transaction, string[]? read, CancellationToken cancellationToken)

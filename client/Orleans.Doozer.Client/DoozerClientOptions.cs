@@ -22,7 +22,7 @@ public sealed class DoozerClientOptions
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Gets or sets the initial timeout of an attempt whose gateway responds to no other request either. The gateway is then
+    /// Gets or sets the initial timeout of an attempt whose node serves no other request either. The node is then
     /// considered paused or partitioned. The timeout doubles with each attempt, up to <see cref="AttemptTimeout"/>. A watch
     /// probes its node after the same period of silence. The default is 0.6 s.
     /// </summary>
@@ -30,7 +30,7 @@ public sealed class DoozerClientOptions
 
     /// <summary>
     /// Gets or sets the number of store grains over which the client spreads its calls. Orleans sends all calls to one grain
-    /// through one gateway. The default is 8.
+    /// through one gateway. Over TCP, it is the maximum number of connections that calls use at a time. The default is 8.
     /// </summary>
     public int FrontDoors { get; set; } = 8;
 

@@ -5,7 +5,8 @@ namespace Orleans.Doozer.ClientSimulation;
 public sealed class ClientSimulationTests
 {
     private const string FaultScenarios =
-        "PartitionedHolder LostProbe BusyWatch LostQuorum JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator";
+        "PartitionedHolder LostProbe BusyWatch LostQuorum Minority "
+        + "JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator";
 
     [Fact]
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection Handover {FaultScenarios} --seeds 2");

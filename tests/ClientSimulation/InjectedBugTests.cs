@@ -42,6 +42,7 @@ public sealed class InjectedBugTests
         [InjectedBug.OwnEntryNotVerified] = (nameof(GrantCheck), "was deleted while it waited"),
         [InjectedBug.BarrierIgnoresLostLease] = (nameof(Scenario), "still blocked at a barrier"),
         [InjectedBug.PausedRunNotRepeated] = (nameof(TurnCheck), "is still pending"),
+        [InjectedBug.ProbeNeedsNoMajority] = (nameof(AvailabilityCheck), "although a majority serves"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

@@ -16,9 +16,13 @@ internal static class ErrorMessages
             : detail ?? (path is null ? null : Describe(code, path, expected)));
 
     /// <summary>Creates the exception for a transaction that has failed.</summary>
-    public static DoozerException CreateException(WriteReply reply, DoozerTransaction transaction)
+    public static DoozerException CreateException(WriteReply reply, DoozerTransaction transaction) =>
+        CreateException(reply, transaction.Then is [var only] ? only.Path : null, expected: null);
+
+    /// <summary>Creates the exception for a write that has failed.</summary>
+    public static DoozerException CreateException(WriteReply reply, string? path, Revision? expected)
     {
-        var exception = CreateException(reply.Error, reply.Detail, transaction.Then is [var only] ? only.Path : null);
+        var exception = CreateException(reply.Error, reply.Detail, path, expected);
         exception.IsThrottled = reply.RetryAfterMs > 0;
         return exception;
     }

@@ -15,7 +15,7 @@ internal sealed class KnownStore(TimeProvider time)
     private static readonly TimeSpan UpgradeCheckInterval = TimeSpan.FromSeconds(5);
     private readonly Lock _lock = new();
     private Task<long>? _positionRequest;
-    private AddSupport? _addSupport;
+    private Features? _features;
     private string? _cluster;
     private long _revision;
     private long _position;
@@ -28,16 +28,21 @@ internal sealed class KnownStore(TimeProvider time)
     public Revision Revision => new(Volatile.Read(ref _revision));
 
     /// <summary>Gets whether the store adds atomically, or null if that is unknown or may have changed.</summary>
-    public bool? SupportsAdd => Volatile.Read(ref _addSupport) switch
+    public bool? SupportsAdd => Volatile.Read(ref _features) switch
     {
-        { IsSupported: true } known when known.Cluster == Cluster => true,
-        { IsSupported: false } known when time.GetElapsedTime(known.At) < UpgradeCheckInterval => false,
+        { SupportsAdd: true } known when known.Cluster == Cluster => true,
+        { SupportsAdd: false } known when time.GetElapsedTime(known.At) < UpgradeCheckInterval => false,
         _ => null,
     };
 
+    /// <summary>Gets the last <see cref="RouteReply.MaxValueBytes"/>, or null before the first route.</summary>
+    public (int Bytes, bool IsRecent)? Limit => Volatile.Read(ref _features) is { } known
+        ? (known.MaxValueBytes, time.GetElapsedTime(known.At) < UpgradeCheckInterval)
+        : null;
+
     /// <summary>Records the features that a route reports.</summary>
     public void Update(RouteReply route) =>
-        Volatile.Write(ref _addSupport, new(route.Status.Cluster, route.SupportsAdd, time.GetTimestamp()));
+        Volatile.Write(ref _features, new(route.Status.Cluster, route.SupportsAdd, route.MaxValueBytes, time.GetTimestamp()));
 
     /// <summary>Records the cluster, revision and position of a reply.</summary>
     public void Update(ReadStatus status)
@@ -89,5 +94,5 @@ internal sealed class KnownStore(TimeProvider time)
         }
     }
 
-    private sealed record AddSupport(string? Cluster, bool IsSupported, long At);
+    private sealed record Features(string? Cluster, bool SupportsAdd, int MaxValueBytes, long At);
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
@@ -93,6 +94,12 @@ internal sealed partial class StoreCaller
 
         protected override bool OnReply(TReply reply, bool settles)
         {
+            // Concurrent calls must not all write to the same memory.
+            if (caller.Rejection is not null)
+            {
+                caller.Rejection = null;
+            }
+
             var channel = _sent.Channel!;
             if (settles)
             {
@@ -123,6 +130,7 @@ internal sealed partial class StoreCaller
 
             caller._channels.RecordFailure(_sent.Channel, _sent.StartedAt);
             _failure = loss.Message;
+            caller.Rejection = loss is TimeoutException or IOException or ConnectionLostException ? null : loss.Message;
             if (loss is TimeoutException)
             {
                 // A node without a majority accepts requests but can answer only some of them.

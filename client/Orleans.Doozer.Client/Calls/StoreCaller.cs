@@ -10,6 +10,9 @@ namespace Orleans.Doozer;
 /// </remarks>
 internal sealed partial class StoreCaller
 {
+    // A smaller write costs about as much as asking for the limit, so a node may as well reject it.
+    private const int SmallWriteBytes = 16 << 10;
+
     // A node waits 5 s for a revision that it does not have yet.
     private static readonly TimeSpan RevisionWait = TimeSpan.FromSeconds(6);
 
@@ -58,6 +61,9 @@ internal sealed partial class StoreCaller
 
     /// <summary>Gets the channels and the health of their nodes, which watches share with calls.</summary>
     public ChannelPool Channels => _channels;
+
+    /// <summary>Gets why a gateway or a call filter has rejected the latest attempt, or null if none has.</summary>
+    public string? Rejection { get; private set; }
 
     /// <summary>Creates the deadline of a call that starts now.</summary>
     public CallDeadline CreateDeadline() => new(_time, _options.RequestTimeout, _connection.Progress, _connection.Startup);
@@ -196,6 +202,11 @@ internal sealed partial class StoreCaller
     private async Task<WriteReply> WritePacedAsync(
         WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken)
     {
+        if (await DescribeExcessAsync(request.Transaction, deadline, cancellationToken).ConfigureAwait(false) is { } excess)
+        {
+            return new(DoozerErrorCode.LimitExceeded, excess, default, 0);
+        }
+
         while (true)
         {
             var call = new Call<WriteReply>(
@@ -221,6 +232,28 @@ internal sealed partial class StoreCaller
             var since = await GetPositionAsync(deadline, cancellationToken).ConfigureAwait(false);
             request = request with { Id = request.Id with { Since = since } };
         }
+    }
+
+    /// <summary>Applies the nodes' value limit, because an oversized message can close a connection that others share.</summary>
+    private async ValueTask<string?> DescribeExcessAsync(
+        DoozerTransaction transaction, CallDeadline deadline, CancellationToken cancellationToken)
+    {
+        var (_, then, otherwise) = transaction;
+        if (ValueLimit.SizeOf(then) + ValueLimit.SizeOf(otherwise) <= SmallWriteBytes)
+        {
+            return null;
+        }
+
+        // A limit that admits the write needs no refresh, which could queue behind other large writes.
+        if (_storeState.Limit is { } known && (known.IsRecent || (known.Bytes > 0 && Describe(known.Bytes) is null)))
+        {
+            return Describe(known.Bytes);
+        }
+
+        return Describe((await RouteAsync(cancellationToken, deadline).ConfigureAwait(false)).MaxValueBytes);
+
+        string? Describe(int limit) =>
+            limit == 0 ? null : ValueLimit.Describe(then, limit) ?? ValueLimit.Describe(otherwise, limit);
     }
 
     private void RecordWrite(WriteReply reply, ChannelState channel)

@@ -115,12 +115,13 @@ internal sealed class JobClaim : IAsyncDisposable
         var (revision, lost) = (Revision, _lease.Lost);
         var running = State;
         var rejections = 0;
+        var lacksRoom = false;
         while (!lost.IsCancellationRequested)
         {
             try
             {
                 State = JobRules.Complete(running, end, retries);
-                if (rejections > 0)
+                if (lacksRoom)
                 {
                     State = State with { History = null };
                 }
@@ -151,6 +152,7 @@ internal sealed class JobClaim : IAsyncDisposable
                 // Nodes of earlier releases also apply the rate to a completion, and ask for no retry.
                 var pause = rejections == 0 ? TimeSpan.Zero : RetryDelay;
                 rejections++;
+                lacksRoom |= exception.LacksRoom;
                 await Task.Delay(pause, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception)

@@ -31,8 +31,8 @@ public sealed class Counter(IDoozer doozer, string path)
                 // Any other exception would tell the caller that it may add again.
                 throw new DoozerOutcomeUnknownException($"the new value of the counter {path} is unknown: {exception.Message}");
             }
-            catch (DoozerException exception) when (exception.Code
-                is DoozerErrorCode.BadCounter or DoozerErrorCode.UnknownVerb or DoozerErrorCode.LimitExceeded)
+            catch (DoozerException exception) when (exception.LacksRoom
+                || exception.Code is DoozerErrorCode.BadCounter or DoozerErrorCode.UnknownVerb)
             {
                 // Nothing was added. Compare-and-set reports the exact error, and a quota charges it the sum's exact length.
             }

@@ -144,7 +144,7 @@ internal sealed class ChannelPool
     }
 
     /// <summary>Excludes a node, because it has lost a watch or could not serve it.</summary>
-    public void RecordWatchFailure(NodeHealth node)
+    public void RecordWatchFailure(HealthRecord node)
     {
         var now = _time.GetTimestamp();
         lock (_lock)
@@ -156,7 +156,7 @@ internal sealed class ChannelPool
     }
 
     /// <inheritdoc cref="ChannelTable.HealthOf"/>
-    public NodeHealth HealthOf(string node)
+    public HealthRecord HealthOf(string node)
     {
         lock (_lock)
         {
@@ -165,7 +165,7 @@ internal sealed class ChannelPool
     }
 
     /// <inheritdoc cref="ChannelTable.IsInMinority"/>
-    public bool IsInMinority(NodeHealth node) => _table.IsInMinority(node);
+    public bool IsInMinority(HealthRecord node) => _table.IsInMinority(node);
 
     /// <summary>Determines whether a channel has made no progress for the silence timeout, and has no large transfer.</summary>
     public bool IsSilent(ChannelState channel, bool isLocal) =>

@@ -45,7 +45,7 @@ internal sealed class ChannelState(ChannelKind kind, int key)
     public IStoreChannel? Opened { get; set; }
 
     /// <summary>Gets or sets the node's record, which all channels to that node share.</summary>
-    public NodeHealth Health { get; set; } = new(id: null, NodeState.Serving);
+    public HealthRecord Health { get; set; } = new(id: null, HealthState.Serving);
 
     /// <summary>Gets the node that the channel leads to, or null until a probe has reported it.</summary>
     public string? Node => Health.Id;

@@ -15,7 +15,7 @@ internal sealed class ChannelTable
     private readonly KeySearch _search;
     private readonly ProbePlanner _planner;
     private readonly int _count;
-    private readonly Dictionary<string, NodeHealth> _health = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HealthRecord> _health = new(StringComparer.Ordinal);
     private readonly List<ChannelState> _relays = [];
     private ChannelState[] _direct;
     private volatile ChannelState[] _preferred;
@@ -51,11 +51,11 @@ internal sealed class ChannelTable
             channel.Health.Confirm(sentAt);
         }
 
-        return channel.Route == RouteState.Open && (!isServed || channel.Health.State == NodeState.Serving);
+        return channel.Route == RouteState.Open && (!isServed || channel.Health.State == HealthState.Serving);
     }
 
     /// <summary>Returns a node's record, and creates it on first use.</summary>
-    public NodeHealth HealthOf(string node)
+    public HealthRecord HealthOf(string node)
     {
         if (_health.TryGetValue(node, out var health))
         {
@@ -69,14 +69,14 @@ internal sealed class ChannelTable
             gone.ForEach(id => _health.Remove(id!));
         }
 
-        health = new(node, _doubtedAt == 0 ? NodeState.Serving : NodeState.InDoubt);
+        health = new(node, _doubtedAt == 0 ? HealthState.Serving : HealthState.InDoubt);
         _health.Add(node, health);
         return health;
     }
 
     /// <summary>Determines whether a node cannot reach a majority while another one serves. No wait there can succeed.</summary>
-    public bool IsInMinority(NodeHealth node) =>
-        node.State == NodeState.Isolated && Array.TrueForAll(_preferred, static channel => channel.IsServing);
+    public bool IsInMinority(HealthRecord node) =>
+        node.State == HealthState.Isolated && Array.TrueForAll(_preferred, static channel => channel.IsServing);
 
     /// <summary>
     /// Determines whether another node has served a request that was sent after a silent one. The delay is then not caused by
@@ -131,7 +131,7 @@ internal sealed class ChannelTable
     }
 
     /// <summary>Records that a node has not served since a timestamp.</summary>
-    public void RecordFailure(NodeHealth failed, NodeEvent failure, long since, long now)
+    public void RecordFailure(HealthRecord failed, NodeEvent failure, long since, long now)
     {
         // One fault fails many requests. If each renewed the doubt, no probe would be recent enough to end it.
         if (since >= _doubtedAt && !failed.HasFailed)
@@ -209,7 +209,7 @@ internal sealed class ChannelTable
         {
             RecordAnswer(channel, channel.Probes.StartedAt);
             AdoptIfUseful(channel);
-            needsRead = channel.Health.State != NodeState.Serving || channel.Probes.Running == ProbeDepth.Majority;
+            needsRead = channel.Health.State != HealthState.Serving || channel.Probes.Running == ProbeDepth.Majority;
         }
 
         if (!needsRead)
@@ -261,9 +261,9 @@ internal sealed class ChannelTable
     {
         var tier = (channel.Route, channel.Health.State) switch
         {
-            (RouteState.Open, NodeState.Serving) => 0,
-            (not RouteState.Unresponsive, NodeState.Serving or NodeState.InDoubt) => 1,
-            (RouteState.Open, NodeState.Recovering) => 2,
+            (RouteState.Open, HealthState.Serving) => 0,
+            (not RouteState.Unresponsive, HealthState.Serving or HealthState.InDoubt) => 1,
+            (RouteState.Open, HealthState.Recovering) => 2,
             (RouteState.Open, _) => 3,
             (RouteState.InDoubt, _) => 4,
             _ => 5,
@@ -297,7 +297,7 @@ internal sealed class ChannelTable
         }
     }
 
-    private void RecordServed(NodeHealth node, NodeEvent served, long sentAt, long now)
+    private void RecordServed(HealthRecord node, NodeEvent served, long sentAt, long now)
     {
         node.Confirm(sentAt);
         node.Apply(sentAt >= _doubtedAt ? served : NodeEvent.ServedBeforeDoubt, now);

@@ -44,12 +44,12 @@ internal sealed class ProbePlanner(KeySearch search, long createdAt, TimeProvide
     private bool IsDue(ChannelState channel, long now)
     {
         // Orleans logs each call that it cannot deliver, so a long outage must not cause many probes.
-        if (channel.IsUnresponsive || channel.Health.State == NodeState.Isolated)
+        if (channel.IsUnresponsive || channel.Health.State == HealthState.Isolated)
         {
             return HasRested(channel, Period, now);
         }
 
-        var isExclusionOver = channel.Health.State == NodeState.Recovering && HasElapsed(Period, channel.Health.FailedAt, now);
+        var isExclusionOver = channel.Health.State == HealthState.Recovering && HasElapsed(Period, channel.Health.FailedAt, now);
         return HasRested(channel, Gap, now)
             && (!channel.IsServing || isExclusionOver || channel.Probes.Requested != ProbeDepth.None);
     }

@@ -37,7 +37,16 @@ internal sealed partial class ConnectionReporter(ClusterConnection connection, s
     }
 
     /// <summary>Reports that no node serves. A waiting node shows that the address is correct.</summary>
-    public void ReportFailure(string reason, bool hasWaitingNode)
+    public void ReportFailure(string reason, bool hasWaitingNode) => ReportFailure(reason, hasWaitingNode
+        ? "Start the nodes that are down"
+        : "Start it, or correct the address: its port is that of the node's -l, 8046 by default");
+
+    /// <summary>Reports that an Orleans gateway answers, but does not admit this client now.</summary>
+    public void ReportRejection(string reason) => ReportFailure(
+        $"an Orleans gateway rejected this client: {reason}",
+        "Check the silos' ClusterId and load shedding, or set SinglePort to use their client ports");
+
+    private void ReportFailure(string reason, string advice)
     {
         connection.ClearRefusal();
         connection.Problem = $"there is no connection to the cluster at {nodes}: {reason}";
@@ -49,9 +58,6 @@ internal sealed partial class ConnectionReporter(ClusterConnection connection, s
         else if (_waitLoggedAt is not { } loggedAt || time.GetElapsedTime(loggedAt) >= LogInterval)
         {
             _waitLoggedAt = time.GetTimestamp();
-            var advice = hasWaitingNode
-                ? "Start the nodes that are down"
-                : "Start it, or correct the address: its port is that of the node's -l, 8046 by default";
             LogWaiting(nodes, advice, reason);
         }
     }

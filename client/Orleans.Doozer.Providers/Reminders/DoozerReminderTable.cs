@@ -70,7 +70,7 @@ internal sealed partial class DoozerReminderTable(
                 .CommitAsync().ConfigureAwait(false);
             return removed.Succeeded;
         }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+        catch (DoozerException exception) when (exception.LacksRoom)
         {
             // A full store accepts only deletes. Without the marker, released silos see the change slightly later.
             return (await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false)).Succeeded;

@@ -20,7 +20,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     public OrleansException Report(string stateName, GrainId grain, DoozerException rejection)
     {
         var message = $"The state '{stateName}' of grain {DoozerPath.Shorten(grain.ToString())} was not written: "
-            + $"{rejection.Message}. {DescribeRemedy(grain)}";
+            + $"{rejection.Message}. {DescribeRemedy(grain, rejection)}";
         if (IsNew(grain))
         {
             LogRejected(logger, message);
@@ -29,9 +29,14 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         return new(message, rejection);
     }
 
-    // A full store causes the same error code, so the advice is conditional.
-    private string DescribeRemedy(GrainId grain)
+    // A full store causes the same error code as a large state, so the advice about size is conditional.
+    private string DescribeRemedy(GrainId grain, DoozerException rejection)
     {
+        if (rejection.IsThrottled)
+        {
+            return "The write was throttled until its timeout. Write less often, or raise the access token's rate if it has one.";
+        }
+
         // Orleans prefers a storage that is named after the stream provider, if there is one.
         if (storage == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME || grain.Type == GrainType.Create("pubsubrendezvous"))
         {

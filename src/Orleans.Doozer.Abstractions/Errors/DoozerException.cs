@@ -22,6 +22,9 @@ public class DoozerException : Exception
     [field: NonSerialized]
     internal bool IsThrottled { get; set; }
 
+    /// <summary>Gets whether a size limit, a quota or a full store rejected a write, so that a smaller one may succeed.</summary>
+    internal bool LacksRoom => Code == DoozerErrorCode.LimitExceeded && !IsThrottled;
+
     /// <summary>Creates an exception of the type that corresponds to an error code.</summary>
     public static DoozerException From(DoozerErrorCode code, string? detail) => code switch
     {

@@ -180,6 +180,10 @@ public sealed record RouteReply(
     /// <summary>Gets whether the grain that replied implements <see cref="IStoreWatchGrain"/>.</summary>
     [Id(4)]
     internal bool ServesWatches { get; init; }
+
+    /// <summary>Gets the node's limit on the values of one write, or 0 if the node is too old to report it.</summary>
+    [Id(5)]
+    internal int MaxValueBytes { get; init; }
 }
 
 /// <summary>

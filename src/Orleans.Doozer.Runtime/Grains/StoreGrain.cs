@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -14,7 +15,8 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// </summary>
 [StatelessWorker, Reentrant]
 internal sealed class StoreGrain(
-    IStoreNodes? stores = null, NodeLocator? locator = null, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null)
+    IStoreNodes? stores = null, NodeLocator? locator = null, IOptions<DoozerOptions>? options = null,
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null)
     : Grain, IStoreGrain, IStoreWatchGrain
 {
     private IStoreNode? _node;
@@ -63,6 +65,7 @@ internal sealed class StoreGrain(
                 Status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId),
                 SupportsAdd = StoreFormat.Of(now) >= StoreFormat.AtomicAdd,
                 ServesWatches = true,
+                MaxValueBytes = options!.Value.MaxValueBytes,
             });
         }
         catch (DoozerUnavailableException exception)

@@ -24,7 +24,8 @@ public sealed class BatchedCallsTests
             static () => new(ChannelKind.Initial, 0),
             async (_, request) => (await Leave(request))[0]!,
             (_, requests) => Leave(requests),
-            static request => request.Length);
+            static request => request.Length,
+            static (_, _) => true);
     }
 
     [Fact]

@@ -8,6 +8,7 @@ public sealed class ChannelTableTests
     private static readonly string[] Nodes = ["A", "B", "C"];
     private readonly VirtualTime _time = new();
     private readonly ChannelTable _table;
+    private string?[] _isolated = [];
     private Func<ChannelState, RouteReply?> _answer = channel => Serving(channel.Node ?? Nodes[channel.Key % Nodes.Length]);
 
     public ChannelTableTests()
@@ -24,7 +25,7 @@ public sealed class ChannelTableTests
     public void Probes_AllNodesHaveAChannel_AreOneInEachPeriod() => Assert.Equal(30, Probe(seconds: 60).Count);
 
     [Fact]
-    public void Failure_NodeStillAnswersProbes_ExcludesAllItsChannelsForOnePeriod()
+    public void Failure_NodeStillServesProbes_ExcludesAllItsChannelsForOnePeriod()
     {
         _table.RecordFailure(_table.Preferred[0], Now, Now);
         Probe(seconds: 1);
@@ -35,18 +36,75 @@ public sealed class ChannelTableTests
     }
 
     [Fact]
+    public void Failure_TwoNodesAnswerWithoutAMajority_ExcludesBothUntilTheyServe()
+    {
+        _isolated = ["A", "B"];
+        _table.RecordFailure(_table.Preferred[0], Now, Now);
+        Probe(seconds: 30);
+        Assert.Equal("C", PreferredNodes);
+        Assert.True(_table.IsInMinority(_table.HealthOf("B")));
+
+        _isolated = [];
+        Probe(seconds: 5);
+        Assert.Equal("ABC", PreferredNodes);
+    }
+
+    [Fact]
+    public void Reply_NeededNoMajority_EndsNoExclusion()
+    {
+        var channel = _table.Preferred[0];
+        _table.RecordFailure(channel, Now, Now);
+
+        _table.RecordReply(channel, Now, isServed: false, Now);
+        Assert.Equal(HealthState.Failed, channel.Health.State);
+
+        _table.RecordReply(channel, Now, isServed: true, Now);
+        Assert.Equal(HealthState.Serving, channel.Health.State);
+    }
+
+    [Fact]
+    public void Failures_OfEveryNode_RotateThroughAllOfThem()
+    {
+        var tried = "";
+        for (var attempt = 0; attempt < 6; attempt++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            tried += _table.Preferred[0].Node;
+            _table.RecordFailure(_table.Preferred[0], Now, Now);
+        }
+
+        Assert.Equal("ABCABC", tried);
+    }
+
+    [Fact]
+    public void LocalRead_NoNodeServes_CanLeaveAnUnresponsiveNode()
+    {
+        var silent = _table.Preferred[0];
+        var sentAt = Now;
+        _isolated = Nodes;
+        _answer = channel => channel.Node == "C" ? Serving("C") : null;
+        _table.RecordFailure(silent, sentAt, Now);
+
+        Probe(seconds: 1);
+
+        Assert.Equal("C", PreferredNodes);
+        Assert.True(_table.IsOvertaken(silent, sentAt, isLocal: true));
+        Assert.False(_table.IsOvertaken(silent, sentAt, isLocal: false));
+    }
+
+    [Fact]
     public void Failure_GatewayOfSeveralNodesHangs_PrefersTheChannelsThatAnswer()
     {
         var silent = _table.Preferred[0];
         var sentAt = Now;
         _answer = channel => channel.Key == 3 ? Serving("A") : null;
         _table.RecordFailure(silent, sentAt, Now);
-        Assert.False(_table.IsOvertaken(silent, sentAt));
+        Assert.False(_table.IsOvertaken(silent, sentAt, isLocal: false));
 
         Probe(seconds: 1);
 
         Assert.Equal(3, Assert.Single(_table.Preferred).Key);
-        Assert.True(_table.IsOvertaken(silent, sentAt));
+        Assert.True(_table.IsOvertaken(silent, sentAt, isLocal: false));
     }
 
     [Fact]
@@ -93,7 +151,10 @@ public sealed class ChannelTableTests
             foreach (var channel in _table.TakeProbes(spareKeys: 64, Now))
             {
                 probes.Add(channel.Kind);
-                _table.RecordProbe(channel, _answer(channel), Now);
+                if (_table.RecordRoute(channel, _answer(channel)))
+                {
+                    _table.RecordRead(channel, isServed: !_isolated.Contains(channel.Node), Now, Now);
+                }
             }
         }
 

@@ -268,7 +268,8 @@ public sealed class ClientWatchTests
     public void Watch_AfterAnEarlierRevisionOfItsPatternWasRefused_RewindsTheStream()
     {
         var (time, interests) = (new FakeTimeProvider(), new WatchGroups());
-        var node = new WatchNode("A", () => new HeldChanges(), new(new(), new(), time), TimeSpan.FromSeconds(1));
+        var node = new WatchNode(
+            "A", () => new HeldChanges(), FakeStore.CreateChannels(time), new(new(), new(), time), TimeSpan.FromSeconds(1));
         var connection = new WatchConnection(node, (_, _, _) => { });
         Subscription Watch(long from) => new(Glob.Parse("/d/*"), new(from), 10);
         var (first, refused, later) = (Watch(50), Watch(1), Watch(40));
@@ -291,7 +292,9 @@ public sealed class ClientWatchTests
     public async Task Stream_ReplyOvertakesAChangeAcknowledgement_WaitsForTheAcknowledgement()
     {
         var (time, channel) = (new FakeTimeProvider(), new HeldChanges());
-        var connection = new WatchConnection(new("A", () => channel, new(new(), new(), time), TimeSpan.FromSeconds(1)), (_, _, _) => { });
+        var connection = new WatchConnection(
+            new("A", () => channel, FakeStore.CreateChannels(time), new(new(), new(), time), TimeSpan.FromSeconds(1)),
+            (_, _, _) => { });
         connection.Add("/a", new(5));
         await connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10).WaitAsync(TestTimes.Hang);
         connection.Add("/b", new(1));

@@ -126,6 +126,10 @@ public class FakeStore : DispatchProxy
         time,
         loggers: log);
 
+    /// <summary>Creates the channels to a new store.</summary>
+    internal static ChannelPool CreateChannels(TimeProvider time) =>
+        new(new OrleansTransport(() => Create().Grains, new()), new(), time, new(1));
+
     public static (IGrainFactory Grains, FakeStore Store) Create()
     {
         var grains = Create<IGrainFactory, FakeStore>();

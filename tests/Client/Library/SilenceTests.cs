@@ -1,3 +1,6 @@
+using System.Reflection;
+using Orleans.Doozer.Grains;
+
 namespace Orleans.Doozer.Client.Tests;
 
 /// <summary>Tests when calls and watches regard a node as silent.</summary>
@@ -6,21 +9,48 @@ public sealed class SilenceTests
     private readonly VirtualTime _time = new();
     private readonly DoozerClientOptions _options = new();
 
-    /// <summary>A node without a majority answers pings, and its calls must be free to move to another node.</summary>
-    [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void Channel_ReceivesDataButAnswersNoCall_IsSilentExceptDuringALargeTransfer(bool isTransferring, bool isSilent)
+    /// <summary>A node without a majority answers local reads, and its other calls must be free to move.</summary>
+    [Fact]
+    public void Channel_AnswersOnlyLocalReads_IsSilentForOtherCalls()
     {
-        _options.FrontDoors = 1;
-        var pool = new ChannelPool(new PingedTransport(isTransferring), _options, _time, new(1));
+        var pool = FakeStore.CreateChannels(_time);
         var channel = pool.Next();
-        pool.RecordReply(channel);
-        Assert.False(pool.IsSilent(channel));
+        pool.RecordReply(channel, _time.GetTimestamp(), isServed: true);
+        Assert.False(pool.IsSilent(channel, isLocal: false));
+
+        _time.Advance(_options.SilenceTimeout);
+        pool.RecordReply(channel, _time.GetTimestamp(), isServed: false);
+
+        Assert.True(pool.IsSilent(channel, isLocal: false));
+        Assert.False(pool.IsSilent(channel, isLocal: true));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Channel_AnswersNoCall_IsSilentExceptDuringALargeTransfer(bool isTransferring)
+    {
+        var connection = DispatchProxy.Create<IConnectedChannel, Transfer>();
+        ((Transfer)connection).IsLarge = isTransferring;
+        var channel = new ChannelState(ChannelKind.Connection, 0) { Opened = connection };
+
+        Assert.Equal(!isTransferring, FakeStore.CreateChannels(_time).IsSilent(channel, isLocal: false));
+    }
+
+    [Fact]
+    public async Task Attempt_CanceledAndStillUnansweredAtTheFailoverTime_CountsAsAFailure()
+    {
+        var store = FakeStore.Create().Store;
+        store.OnPosition = () => new TaskCompletionSource<ReadStatus>().Task;
+        using var cancellation = new CancellationTokenSource();
+        var read = store.CreateClient(_time).RevisionAsync(cancellationToken: cancellation.Token);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
+        Assert.Empty(store.RouteChannels);
 
         _time.Advance(_options.SilenceTimeout);
 
-        Assert.Equal(isSilent, pool.IsSilent(channel));
+        await store.UntilAsync(() => store.RouteChannels.Distinct().Count() == _options.FrontDoors);
     }
 
     [Theory]
@@ -31,7 +61,8 @@ public sealed class SilenceTests
         double roundTrip, int pageBytes, int silence)
     {
         var retries = new RetryPolicy(_options, new(), _time);
-        var node = new WatchNode("A", () => throw new NotSupportedException(), retries, 4 * _options.SilenceTimeout);
+        var node = new WatchNode(
+            "A", () => throw new NotSupportedException(), FakeStore.CreateChannels(_time), retries, 4 * _options.SilenceTimeout);
         var reply = new TaskCompletionSource<bool>();
         var request = node.Measure(reply.Task);
 
@@ -44,14 +75,11 @@ public sealed class SilenceTests
         Assert.Equal(silence * _options.SilenceTimeout, node.Silence);
     }
 
-    private sealed class PingedTransport(bool isTransferring) : IStoreTransport
+    /// <summary>A connection that reports only whether it has a large transfer.</summary>
+    public class Transfer : DispatchProxy
     {
-        public IStoreChannel this[int index] => throw new NotSupportedException();
+        public bool IsLarge { get; set; }
 
-        public IWatchChannel GetWatchChannel(string node) => throw new NotSupportedException();
-
-        public bool HasReceivedSince(int index, long timestamp) => true;
-
-        public bool HasLargeTransfer(int index) => isTransferring;
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => IsLarge;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class BugInjector(InjectedBug bug)
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
         InjectedBug.PushedPagesIgnored => ScenarioName.BusyWatch,
         InjectedBug.RoutesNeverSpread => ScenarioName.PinnedRoutes,
+        InjectedBug.ProbeNeedsNoMajority => ScenarioName.Minority,
         InjectedBug.RetriesUnlimited => ScenarioName.SlowLink,
         InjectedBug.RetryNotDelayed or InjectedBug.RetryNotStored or InjectedBug.CancellationIgnored => ScenarioName.JobRetry,
         InjectedBug.ItemTakenUnconditionally or InjectedBug.AdditionRepeated => ScenarioName.Recipes,
@@ -91,6 +92,10 @@ internal sealed class BugInjector(InjectedBug bug)
             request with { Transaction = transaction with { If = [transaction.If[1] with { Path = state.Path }] } },
         _ => request,
     };
+
+    // The workload of this bug's scenario reads files, so only probes ask for the store's position.
+    public DoozerRead ApplyToPosition(DoozerRead read) =>
+        bug == InjectedBug.ProbeNeedsNoMajority && read.Consistency == ReadConsistency.Linearizable ? DoozerRead.Local : read;
 
     public ListReply Apply(ListReply reply) => bug == InjectedBug.OwnEntryNotVerified ? reply with { BeforeExists = true } : reply;
 

@@ -85,4 +85,7 @@ internal enum InjectedBug
 
     /// <summary>A paused job does not repeat an interrupted manual run.</summary>
     PausedRunNotRepeated,
+
+    /// <summary>A probe reads the node's own state, so that an isolated node appears to serve.</summary>
+    ProbeNeedsNoMajority,
 }

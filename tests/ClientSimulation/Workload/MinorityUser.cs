@@ -12,7 +12,7 @@ internal sealed class MinorityUser(World world, Machine machine, AvailabilityChe
     /// <summary>Sends more concurrent reads than the retry budget covers.</summary>
     public async Task SendBurstsAsync(DoozerClient client)
     {
-        await client.RevisionAsync();
+        await client.GetAsync(Path);
         await partition;
         await RepeatAsync(longestPause: 10, () => Task.WhenAll(
             Enumerable.Range(0, 6 * RetryBudget.Capacity).Select(_ => RequireAsync("a read of a burst", client.GetAsync(Path)))));
@@ -28,7 +28,7 @@ internal sealed class MinorityUser(World world, Machine machine, AvailabilityChe
         _ => RequireAsync("a local read", client.GetAsync(Path, DoozerRead.Local)),
     });
 
-    /// <summary>Makes the health check's read, and cancels it no later than an attempt times out.</summary>
+    /// <summary>Reads as a health check does, and cancels no later than an attempt times out.</summary>
     public Task CheckHealthAsync(DoozerClient client, TimeSpan timeout) => RepeatAsync(longestPause: 3, async () =>
     {
         using var cancellation = new CancellationTokenSource(timeout, machine);
@@ -91,8 +91,8 @@ internal sealed class MinorityUser(World world, Machine machine, AvailabilityChe
 
     private async Task ReadAsync(DoozerClient client, CancellationToken cancellationToken)
     {
-        var decided = world.Log.State.Revision;
-        var read = await client.RevisionAsync(cancellationToken: cancellationToken);
+        var decided = world.Log.State.Stat(Path).Revision;
+        var read = (await client.StatAsync(Path, cancellationToken: cancellationToken)).Revision;
         if (read < decided)
         {
             world.Fail(nameof(Scenario), $"a linearizable read returned revision {read} after {decided} was decided");

@@ -66,7 +66,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
             Call(to => to.Reads.WalkAsync(request, default));
 
         public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
-            Call(to => to.Reads.PositionAsync(read, default));
+            Call(to => to.Reads.PositionAsync(bugs.ApplyToPosition(read), default));
 
         public Task<RouteReply> Route() => Call(async to => new RouteReply(
             to.Store.Self.Value,

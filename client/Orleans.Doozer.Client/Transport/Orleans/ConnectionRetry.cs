@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Messaging;
+using Orleans.Runtime.Messaging;
 
 namespace Orleans.Doozer;
 
@@ -17,6 +18,7 @@ internal sealed class ConnectionRetry(
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(1);
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly ConnectionReporter _reporter = new(connection, $"{gateways}", logger, time ?? TimeProvider.System);
+    private Exception? _lastFailure;
 
     /// <inheritdoc/>
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
@@ -27,12 +29,34 @@ internal sealed class ConnectionRetry(
             return false;
         }
 
+        // For a second after a failed connection, Orleans reports only that it does not try again yet.
+        if (cause is not ConnectionFailedException || !IsRejection(_lastFailure))
+        {
+            Report(exception);
+        }
+
+        await Task.Delay(RetryDelay, _time, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Determines whether a gateway has answered the handshake with another cluster's ID.</summary>
+    private static bool IsRejection(Exception? failure) =>
+        failure is ConnectionFailedException && failure.GetBaseException().GetType() == typeof(InvalidOperationException);
+
+    private void Report(Exception failure)
+    {
+        _lastFailure = failure;
+        var cause = failure.GetBaseException();
+        if (IsRejection(failure))
+        {
+            _reporter.ReportRejection(cause.Message);
+            return;
+        }
+
         var reason = connection.Progress.StalledTime > StallThreshold
             ? $"{cause.Message}; this machine is overloaded, "
                 + $"and this program has waited {connection.Progress.StalledTime.TotalSeconds:0} s for CPU time"
             : cause.Message;
         _reporter.ReportFailure(reason, cause is NodeNotReadyException);
-        await Task.Delay(RetryDelay, _time, cancellationToken).ConfigureAwait(false);
-        return true;
     }
 }

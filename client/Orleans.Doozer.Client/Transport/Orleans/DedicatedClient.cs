@@ -56,6 +56,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
         Connection = new ClusterConnection(_opened.Task) { Problem = $"no node has answered yet at {_finder}" };
         Connection.ClientPorts = new(_uri, () => Fallback?.Cluster ?? _finder.DescribeCluster());
         _reporter = new(Connection, $"{_finder}", logger, time);
+        _loggers.Rejected = rejection => _reporter.ReportRejection(rejection.Message);
         _retry = new(Connection, _finder, loggers.CreateLogger<ConnectionRetry>(), time);
         _finder.Connector.GetSeenRevision = () => Connection.GetLatestRevision();
         _ = Connection.Progress.MeasureStallsAsync(() => !_opened.Task.IsCompleted && !Connection.IsClosed);
@@ -134,6 +135,7 @@ internal sealed class DedicatedClient : IAsyncDisposable
                     ConnectionOptions.DEFAULT_OPENCONNECTION_TIMEOUT;
                 _services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval =
                     new TypeManagementOptions().TypeMapRefreshInterval;
+                _loggers.Rejected = null;
                 _reporter.Report(new(IsConnected: true, []));
                 _opened.SetResult();
                 return;

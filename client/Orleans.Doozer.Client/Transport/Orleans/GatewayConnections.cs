@@ -45,16 +45,12 @@ internal static class GatewayConnections
     {
         var reconnector = services.GetRequiredService<GatewayReconnector>();
         var remote = context.RemoteEndPoint;
-        try
+
+        // Only a failed handshake throws, and the gateway holds nothing for a client that it has not accepted.
+        await next(context).ConfigureAwait(false);
+        if (remote is IPEndPoint gateway)
         {
-            await next(context).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (remote is IPEndPoint gateway)
-            {
-                reconnector.OnClosed(gateway);
-            }
+            reconnector.OnClosed(gateway);
         }
     }
 }

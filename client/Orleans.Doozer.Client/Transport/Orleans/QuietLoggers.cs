@@ -9,11 +9,17 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
+    /// <summary>
+    /// Gets or sets the callback for a gateway's rejection. A starting Orleans client retries its first request indefinitely,
+    /// and reveals the failures only to its log.
+    /// </summary>
+    public Action<Exception>? Rejected { get; set; }
+
     public ILogger CreateLogger(string categoryName)
     {
         try
         {
-            return new QuietLogger(loggers.CreateLogger(categoryName));
+            return new QuietLogger(loggers.CreateLogger(categoryName), this);
         }
         catch (ObjectDisposedException)
         {
@@ -29,16 +35,22 @@ internal sealed class QuietLoggers(ILoggerFactory loggers) : ILoggerFactory
         // The application owns the underlying factory.
     }
 
-    private sealed class QuietLogger(ILogger logger) : ILogger
+    private sealed class QuietLogger(ILogger logger, QuietLoggers owner) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => logger.BeginScope(state);
 
-        public bool IsEnabled(LogLevel logLevel) => logger.IsEnabled(Quiet(logLevel));
+        public bool IsEnabled(LogLevel logLevel) =>
+            (owner.Rejected is not null && logLevel is LogLevel.Warning or LogLevel.Error) || logger.IsEnabled(Quiet(logLevel));
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
+            if (exception is GatewayTooBusyException)
+            {
+                owner.Rejected?.Invoke(exception);
+            }
+
             var quiet = Quiet(logLevel);
             if (logger.IsEnabled(quiet))
             {

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer;
 
 /// <summary>Whether a node serves. Only a reply that needed a majority shows that it does.</summary>
-internal enum NodeState
+internal enum HealthState
 {
     /// <summary>The node has served since the last failure of any node, or no node has failed yet.</summary>
     Serving,
@@ -41,11 +41,11 @@ internal enum NodeEvent
 /// </summary>
 /// <param name="id">The node's ID, or null for the unknown node of a channel that no probe has answered yet.</param>
 /// <param name="state">The initial state.</param>
-internal sealed class NodeHealth(string? id, NodeState state)
+internal sealed class HealthRecord(string? id, HealthState state)
 {
     public string? Id => id;
 
-    public NodeState State { get; private set; } = state;
+    public HealthState State { get; private set; } = state;
 
     /// <summary>Gets when the latest request was sent that the node has served.</summary>
     public long ConfirmedAt { get; private set; }
@@ -53,23 +53,23 @@ internal sealed class NodeHealth(string? id, NodeState state)
     /// <summary>Gets when the node last failed. A client returns to the nodes in this order.</summary>
     public long FailedAt { get; private set; }
 
-    public bool IsServing => State is NodeState.Serving or NodeState.Recovering;
+    public bool IsServing => State is HealthState.Serving or HealthState.Recovering;
 
-    public bool HasFailed => State is NodeState.Failed or NodeState.Isolated;
+    public bool HasFailed => State is HealthState.Failed or HealthState.Isolated;
 
-    public bool IsExcluded => HasFailed || State == NodeState.Recovering;
+    public bool IsExcluded => HasFailed || State == HealthState.Recovering;
 
     /// <summary>Returns the state after an event. This is the table of all transitions.</summary>
-    public static NodeState Next(NodeState state, NodeEvent observed) => (state, observed) switch
+    public static HealthState Next(HealthState state, NodeEvent observed) => (state, observed) switch
     {
-        (_, NodeEvent.Served) => NodeState.Serving,
-        (NodeState.InDoubt, NodeEvent.ServedWhileExcluded) => NodeState.Serving,
-        (NodeState.Failed or NodeState.Isolated, NodeEvent.ServedWhileExcluded) => NodeState.Recovering,
-        (NodeState.Failed or NodeState.Isolated, NodeEvent.ServedBeforeDoubt) => NodeState.InDoubt,
-        (NodeState.Serving, NodeEvent.OtherNodeFailed) => NodeState.InDoubt,
-        (NodeState.Recovering, NodeEvent.OtherNodeFailed) => NodeState.Failed,
-        (not NodeState.Isolated, NodeEvent.RequestFailed) => NodeState.Failed,
-        (_, NodeEvent.MajorityMissed) => NodeState.Isolated,
+        (_, NodeEvent.Served) => HealthState.Serving,
+        (HealthState.InDoubt, NodeEvent.ServedWhileExcluded) => HealthState.Serving,
+        (HealthState.Failed or HealthState.Isolated, NodeEvent.ServedWhileExcluded) => HealthState.Recovering,
+        (HealthState.Failed or HealthState.Isolated, NodeEvent.ServedBeforeDoubt) => HealthState.InDoubt,
+        (HealthState.Serving, NodeEvent.OtherNodeFailed) => HealthState.InDoubt,
+        (HealthState.Recovering, NodeEvent.OtherNodeFailed) => HealthState.Failed,
+        (not HealthState.Isolated, NodeEvent.RequestFailed) => HealthState.Failed,
+        (_, NodeEvent.MajorityMissed) => HealthState.Isolated,
         _ => state,
     };
 
