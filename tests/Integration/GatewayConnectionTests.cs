@@ -34,6 +34,7 @@ public sealed class GatewayConnectionTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.UseOrleansClient(client => client
             .UseDoozerClustering([Register], identity: identity)
+            .UseDoozer()
             .Configure<TypeManagementOptions>(types => types.TypeMapRefreshInterval = TimeSpan.FromHours(1))
             .AddClusterConnectionLostHandler((_, _) => closed.TrySetResult()));
         using var application = builder.Build();

@@ -255,9 +255,12 @@ internal sealed partial class StoreCaller
             var timeout = Waits && options.AttemptTimeout < RevisionWait ? RevisionWait : options.AttemptTimeout;
             var silence = caller._retryPolicy.GetSilenceTimeout(attempt);
             var waited = TimeSpan.Zero;
+
+            // A timer below one millisecond expires synchronously, so the loop would spin.
+            var interval = TimeSpan.FromTicks(Math.Max(Min(options.SilenceTimeout, timeout).Ticks, TimeSpan.TicksPerMillisecond));
             while (true)
             {
-                var step = Min(Min(options.SilenceTimeout, timeout - waited), deadline.Remaining);
+                var step = Min(waited == TimeSpan.Zero ? interval : Min(interval, timeout - waited), deadline.Remaining);
                 await ((Task)sent.Reply).WaitAsync(step, caller._time, cancellationToken)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (sent.Reply.IsCompleted)

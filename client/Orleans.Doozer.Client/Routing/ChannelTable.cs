@@ -41,7 +41,7 @@ internal sealed class ChannelTable
 
     private IEnumerable<ChannelState> All => _direct.Concat(_relays);
 
-    /// <summary>Records the time of a reply. If that returns false, the caller must also call <see cref="RecordReply"/>.</summary>
+    /// <summary>Records the time of a reply. After false, the caller must also call <see cref="RecordReply"/>.</summary>
     public static bool TryRecordRoutineReply(ChannelState channel, long sentAt, bool isServed, long now)
     {
         channel.AnsweredAt = now;
@@ -221,7 +221,7 @@ internal sealed class ChannelTable
         return needsRead;
     }
 
-    /// <summary>Records that a probe's read is overdue. If the node has served other requests meanwhile, it is only slow.</summary>
+    /// <summary>Records that a probe's read is overdue. A node that has served other requests since is only slow.</summary>
     public void RecordOverdueRead(ChannelState channel, long sentAt, long now)
     {
         var node = channel.Health;

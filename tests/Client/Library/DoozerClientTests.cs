@@ -33,10 +33,12 @@ public sealed class DoozerClientTests
             2 => new TaskCompletionSource<WriteReply>().Task,
             _ => Reply(DoozerErrorCode.None, 9),
         };
-        // The silence timeout doubles with each attempt, so only that of the unanswered third attempt expires.
+        var started = _time.GetTimestamp();
         var write = _client.SetAsync("/f", default, Revision.Clobber);
-        Assert.Equal(new Revision(9), await _time.RunAsync(write, timeout => timeout == 4 * Defaults.SilenceTimeout));
+        Assert.Equal(new Revision(9), await _time.RunAsync(write, timeout => IsSilenceOfAttempt(3, timeout)));
 
+        // The silence timeout doubles with each attempt, and only the third attempt is unanswered.
+        Assert.True(_time.GetElapsedTime(started) >= 4 * Defaults.SilenceTimeout);
         Assert.Equal(4, _store.Writes.Count);
         var id = Assert.Single(_store.Writes.Select(request => request.Id).Distinct());
         Assert.Equal(7, id.Since);
@@ -254,7 +256,7 @@ public sealed class DoozerClientTests
         if (error != DoozerErrorCode.None)
         {
             // The call takes a result on the thread pool, so a third attempt could overtake it. Only a rejection needs one.
-            await _time.PassAsync(2 * Defaults.SilenceTimeout);
+            await _time.RunAsync(write, timeout => IsSilenceOfAttempt(2, timeout));
         }
 
         Assert.Equal(new Revision(expected), await _time.RunAsync(write));
@@ -419,6 +421,9 @@ public sealed class DoozerClientTests
         _time.Advance(attempt == LastAttempt ? Limit : TimeSpan.Zero);
         return answer;
     }
+
+    private bool IsSilenceOfAttempt(int number, TimeSpan timeout) =>
+        timeout == Defaults.SilenceTimeout && _store.Writes.Count == number;
 
     private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
         Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "scripted error", new Revision(revision), 8));

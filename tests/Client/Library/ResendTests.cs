@@ -5,6 +5,8 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests which requests are sent again after a timeout. The store has one node, so no call can move.</summary>
 public sealed class ResendTests
 {
+    // After a failure, the probe of each channel also reads the position.
+    private static readonly int ProbeReads = new DoozerClientOptions().FrontDoors;
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(7);
     private static readonly ReadStatus Status = new(DoozerErrorCode.None, null, new(5), 7);
@@ -52,7 +54,7 @@ public sealed class ResendTests
         _store.OnPosition = () => attempts++ == 0 ? first.Task : new TaskCompletionSource<ReadStatus>().Task;
         var read = _client.RevisionAsync();
         ExpireFirstAttempts();
-        Assert.Equal(2, attempts);
+        Assert.Equal(2 + ProbeReads, attempts);
 
         first.SetResult(Status);
 
@@ -111,6 +113,10 @@ public sealed class ResendTests
         var reads = ExhaustBudget(lost, stop.Token);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reads);
+
+        // Neither the timers of the canceled attempts nor the reads of further probes may be taken for those of the watch.
+        _store.OnRoute = () => throw new TimeoutException("lost");
+        _time.Advance(Silence);
         var attempts = 0;
         _store.OnPosition = () => attempts++ == 0 ? lost : Task.FromResult(Status);
         var started = _time.GetTimestamp();
@@ -138,7 +144,7 @@ public sealed class ResendTests
         };
         var reads = Task.WhenAll(Enumerable.Range(0, Reads).Select(_ => _client.RevisionAsync(cancellationToken: stop)));
         ExpireFirstAttempts();
-        Assert.Equal(Reads + RetryBudget.Capacity, attempts);
+        Assert.Equal(Reads + RetryBudget.Capacity + ProbeReads, attempts);
         return reads;
     }
 

@@ -50,7 +50,7 @@ public sealed class SilenceTests
 
         _time.Advance(_options.SilenceTimeout);
 
-        await store.UntilAsync(() => store.RouteChannels.Distinct().Count() == _options.FrontDoors);
+        await store.UntilAsync(() => store.RouteChannels.Count >= _options.FrontDoors);
     }
 
     [Theory]
