@@ -35,7 +35,7 @@ public sealed class DoozerClientTests
         };
         var started = _time.GetTimestamp();
         var write = _client.SetAsync("/f", default, Revision.Clobber);
-        Assert.Equal(new Revision(9), await _time.RunAsync(write, timeout => IsSilenceOfAttempt(3, timeout)));
+        Assert.Equal(new Revision(9), await _time.RunAsync(write, ExpireSilence(attempt: 3, periods: 4)));
 
         // The silence timeout doubles with each attempt, and only the third attempt is unanswered.
         Assert.True(_time.GetElapsedTime(started) >= 4 * Defaults.SilenceTimeout);
@@ -256,7 +256,7 @@ public sealed class DoozerClientTests
         if (error != DoozerErrorCode.None)
         {
             // The call takes a result on the thread pool, so a third attempt could overtake it. Only a rejection needs one.
-            await _time.RunAsync(write, timeout => IsSilenceOfAttempt(2, timeout));
+            await _time.RunAsync(write, ExpireSilence(attempt: 2, periods: 2));
         }
 
         Assert.Equal(new Revision(expected), await _time.RunAsync(write));
@@ -422,8 +422,14 @@ public sealed class DoozerClientTests
         return answer;
     }
 
-    private bool IsSilenceOfAttempt(int number, TimeSpan timeout) =>
-        timeout == Defaults.SilenceTimeout && _store.Writes.Count == number;
+    /// <summary>Selects the timers of one attempt. The next one starts its timer before its request reaches the store.</summary>
+    private Func<TimeSpan, bool> ExpireSilence(int attempt, int periods)
+    {
+        var started = _time.GetTimestamp();
+        return timeout => timeout == Defaults.SilenceTimeout
+            && _store.Writes.Count == attempt
+            && _time.GetElapsedTime(started) < periods * Defaults.SilenceTimeout;
+    }
 
     private static Task<WriteReply> Reply(DoozerErrorCode error, long revision) =>
         Task.FromResult(new WriteReply(error, error == DoozerErrorCode.None ? null : "scripted error", new Revision(revision), 8));
