@@ -84,8 +84,20 @@ public sealed class StateMachine
 
     /// <summary>Gets the estimated memory of the files, versions and remembered requests. Any thread may read it.</summary>
     public long MemoryBytes =>
-        Current.MemoryBytes + Current.VersionBytes + _defragmenter.OverheadBytes(Current)
-        + ((long)_requests.Window.Count * MemoryCost.RequestBytes);
+        Current.MemoryBytes + Current.VersionBytes + _defragmenter.OverheadBytes(Current) + RequestBytes;
+
+    /// <summary>Gets the part of <see cref="MemoryBytes"/> for remembered requests, which no delete frees.</summary>
+    public long RequestBytes => (long)_requests.Window.Count * MemoryCost.RequestBytes;
+
+    /// <summary>Gets the estimated size of a snapshot of the current state. Any thread may read it.</summary>
+    public long SnapshotBytes => SnapshotCodec.EstimateSize(Current, _requests.Window.Count);
+
+    /// <summary>Gets the estimated size of a snapshot of <see cref="SnapshotCandidate"/>.</summary>
+    internal long CandidateSnapshotBytes => _slots[SnapshotCandidate].SnapshotBytes;
+
+    /// <summary>Gets the estimated size of the base snapshot and the log after it.</summary>
+    internal long JournalBytes =>
+        _slots.FirstSnapshotBytes + LogRetention.SizeOf(Applied - BaseSlot, History.LogBytes - BaseLogBytes);
 
     /// <summary>Gets the estimated memory of leases, locks, jobs, services and tokens. Any thread may read it.</summary>
     internal long CoordinationBytes { get; private set; }

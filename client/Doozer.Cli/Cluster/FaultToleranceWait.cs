@@ -57,7 +57,7 @@ internal static class FaultToleranceWait
                     "status");
             }
 
-            return stores.Reserve.MayFail == true ? null : stores.Reserve.Reason;
+            return stores.RestartObstacle;
         }
         catch (CommandException exception) when (exception is not UsageException)
         {

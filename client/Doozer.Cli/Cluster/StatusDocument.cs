@@ -106,7 +106,10 @@ internal sealed record StatusDocument(
         store.State is { ClusterId.Length: > 0 } known ? known.Revision : null,
         NullIfEmpty(store.State?.Leader ?? ""),
         store.Reserve.MayFail,
-        NullIfEmpty(store.Reserve.Reason));
+        NullIfEmpty(store.Reserve.Reason))
+    {
+        Capacity = CapacityDocument.Of(store.State?.Capacity),
+    };
 
     private static NodeDocument Of(NodeState node, ClusterState state) => new(
         NullIfEmpty(node.Id),
@@ -132,6 +135,7 @@ internal sealed record StatusDocument(
         Files = node.Report?.Files,
         Bytes = node.Report?.Bytes,
         Zone = NullIfEmpty(node.Zone),
+        Capacity = CapacityDocument.Of(node.Capacity),
     };
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
@@ -139,7 +143,18 @@ internal sealed record StatusDocument(
 
 /// <summary>One store.</summary>
 internal sealed record StoreDocument(
-    string Name, bool? Healthy, string Summary, long? Revision, string? Leader, bool? VoterMayFail, string? VoterMayFailReason);
+    string Name, bool? Healthy, string Summary, long? Revision, string? Leader, bool? VoterMayFail, string? VoterMayFailReason)
+{
+    /// <summary>How full the store is on its leader.</summary>
+    public CapacityDocument? Capacity { get; init; }
+}
+
+/// <summary>The use and the limit of the resource that limits a store: <c>size</c>, <c>memory</c> or <c>disk</c>.</summary>
+internal sealed record CapacityDocument(string Resource, long UsedBytes, long LimitBytes, long Percent)
+{
+    internal static CapacityDocument? Of(StoreCapacity? capacity) =>
+        capacity is null ? null : new(capacity.ResourceName, capacity.UsedBytes, capacity.LimitBytes, capacity.Percent);
+}
 
 /// <summary>A voter slot and the id of its holder.</summary>
 internal sealed record SlotDocument(string Slot, string? Node);
@@ -180,6 +195,9 @@ internal sealed record NodeDocument(
     public long? Bytes { get; init; }
 
     public string? Zone { get; init; }
+
+    /// <summary>How full the selected store is on this node.</summary>
+    public CapacityDocument? Capacity { get; init; }
 }
 
 /// <summary>The source-generated serializer, which Native AOT requires.</summary>

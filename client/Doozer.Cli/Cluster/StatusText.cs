@@ -36,7 +36,7 @@ internal static class StatusText
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
-        return $"{Heading(state)}{table}{string.Concat(problems)}{Of(locks)}{ListOf(stores)}"
+        return $"{Heading(state)}{table}{string.Concat(problems)}{CapacityOf(stores)}{Of(locks)}{ListOf(stores)}"
             + $"{stores.Summary}\n{remedyLine}{notices}";
     }
 
@@ -85,6 +85,10 @@ internal static class StatusText
             : uptime.Minutes > 0 ? $"{Number(uptime.Minutes)}m{Number(uptime.Seconds)}s"
             : $"{Number(uptime.Seconds)}s";
     }
+
+    private static string CapacityOf(StoreStates stores) => string.Concat(stores.All
+        .Where(store => store.State?.Capacity is not null)
+        .Select(store => $"store {store.Name} uses {store.State!.Capacity!.Description}\n"));
 
     private static string ListOf(StoreStates stores)
     {

@@ -55,6 +55,12 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
         }
     }
 
+    /// <summary>Gets why a rolling restart must wait, or null if it may continue.</summary>
+    internal string? RestartObstacle => All.Where(store => !store.Reserve.AllowsRestart)
+        .OrderBy(store => store.Reserve.MayFail is null)
+        .Select(store => store.Reserve.Reason + Suffix(store))
+        .FirstOrDefault();
+
     /// <summary>Gets the summary line of the worst store.</summary>
     internal string Summary => Worst is { IsForbidden: true } hidden
         ? $"{Selected.Summary}, but the state of store {hidden.Name} is unknown: {hidden.Problem}"

@@ -16,6 +16,11 @@ internal sealed class DelAllCommand : Verb
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
 
+    private static readonly VerbOption<TimeSpan?> OlderThan = VerbOption.Parsed<TimeSpan>(
+        "--older-than",
+        "a positive duration with a unit, such as 30d or 12h",
+        text => GoDuration.TryParse(text, out TimeSpan age) && age > TimeSpan.Zero ? age : null);
+
     internal override string Name => "delall";
 
     internal override string Arguments => "<glob>";
@@ -35,12 +40,19 @@ internal sealed class DelAllCommand : Verb
         Files below /ctl and ephemeral files, such as locks, are kept. If a file is modified
         concurrently, it is kept, the command stops, and the exit code is 1.
 
-          --dry-run  print the paths and delete nothing
-          --force    required for a glob that contains no name, such as '/**'
+        --older-than removes abandoned data. The age is that of the last write, not of the
+        last use: a file that is only read grows old too. It is measured against this
+        machine's clock. Reminders, Orleans membership and PubSubStore are kept. A file that
+        has no time or is written meanwhile is kept and counted, and the command continues.
+
+          --older-than AGE  delete only the files last written more than AGE ago, such as 30d
+          --dry-run         print the paths and delete nothing
+          --force           required for a glob that contains no name, such as '/**'; with
+                            --older-than, it also deletes reminders, membership and PubSubStore
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [DryRun, Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [OlderThan, DryRun, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -53,12 +65,15 @@ internal sealed class DelAllCommand : Verb
             && context.Path.Contains('*', StringComparison.Ordinal)
             && !context.Path.Any(char.IsAsciiLetterOrDigit))
         {
+            string also = context.Get(OlderThan) is null ? "" : ", which also deletes old reminders, membership and PubSubStore";
             throw new UsageException(
-                $"{Name}: {context.Path} matches every application's files; to delete them all, add --force", Name);
+                $"{Name}: {context.Path} matches every application's files; to delete them all, add --force{also}", Name);
         }
 
+        AgeFilter? age = CreateFilter(context);
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        (List<SnapshotFile> files, int ephemeral, long revision) = await FindAsync(session, context.Path, cancellationToken);
+        (List<SnapshotFile> files, int ephemeral, long revision) =
+            await FindAsync(session, context.Path, age, cancellationToken);
         if (files.Count + ephemeral == 0 && await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
         {
             throw new CommandException(hint);
@@ -67,6 +82,11 @@ internal sealed class DelAllCommand : Verb
         if (context.Get(DryRun))
         {
             files.ForEach(file => context.Output.Write($"{file.Path}\n"));
+            if (age is not null)
+            {
+                context.Console.WriteError($"would delete {CountFiles(files.Count)}{age.DescribeKept()}");
+            }
+
             return ExitCode.Success;
         }
 
@@ -75,7 +95,7 @@ internal sealed class DelAllCommand : Verb
         {
             try
             {
-                deleted += await DeleteAsync(session, page, cancellationToken);
+                deleted += await DeleteAsync(session, page, age, cancellationToken);
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
@@ -84,26 +104,45 @@ internal sealed class DelAllCommand : Verb
             }
         }
 
-        string gone = deleted < files.Count
-            ? $"; {files.Count - deleted} were gone just before, perhaps by an attempt whose answer was lost"
+        int missing = files.Count - deleted - (age?.Rewritten ?? 0);
+        string gone = missing > 0
+            ? $"; {missing} were gone just before, perhaps by an attempt whose answer was lost"
             : "";
         string kept = ephemeral > 0 ? $"; {ephemeral} stay, because they vanish with a lease ('doozer lease')" : "";
-        string plural = deleted == 1 ? "" : "s";
-        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"deleted {deleted} file{plural}{gone}{kept}\n"));
+        context.Output.Write($"deleted {CountFiles(deleted)}{age?.DescribeKept()}{gone}{kept}\n");
         if (files.Count > 0)
         {
             string program = context.Options.Program;
-            context.Console.WriteError(string.Create(
-                CultureInfo.InvariantCulture,
-                $"to restore them: {program} -r {revision} dump {CommandHint.Quote(context.Path)} | {program} load"));
+            string dump = string.Create(
+                CultureInfo.InvariantCulture, $"{program} -r {revision} dump {CommandHint.Quote(context.Path)}");
+
+            // Loading the whole dump would fail as soon as one of the kept files has changed.
+            context.Console.WriteError(age is null
+                ? $"to restore them: {dump} | {program} load"
+                : $"to save them, together with the kept files: {dump}");
         }
 
         return ExitCode.Success;
     }
 
+    private static string CountFiles(int count) => count == 1 ? "1 file" : $"{count} files";
+
+    private static AgeFilter? CreateFilter(VerbContext context)
+    {
+        if (context.Get(OlderThan) is not { } age)
+        {
+            return null;
+        }
+
+        long cutoffMs = Math.Max(0, context.Console.Time.GetUtcNow().ToUnixTimeMilliseconds() - (long)age.TotalMilliseconds);
+        context.Console.WriteError(
+            $"selecting the files last written before {DateTimeOffset.FromUnixTimeMilliseconds(cutoffMs):u}; reads do not count");
+        return new(cutoffMs, context.Get(Force));
+    }
+
     /// <summary>Returns the files to delete (without values), the number of ephemeral matches, and the revision read.</summary>
     private static async Task<(List<SnapshotFile> Files, int Bound, long Revision)> FindAsync(
-        Session session, string glob, CancellationToken cancellationToken)
+        Session session, string glob, AgeFilter? age, CancellationToken cancellationToken)
     {
         var files = new List<SnapshotFile>();
         int ephemeral = 0;
@@ -116,8 +155,11 @@ internal sealed class DelAllCommand : Verb
                 continue;
             }
 
-            file.Value = ByteString.Empty;
-            files.Add(file);
+            if (age is null || age.Selects(file))
+            {
+                file.Value = ByteString.Empty;
+                files.Add(file);
+            }
         }
 
         return (files, ephemeral, snapshot.Header.Revision);
@@ -125,9 +167,11 @@ internal sealed class DelAllCommand : Verb
 
     /// <summary>
     /// Deletes the files atomically. A file that is already gone is not an error, because an earlier attempt may have deleted it.
+    /// With an age filter, a file that was written meanwhile is no longer old, so it is skipped.
     /// </summary>
-    /// <returns>The number of files that still existed.</returns>
-    private static async Task<int> DeleteAsync(Session session, SnapshotFile[] files, CancellationToken cancellationToken)
+    /// <returns>The number of files that were deleted.</returns>
+    private static async Task<int> DeleteAsync(
+        Session session, SnapshotFile[] files, AgeFilter? age, CancellationToken cancellationToken)
     {
         while (files.Length > 0)
         {
@@ -149,9 +193,9 @@ internal sealed class DelAllCommand : Verb
             Response[] found = await Task.WhenAll(files.Select(file => session.ReadAsync(
                 new Request { Verb = DoozerVerb.Stat, Path = file.Path, Rev = answer.Revision }, cancellationToken)));
             IEnumerable<(SnapshotFile File, Response Now)> pairs = files.Zip(found);
-            SnapshotFile[] left = [.. pairs.Where(pair => pair.Now.Rev != DoozerRevision.Missing).Select(pair => pair.File)];
-            if (left.Length == files.Length
-                || pairs.Any(pair => pair.Now.Rev != DoozerRevision.Missing && pair.Now.Rev != pair.File.Revision))
+            SnapshotFile[] left = [.. pairs.Where(pair => pair.Now.Rev == pair.File.Revision).Select(pair => pair.File)];
+            int rewritten = found.Count(now => now.Rev != DoozerRevision.Missing) - left.Length;
+            if (left.Length == files.Length || (rewritten > 0 && age is null))
             {
                 string changed = pairs
                     .Where(pair => pair.Now.Rev != pair.File.Revision)
@@ -161,6 +205,7 @@ internal sealed class DelAllCommand : Verb
                     $"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
             }
 
+            age?.Rewritten += rewritten;
             files = left;
         }
 

@@ -27,6 +27,9 @@ internal sealed class StatusCommand : Verb
         if there are any, then a summary of the cluster. This works without a quorum. The
         exit code is 0 if a write would succeed, and 2 otherwise.
 
+        One line for each store shows its use, its limit, and whether size, memory or disk
+        sets that limit. From 80% on, a warning follows the summary.
+
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if
         that entire zone fails.
@@ -55,7 +58,8 @@ internal sealed class StatusCommand : Verb
                           unreachable non-voter is "gone", and a waiting node is "joining"
                           with a reason
           --wait          first wait until one more voter may stop, as a rolling restart
-                          must; the exit code is 2 if the timeout expires
+                          must; the exit code is 2 if the timeout expires. A full store
+                          neither delays nor fails it
           --except STORE  omit another store, which a rolling restart is adding or
                           removing; may be repeated
           --timeout TIME  timeout for each node's response (default 2s), or with --wait
@@ -86,7 +90,10 @@ internal sealed class StatusCommand : Verb
             StoreStates stores = await StoreStates.SurveyAsync(
                 survey, state, omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
-            return stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
+
+            // A full store must not fail the rolling restart that gives it more room.
+            bool isSuccess = context.Get(Wait) ? stores.All.All(store => store.State is { IsHealthy: true }) : stores.TakesWrites;
+            return isSuccess ? ExitCode.Success : ExitCode.Failure;
         }
         catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)
         {

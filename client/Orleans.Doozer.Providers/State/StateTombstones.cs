@@ -11,7 +11,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
     private volatile LeaseGroup? _last;
 
     /// <summary>Gets the content of a tombstone, which no serializer produces.</summary>
-    public static ReadOnlySpan<byte> Content => "(cleared)"u8;
+    public static ReadOnlySpan<byte> Content => OrleansFiles.Tombstone;
 
     /// <summary>Clears the state at a path if its file is at the expected revision.</summary>
     public async Task<TransactionResult> ClearAsync(string path, Revision expected, CancellationToken cancellationToken)
@@ -22,7 +22,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
-            // A full store accepts only deletes, and this delete may be the one that frees space.
+            // A nearly full store rejects tombstones, because only a delete is certain to free space.
             return await doozer.If(path).IsAt(expected).Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
         }
     }

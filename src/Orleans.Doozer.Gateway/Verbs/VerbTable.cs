@@ -35,6 +35,7 @@ internal static class VerbTable
         [DoozerVerb.Walk] = new(VerbAccess.Read, ReadVerbs.WalkAsync) { IsLocal = HasRevision },
         [DoozerVerb.Snapshot] = new(VerbAccess.Read, ReadVerbs.SnapshotAsync) { IsLocal = HasRevision },
         [DoozerVerb.History] = new(VerbAccess.Read, HistoryVerb.RunAsync) { IsLocal = HasRevision },
+        [DoozerVerb.Space] = new(VerbAccess.Read, SpaceVerb.RunAsync) { IsLocal = HasRevision },
         [DoozerVerb.Read] = new(VerbAccess.Read, PageVerbs.ReadAsync) { IsLocal = PageVerbs.IsLocal },
         [DoozerVerb.Wait] = new(VerbAccess.Read, WaitVerb.WaitAsync) { IsLocal = Always },
         [DoozerVerb.Watch] = new(VerbAccess.Read, WatchStreamVerbs.WatchAsync) { IsLocal = Always },

@@ -13,6 +13,8 @@ internal readonly record struct SlotState(
     StoreView View, long TimeMs, AuthorNames Authors, ulong ChainHash, RequestWindow Requests, long LogBytes)
 {
     public Slot Slot => View.Position;
+
+    public long SnapshotBytes => SnapshotCodec.EstimateSize(View, Requests.Count);
 }
 
 /// <summary>
@@ -31,7 +33,7 @@ internal sealed class SlotLog
     {
         _stride = options.WholeStateRevisions;
         _strideBytes = options.WholeStateBytes;
-        (First, FirstRevision, FirstBytes) = (first.Slot, first.View.Revision, first.LogBytes);
+        SetBase(first);
         _states.Add(first);
     }
 
@@ -43,6 +45,9 @@ internal sealed class SlotLog
 
     /// <summary>Gets the size of the log up to the base slot.</summary>
     public long FirstBytes { get; private set; }
+
+    /// <summary>Gets the estimated size of the base slot's snapshot.</summary>
+    public long FirstSnapshotBytes { get; private set; }
 
     /// <summary>The newest slot.</summary>
     public Slot Last => _states[^1].Slot;
@@ -102,7 +107,7 @@ internal sealed class SlotLog
         Release(slot);
         if (_states[0].Slot <= slot)
         {
-            (First, FirstRevision, FirstBytes) = (_states[0].Slot, _states[0].View.Revision, _states[0].LogBytes);
+            SetBase(_states[0]);
         }
     }
 
@@ -121,6 +126,14 @@ internal sealed class SlotLog
         }
 
         _newestIsKept |= _states.Count == 1;
+    }
+
+    private void SetBase(SlotState state)
+    {
+        First = state.Slot;
+        FirstRevision = state.View.Revision;
+        FirstBytes = state.LogBytes;
+        FirstSnapshotBytes = state.SnapshotBytes;
     }
 
     /// <summary>Returns the index of the newest state at or before <paramref name="slot"/>, or -1 if all are later.</summary>

@@ -20,6 +20,12 @@ public sealed class DiskHealth
     /// <summary>Gets or sets whether the disk has space only for the writes in flight.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Gets or sets the space that is left for snapshots and the log.</summary>
+    public DiskRoom Room { get; set; } = DiskRoom.Unlimited;
+
+    /// <summary>Gets or sets the files' share of the disk. A leader rejects the commands that would exceed it.</summary>
+    public FileMemory Share { get; set; } = FileMemory.Unlimited;
+
     /// <summary>Gets or sets whether the journal has damage that cannot be repaired, and has suspended its writes.</summary>
     public bool IsSuspended { get; set; }
 

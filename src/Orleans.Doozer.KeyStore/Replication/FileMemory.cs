@@ -4,6 +4,7 @@ namespace Orleans.Doozer.KeyStore;
 /// The files' share of a node's memory, and how all its stores use it. It holds the files, their versions and the remembered
 /// requests. Data leaves two reserves free: one for acquisitions, and one more for completions (<see cref="WritePriority"/>).
 /// </summary>
+/// <remarks>The same rules apply to the files' share of the disk, which holds their snapshots.</remarks>
 /// <param name="ShareBytes">The size of the share, including the reserves.</param>
 public readonly record struct FileMemory(long ShareBytes)
 {
@@ -15,6 +16,12 @@ public readonly record struct FileMemory(long ShareBytes)
     /// <summary>Gets the memory in use.</summary>
     public long UsedBytes { get; init; }
 
+    /// <summary>Gets whether versions count like files, and are never evicted to make room.</summary>
+    public bool KeepsVersions { get; init; }
+
+    /// <summary>Gets whether data may not even be overwritten, because its log would take the space that deletes need.</summary>
+    public bool RejectsOverwrites { get; init; }
+
     /// <summary>Gets the part of <see cref="UsedBytes"/> that versions give up before a write is rejected.</summary>
     public long EvictableBytes { get; private init; }
 
@@ -25,7 +32,7 @@ public readonly record struct FileMemory(long ShareBytes)
     public long FreeBytes => MaxDataBytes - UsedBytes;
 
     /// <summary>Gets the size of the versions that each versioned directory keeps when memory is short.</summary>
-    internal long VersionFloorBytes => Math.Min(ShareBytes / 64, 4 * MiB);
+    internal long VersionFloorBytes => KeepsVersions ? long.MaxValue : Math.Min(ShareBytes / 64, 4 * MiB);
 
     /// <summary>Gets the memory that versions leave free, so that a write seldom waits for an eviction.</summary>
     internal long HeadroomBytes => Math.Min(ShareBytes / 16, 8 * MiB);

@@ -14,6 +14,9 @@ internal sealed class LogRetention(ReplicaOptions options)
     private readonly Queue<(Slot To, long Bytes)> _truncations = new();
     private long _retainedBytes;
 
+    /// <summary>Estimates the size of a part of the log on disk.</summary>
+    public static long SizeOf(long slots, long commandBytes) => commandBytes + (slots * SlotBytes);
+
     /// <summary>Retains the log after <paramref name="slot"/> for a node that copies a snapshot.</summary>
     public void OnSnapshotRead(NodeId reader, Slot slot, long nowMs) => _readers[reader] = (slot, nowMs);
 
@@ -38,7 +41,7 @@ internal sealed class LogRetention(ReplicaOptions options)
     /// <summary>Records that a durable snapshot covers some more slots, with the given bytes of commands.</summary>
     public void OnSnapshotSaved(Slot slot, long slots, long commandBytes)
     {
-        var bytes = commandBytes + (slots * SlotBytes);
+        var bytes = SizeOf(slots, commandBytes);
         _truncations.Enqueue((slot, bytes));
         _retainedBytes += bytes;
     }

@@ -11,16 +11,38 @@ internal enum MemoryVerdict
     Full,
 }
 
-/// <summary>Decides which commands a leader has memory for, and makes versions yield to them.</summary>
+/// <summary>Decides which commands a leader has memory and disk space for, and makes versions yield to them.</summary>
 internal sealed class MemoryAdmission
 {
     // The growth of the largest command that waits for an eviction in this store.
     private long _wantedBytes;
 
+    /// <summary>Checks a command against both shares. A file takes more memory than disk, so one estimate serves both.</summary>
+    public MemoryVerdict Check(
+        StateMachine store, Command command, FileMemory memory, FileMemory disk, long pendingBytes, out long growth)
+    {
+        var verdict = Check(store, command, disk, pendingBytes, out growth);
+        if (verdict != MemoryVerdict.Fits)
+        {
+            return verdict;
+        }
+
+        // Each result is an upper bound.
+        verdict = Check(store, command, memory, pendingBytes, out var memoryGrowth);
+        growth = Math.Min(growth, memoryGrowth);
+        return verdict;
+    }
+
     /// <summary>Checks a command. <paramref name="growth"/> must count as pending until the command is applied.</summary>
     public MemoryVerdict Check(StateMachine store, Command command, FileMemory memory, long pendingBytes, out long growth)
     {
         growth = MemoryCost.MaxGrowth(command);
+        if (memory.RejectsOverwrites && MemoryCost.IsNewRequest(store, command)
+            && Coordination.PriorityOf(command.Transaction) == WritePriority.Data)
+        {
+            return MemoryVerdict.Full;
+        }
+
         if (growth <= memory.FreeBytes - pendingBytes)
         {
             return MemoryVerdict.Fits;
@@ -37,6 +59,12 @@ internal sealed class MemoryAdmission
         {
             // The growth of the pending commands is only an upper bound.
             return MemoryVerdict.Later;
+        }
+
+        if (!MemoryCost.Enlarges(store.Current, command.Transaction))
+        {
+            // The command frees as much as it adds, but a pending one may have claimed the same space.
+            return pendingBytes == 0 ? MemoryVerdict.Fits : MemoryVerdict.Later;
         }
 
         if (growth <= memory.FreeBytes + store.Current.Versions.Table.BytesAbove(memory.VersionFloorBytes))

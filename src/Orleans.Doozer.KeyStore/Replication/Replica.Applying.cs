@@ -131,12 +131,7 @@ public sealed partial class Replica
             _proposer.RequestPromises(_schedule, Applied, nowMs, effects.Messages);
         }
 
-        // Start a snapshot only after the previous one is saved and has become BaseSlot, because IsDue measures from BaseSlot.
-        if (!IsSavingSnapshot && _snapshots.IsDue(_machine))
-        {
-            RequestSnapshot(_machine.SnapshotCandidate, effects);
-        }
-
+        SnapshotIfDue(effects);
         ReleaseMemory();
     }
 

@@ -92,6 +92,29 @@ public sealed partial class Replica
         _catchUp.OnSnapshotDone(isInstalled: false, nowMs);
     }
 
+    private void SnapshotIfDue(Effects effects)
+    {
+        CompactIfShort(effects);
+
+        // Start a snapshot only after the previous one is saved and has become BaseSlot, because IsDue measures from BaseSlot.
+        if (!IsSavingSnapshot && _snapshots.IsDue(_machine!) && _machine!.CandidateSnapshotBytes <= Disk.Room.MaxSnapshotBytes)
+        {
+            RequestSnapshot(_machine.SnapshotCandidate, effects);
+        }
+    }
+
+    /// <summary>
+    /// Replaces the whole log with a snapshot of the newest state, at the cost of the history that a restart would recover. The
+    /// usual snapshot precedes the history, so it would still hold the files that were deleted to make room.
+    /// </summary>
+    private void CompactIfShort(Effects effects)
+    {
+        if (Disk.Room.IsShort && !IsSavingSnapshot && SnapshotPolicy.CanCompact(_machine!, Disk.Room))
+        {
+            RequestSnapshot(_machine!.RetainStateFrom(Applied), effects);
+        }
+    }
+
     private void RequestSnapshot(Slot slot, Effects effects)
     {
         _snapshotRequested = slot;
@@ -103,7 +126,7 @@ public sealed partial class Replica
 
     private void TruncateLog(long nowMs, Effects effects)
     {
-        if (_retention.TakeTruncation(Disk.IsFull, nowMs) is { } slot)
+        if (_retention.TakeTruncation(Disk.IsFull || Disk.Room.IsShort, nowMs) is { } slot)
         {
             _acceptor.Truncate(slot, effects.Writes);
         }

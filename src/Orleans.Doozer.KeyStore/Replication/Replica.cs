@@ -396,6 +396,7 @@ public sealed partial class Replica
         else if (_schedule is not null && _machine is not null)
         {
             RepairIfDue(nowMs, effects);
+            CompactIfShort(effects);
             _catchUpMeter.Tick(Decided - Applied, _catchUp, nowMs);
             _proposer.Tick(nowMs, effects.Messages);
             _reads.Tick(nowMs, effects);
@@ -476,7 +477,7 @@ public sealed partial class Replica
             return refusal with { Status = CommandStatus.LosesQuorum };
         }
 
-        var verdict = _admission.Check(_machine, decoded, Memory, _commands.GrowthBytes, out var growth);
+        var verdict = _admission.Check(_machine, decoded, Memory, Disk.Share, _commands.GrowthBytes, out var growth);
         if (verdict != MemoryVerdict.Fits)
         {
             var error = verdict == MemoryVerdict.Full ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;

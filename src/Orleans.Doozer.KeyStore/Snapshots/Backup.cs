@@ -44,14 +44,14 @@ public static class Backup
     {
         view = withVersions ? view : view.With(default(VersionState));
         var options = new StateMachineOptions();
-        var files = glob.Pattern == Glob.Everything.Pattern ? view
-            : Build(new WalkPlan(glob).Walk(view.Root, null), view.Revision, Slot.Zero, new(view.Authors.Names));
+        var files = glob.Pattern == Glob.Everything.Pattern ? view : CountMatches(view, glob);
 
         // Nodes that are slightly ahead may have other author ids, so the backup omits the current author table.
         var requests = new RequestTable(options.Requests).Window;
         var state = new CapturedState(files.MoveTo(Slot.Zero), 0, null, 0, requests, options.Requests)
         {
             IsStamped = StoreFormat.Of(view) >= StoreFormat.Stamps,
+            Selection = glob,
         };
         return SnapshotCodec.Encode(state, [], ChunkBytes);
     }
@@ -117,6 +117,20 @@ public static class Backup
     {
         var clock = new Slot(Math.Clamp((microseconds - SlotEpoch) / MicrosecondsPerSlot, 0, MaxClockSlot));
         return clock > known ? clock : known + LostSlots;
+    }
+
+    // The tree is shared instead of copied, because 'doozer delall' reads a backup when the memory is full.
+    private static StoreView CountMatches(StoreView view, Glob glob)
+    {
+        long files = 0;
+        long bytes = 0;
+        foreach (var (path, file) in new WalkPlan(glob).Walk(view.Root, null))
+        {
+            files++;
+            bytes += path.Length + file.Length;
+        }
+
+        return new(view.Root, view.Revision, Slot.Zero, files, bytes, new(view.Authors.Names));
     }
 
     private static StoreView Build(

@@ -43,6 +43,9 @@ public sealed class CapturedState
         init;
     }
 
+    /// <summary>Gets the files to encode. The totals of <see cref="View"/> must be those of these files.</summary>
+    internal Glob Selection { get; init; } = Glob.Everything;
+
     internal RequestWindow Requests { get; }
 
     internal int RequestLimit { get; }

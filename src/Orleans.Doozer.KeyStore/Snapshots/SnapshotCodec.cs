@@ -11,6 +11,12 @@ public static class SnapshotCodec
     /// <summary>The smallest chunk that may be asked for.</summary>
     public const int ChunkBytesMin = 64;
 
+    /// <summary>The approximate size of an encoded request result.</summary>
+    public const int RequestBytes = 48;
+
+    // The approximate size of an encoded file, apart from its path and value.
+    private const int FileBytes = 24;
+
     private const uint FirstVersion = StoreFormat.First;
     private const uint StampedVersion = StoreFormat.Stamps;
     private const uint VersionedVersion = StoreFormat.Versions;
@@ -57,6 +63,10 @@ public static class SnapshotCodec
         return (header.Files, header.SizeBytes + header.VersionBytes);
     }
 
+    /// <summary>Estimates the size of a snapshot with the given number of request results.</summary>
+    public static long EstimateSize(StoreView view, long requests) =>
+        view.SizeBytes + (view.FileCount * FileBytes) + view.VersionBytes + (requests * RequestBytes);
+
     private static IEnumerable<byte[]> EncodeLazily(
         CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes)
     {
@@ -91,7 +101,7 @@ public static class SnapshotCodec
         }
 
         var file = new SnapshotFile();
-        foreach (var (path, stored) in state.View.WalkFiles())
+        foreach (var (path, stored) in new WalkPlan(state.Selection).Walk(state.View.Root, null))
         {
             (file.Path, file.Revision, file.Lease) = (path, stored.Revision.Value, stored.Lease.Value);
             file.Value = UnsafeByteOperations.UnsafeWrap(stored.Value);

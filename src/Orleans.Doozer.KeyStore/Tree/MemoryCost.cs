@@ -19,7 +19,7 @@ public static class MemoryCost
     internal const int TrailBytes = 512;
 
     /// <summary>The memory of a remembered request, with its part of the index.</summary>
-    internal const int RequestBytes = 72;
+    public const int RequestBytes = 72;
 
     // The header and padding of the content array, the revision and the stamp, and the entry in the directory.
     private const int FileBytes = 64;
@@ -69,9 +69,15 @@ public static class MemoryCost
     /// which changes nothing.
     /// </summary>
     internal static long Growth(StateMachine machine, Command command) =>
-        command.Request is { } id && !machine.TryGetOutcome(id, out _)
-            ? Growth(machine.Current.Root, machine.Current.Versions.Table, command)
-            : 0;
+        IsNewRequest(machine, command) ? Growth(machine.Current.Root, machine.Current.Versions.Table, command) : 0;
+
+    /// <summary>Determines whether a command comes from a client, and has not been applied yet.</summary>
+    internal static bool IsNewRequest(StateMachine machine, Command command) =>
+        command.Request is { } id && !machine.TryGetOutcome(id, out _);
+
+    /// <summary>Determines whether a transaction adds more memory than its deletes and smaller values free.</summary>
+    internal static bool Enlarges(StoreView view, DoozerTransaction transaction) =>
+        NetGrowth.IsPositive(transaction, write => write.Path.Length == 0 ? 0 : Change(view.Root, view.Versions.Table, write));
 
     private static long Growth(NameMap? root, VersionTable? versions, Command command) =>
         Math.Max(Growth(root, versions, command.Transaction.Then), Growth(root, versions, command.Transaction.Else));
@@ -87,14 +93,24 @@ public static class MemoryCost
             }
 
             // A write that frees memory offsets no other, because several writes may replace the same file.
-            var path = write.Kind == WriteKind.Append ? write.Path + AppendedName : write.Path;
-            var replaced = FileTree.Find(root, path, out _).File;
-            var added = OfFile(path, write.Value.Length, write.Lease) + OfMissingDirectories(root, path);
-            var version = Math.Min(OfVersion(path, replaced), versions?.RoomFor(path) ?? long.MaxValue);
-            bytes += Math.Max(0, added + version - OfFile(path, replaced));
+            bytes += Math.Max(0, Change(root, versions, write));
         }
 
         return bytes;
+    }
+
+    private static long Change(NameMap? root, VersionTable? versions, DoozerWrite write)
+    {
+        var path = write.Kind == WriteKind.Append ? write.Path + AppendedName : write.Path;
+        var replaced = FileTree.Find(root, path, out _).File;
+        var version = Math.Min(OfVersion(path, replaced), versions?.RoomFor(path) ?? long.MaxValue);
+        if (write.Kind == WriteKind.Delete)
+        {
+            return version - OfFile(path, replaced);
+        }
+
+        var added = OfFile(path, write.Value.Length, write.Lease) + OfMissingDirectories(root, path);
+        return added + version - OfFile(path, replaced);
     }
 
     private static bool IsAlwaysAdmitted(string path) =>

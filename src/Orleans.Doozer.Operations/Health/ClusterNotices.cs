@@ -42,8 +42,21 @@ internal static class ClusterNotices
         IEnumerable<string> reported = node.Report?.Notice ?? [];
 
         // In a full store, the leader's limit is the one that rejects writes.
-        bool isReported = node.LacksMemory && (!state.IsStoreFull || node.Report!.Node == state.Leader);
-        return isReported ? reported.Prepend(DescribeLowMemory(node.Report!)) : reported;
+        bool isReported = node.LacksRoom && (!state.IsStoreFull || node.Report!.Node == state.Leader);
+        if (isReported)
+        {
+            return reported.Prepend(DescribeLackOfRoom(node.Report!));
+        }
+
+        // Nodes usually have the same limits, so one warning stands for all.
+        if (node.Capacity is { NeedsWarning: true } capacity && !state.IsStoreFull
+            && node.Id == state.Nodes.Where(other => !other.LacksRoom).MaxBy(other => other.Capacity?.Percent)?.Id)
+        {
+            return reported.Prepend(
+                $"Store {state.Store} is nearly full on {state.NameOf(node)}: {capacity.Description}. {capacity.Remedy}");
+        }
+
+        return reported;
     }
 
     /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>
@@ -58,9 +71,14 @@ internal static class ClusterNotices
         return notice.Contains(name, StringComparison.Ordinal) ? notice : $"{name}: {notice}";
     }
 
-    /// <summary>Describes a node whose size limit or memory is too small for the store.</summary>
-    internal static string DescribeLowMemory(StatusReport report) =>
-        $"{ServerError.Printable(report.Address)} has too little memory: {DescribeExhaustedLimit(report)}. Give it more.";
+    /// <summary>Describes a node whose size limit, memory or disk is too small for the store.</summary>
+    internal static string DescribeLackOfRoom(StatusReport report)
+    {
+        string node = ServerError.Printable(report.Address);
+        return StoreCapacity.Of(report) is { Resource: CapacityResource.Disk } disk
+            ? $"{node} has too little disk space: its stores use {disk.Description}. {disk.Remedy}"
+            : $"{node} has too little memory: {DescribeExhaustedLimit(report)}. Give it more, or delete files ('doozer du').";
+    }
 
     private static bool DependsOnMemory(ClusterState state)
     {

@@ -83,23 +83,30 @@ internal sealed class ClusterState
     /// <summary>Gets whether the cluster can commit log entries.</summary>
     internal bool IsHealthy => HasQuorum && (IsQuorumConfirmed || LeaderAnswers);
 
-    /// <summary>Gets whether the leader, or else every serving node, has no room, so that only deletes succeed.</summary>
-    internal bool IsStoreFull => Find(Leader) is { LacksMemory: true }
-        || (Nodes.Any(node => node.LacksMemory)
-            && Nodes.All(node => node.LacksMemory || node.Report is not { Joined: true, Broken: "" }));
+    /// <summary>Gets whether the leader, or else every serving node, has no room, so that the store cannot grow.</summary>
+    internal bool IsStoreFull => Find(Leader) is { LacksRoom: true }
+        || (Nodes.Any(node => node.LacksRoom)
+            && Nodes.All(node => node.LacksRoom || node.Report is not { Joined: true, Broken: "" }));
+
+    /// <summary>Gets how full the store is on the leader, whose limits decide, or else on the fullest node.</summary>
+    internal StoreCapacity? Capacity => Find(Leader)?.Capacity ?? Nodes.MaxBy(node => node.Capacity?.Percent)?.Capacity;
 
     /// <summary>Gets whether all kinds of writes succeed.</summary>
     internal bool TakesWrites => IsHealthy && !IsStoreFull;
 
-    /// <summary>Gets the only working voter that has enough memory for the store, if there are others that do not.</summary>
-    internal NodeState? LastWithEnoughMemory
+    /// <summary>Gets the only working voter that has enough room for the store, if there are others that do not.</summary>
+    internal NodeState? LastWithRoom
     {
         get
         {
             List<NodeState> working = [.. VoterNodes.Where(node => CanVote(node.Id))];
-            return working.Count > 1 && working.FindAll(node => !node.LacksMemory) is [var last] ? last : null;
+            return working.Count > 1 && working.FindAll(node => !node.LacksRoom) is [var last] ? last : null;
         }
     }
+
+    /// <summary>Gets what the nodes with a full store need more of.</summary>
+    internal string LackingResource =>
+        Nodes.Any(node => node.Capacity is { IsFull: true, Resource: CapacityResource.Disk }) ? "disk space" : "memory";
 
     /// <summary>Gets whether one more voter may fail.</summary>
     internal VoterReserve Reserve => VoterReserve.Of(this);

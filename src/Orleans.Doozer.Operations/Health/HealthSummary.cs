@@ -48,7 +48,9 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
 
         if (state.IsStoreFull)
         {
-            var full = Stopped("the store is full and accepts only deletes", "Delete files, or give the nodes more memory.");
+            var full = Stopped(
+                "the store is full and accepts only deletes",
+                state.Capacity?.Remedy ?? "Delete files, or give the nodes more memory.");
             return full with { AcceptsDeletes = true };
         }
 
@@ -86,11 +88,11 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
             return Warning($"no other node may fail now: {Describe(state, voters)}", FirstRemedy(state, voters));
         }
 
-        if (state.LastWithEnoughMemory is { } last)
+        if (state.LastWithRoom is { } last)
         {
             return Warning(
-                $"{state.NameOf(last)} must not fail: no other voter has enough memory for the store",
-                "Give the others more memory, or delete files.");
+                $"{state.NameOf(last)} must not fail: no other voter has enough {state.LackingResource} for the store",
+                $"Give the others more {state.LackingResource}, or delete files.");
         }
 
         return state.Voters.Count == 2

@@ -204,7 +204,7 @@ internal static class NodeProblems
         new([Ready("writes")], node => node switch
         {
             { Cluster: { AcceptsDeletes: true } cluster } => $"{cluster.Description} {cluster.Remedy}",
-            { Report: { StoreFull: true } report } => ClusterNotices.DescribeLowMemory(report),
+            { Report: { StoreFull: true } report } => ClusterNotices.DescribeLackOfRoom(report),
             _ => null,
         })
         { IsWarning = true },

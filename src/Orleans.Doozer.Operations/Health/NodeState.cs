@@ -88,8 +88,11 @@ internal sealed record NodeState(string Id, string Address)
     /// <summary>Gets whether the node is running but cannot serve until other nodes do.</summary>
     internal bool IsWaiting => Problem == NodeProblems.Waiting;
 
-    /// <summary>Gets whether the store exceeds this node's size limit.</summary>
-    internal bool LacksMemory => Report is { StoreFull: true };
+    /// <summary>Gets how full the store is on this node, or null if that is unknown.</summary>
+    internal StoreCapacity? Capacity => StoreCapacity.Of(Report);
+
+    /// <summary>Gets whether the store has reached one of this node's limits.</summary>
+    internal bool LacksRoom => Report is { StoreFull: true };
 
     /// <summary>Gets whether the node has no disk.</summary>
     internal bool IsInMemory => Report is { Journal: "memory" } || Entry is { IsInMemory: true };

@@ -11,7 +11,7 @@ internal static class StatusLine
         {
             { Split: { } split } => $"SPLIT BRAIN: {split}",
             { IsHealthy: true, IsStoreFull: true } =>
-                $"STORE FULL: it takes only deletes; delete files, or give the nodes more memory; {voters}",
+                $"STORE FULL: it takes only deletes; delete files, or give the nodes more {state.LackingResource}; {voters}",
             { IsQuorumConfirmed: true } => $"{voters} from here, leader {leader}, quorum ok{state.Reserve.Text}",
             { Voters.Count: 0 } when state.Nodes.Any(node => node.IsWaiting) =>
                 "NO QUORUM: no node serves; those that run wait for others",

@@ -17,6 +17,11 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         null => $", but {Reason}",
     };
 
+    /// <summary>Gets whether a rolling restart may continue. A lack of room does not stop it, because it is the remedy.</summary>
+    internal bool AllowsRestart => MayFail == true || LacksOnlyRoom;
+
+    private bool LacksOnlyRoom { get; init; }
+
     private string Rule { get; init; } = OnlyVoters;
 
     /// <summary>Evaluates a cluster that has a quorum.</summary>
@@ -47,10 +52,12 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, problems.Length > 0 ? problems : tooFew, []);
         }
 
-        // The leader's memory determines the size limit of the store.
-        if (state.LastWithEnoughMemory is { } last)
+        // The leader's limits decide whether the store is full.
+        if (state.LastWithRoom is { } last)
         {
-            return new(false, $"only {state.Short(last.Id)} has memory enough for the store", []);
+            string others = string.Join(" or ", reliable.Where(voter => voter.LacksRoom).Select(state.NameOf));
+            string reason = $"only {state.Short(last.Id)} has {state.LackingResource} enough for the store";
+            return new(false, $"{reason}; restart {others} next, with more", []) { LacksOnlyRoom = true };
         }
 
         IEnumerable<string> zones = reliable.CountBy(voter => voter.Zone)

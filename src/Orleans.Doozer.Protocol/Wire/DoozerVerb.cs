@@ -26,6 +26,7 @@ internal static class DoozerVerb
     internal const int Follow = 1007;
     internal const int History = 1008;
     internal const int Usage = 1009;
+    internal const int Space = 1010;
 }
 
 /// <summary>Revision numbers that have a special meaning.</summary>

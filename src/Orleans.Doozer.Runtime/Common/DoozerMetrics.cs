@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
@@ -82,6 +83,8 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.store.files", "Files in the store.", status => status.Files);
         Gauge("doozer.store.bytes", "Bytes of all paths and values.", status => status.Bytes);
         Gauge("doozer.store.bytes.max", "The store size limit of this node, in bytes.", status => status.MaxBytes);
+        CapacityGauge("doozer.store.capacity.bytes", "Use of the resource that limits the store.", use => use.UsedBytes);
+        CapacityGauge("doozer.store.capacity.bytes.max", "The limit of that resource on this node.", use => use.LimitBytes);
         Gauge("doozer.store.versions.bytes", "Bytes of the versions.", status => status.VersionBytes);
         Gauge("doozer.files.memory.bytes", "Memory of the files of all stores, without versions that can be evicted.",
             status => status.MemoryBytes);
@@ -176,6 +179,12 @@ public sealed class DoozerMetrics : IDisposable
     private void Gauge(string name, string description, Func<NodeStatus, long> read) => Meter.CreateObservableGauge(
         name,
         () => (_stores?.Invoke() ?? []).Select(status => Measure(status.Store, read(status))),
+        description: description);
+
+    private void CapacityGauge(string name, string description, Func<StoreCapacity, long> read) => Meter.CreateObservableGauge(
+        name,
+        () => (_stores?.Invoke() ?? []).Select(status => new Measurement<long>(
+            read(status.Capacity), new("store", status.Store), new("resource", status.Capacity.ResourceName))),
         description: description);
 
     private void TokenGauge(string name, string description, Func<TokenUsage, long?> read) => Meter.CreateObservableGauge(

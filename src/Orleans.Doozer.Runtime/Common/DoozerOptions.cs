@@ -118,11 +118,11 @@ public sealed class DoozerOptions
     /// 200,000, or as many as fit in one sixteenth of the available memory.</summary>
     public int MaxWatchers { get; set; } = 200_000;
 
-    /// <summary>Gets or sets the maximum total size in bytes of a store's paths and values. Above it, only deletes and
-    /// coordination, such as locks and leases, are accepted.
+    /// <summary>Gets or sets the maximum total size in bytes of a store's paths and values. Above it, only writes that do
+    /// not enlarge the store, and coordination such as locks and leases, are accepted.
     /// The default is 2 GiB, capped at one eighth of the memory available to the process, because a node whose store does not fit
-    /// in memory would fail at every start. Independently of this limit, a write is rejected if the memory cannot hold the
-    /// additional files.</summary>
+    /// in memory would fail at every start. Independently of this limit, a write is rejected if the memory or the disk
+    /// cannot hold the additional files.</summary>
     public long MaxStoreBytes { get; set; } = MemoryBudget.DefaultStoreBytes;
 
     /// <summary>Gets or sets whether external Orleans clients are restricted to the store's public grains. Intended for silos

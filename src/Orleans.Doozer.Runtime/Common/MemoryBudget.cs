@@ -20,9 +20,6 @@ internal sealed class MemoryBudget
     // An application's silo keeps Orleans' default of a million entries, whose tables are allocated at startup.
     private const long DefaultDirectoryCacheBytes = 18 * MiB;
 
-    // The approximate size of an encoded file in a snapshot, apart from its path and value.
-    private const long EncodedFileBytes = 24;
-
     // With a smaller share, a store needs the memory for its files, so it accepts the pauses of a compaction.
     private const long DefragmentedFileBytes = 512 * MiB;
     private readonly DoozerOptions _options;
@@ -60,6 +57,7 @@ internal sealed class MemoryBudget
         Votes = new(BacklogBytes);
         FutureReads = new(heap / 128);
         Leases = new(heap / 64);
+        Disk = new(this);
     }
 
     /// <summary>Gets the default of <see cref="DoozerOptions.HistoryBytes"/>.</summary>
@@ -91,17 +89,20 @@ internal sealed class MemoryBudget
         get
         {
             var files = new FileMemory(FileBytes);
-            foreach (var machine in _machines)
+            foreach (var state in Machines)
             {
-                if (machine() is { } state)
-                {
-                    files = files.Add(state, SizeOf(state));
-                }
+                files = files.Add(state, SizeOf(state));
             }
 
             return files;
         }
     }
+
+    /// <summary>Gets the states of the stores that have one.</summary>
+    public IEnumerable<StateMachine> Machines => _machines.Select(static machine => machine()).OfType<StateMachine>();
+
+    /// <summary>Gets the budget of the disk that the same stores share.</summary>
+    public DiskBudget Disk { get; }
 
     /// <summary>Gets the account of the writes that wait for the leader's answer.</summary>
     public MemoryAccount PendingWrites { get; }
@@ -170,7 +171,7 @@ internal sealed class MemoryBudget
         var memoryBytes = hasOwnBytes ? _options.HistoryBytes : Math.Min(_options.HistoryBytes, HistoryBytes / _stores);
 
         // The log must not fill a small disk, because users cannot free the space that it takes.
-        var historyBytes = Math.Min(memoryBytes, Math.Max(MiB, diskBytes / 8));
+        var historyBytes = Math.Min(memoryBytes, Math.Max(MiB, diskBytes / 8 / _stores));
         return replica with
         {
             State = replica.State with
@@ -192,7 +193,6 @@ internal sealed class MemoryBudget
     }
 
     // A node without a disk keeps its snapshot in memory too.
-    private long SizeOf(StateMachine state) => state.MemoryBytes + (_options.InMemory ? SnapshotSizeOf(state.Current) : 0);
-
-    private static long SnapshotSizeOf(StoreView view) => view.SizeBytes + (view.FileCount * EncodedFileBytes) + view.VersionBytes;
+    private long SizeOf(StateMachine state) =>
+        state.MemoryBytes + (_options.InMemory ? SnapshotCodec.EstimateSize(state.Current, requests: 0) : 0);
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Operations.Health;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -133,7 +134,7 @@ public sealed record NodeStatus
     [Id(30)]
     public int VotersWanted { get; init; }
 
-    /// <summary>Gets this node's limit for <see cref="Bytes"/>. Above it, only deletes are accepted.</summary>
+    /// <summary>Gets this node's limit for <see cref="Bytes"/>. Above it, data cannot grow.</summary>
     [Id(31)]
     public long MaxBytes { get; init; }
 
@@ -163,6 +164,14 @@ public sealed record NodeStatus
     /// <summary>Gets the size of the store's versions.</summary>
     [Id(52)]
     public long VersionBytes { get; init; }
+
+    /// <summary>Gets the size of one snapshot of each of this node's stores.</summary>
+    [Id(53)]
+    public long DiskBytes { get; init; }
+
+    /// <summary>Gets the <see cref="DiskBytes"/> at which this node rejects more data, or 0 if there is no limit.</summary>
+    [Id(54)]
+    public long MaxDiskBytes { get; init; }
 
     /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
     [Id(35)]
@@ -204,8 +213,12 @@ public sealed record NodeStatus
     [Id(41)]
     internal bool RunsStopHooks { get; init; }
 
-    /// <summary>Gets whether the store exceeds <see cref="MaxBytes"/>, or the memory cannot hold more files.</summary>
-    public bool IsStoreFull => IsMemoryFull || (MaxBytes > 0 && Bytes > MaxBytes);
+    /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
+    public bool IsStoreFull => IsMemoryFull || Capacity.IsFull;
+
+    /// <summary>Gets how full the store is.</summary>
+    internal StoreCapacity Capacity =>
+        StoreCapacity.Of((Bytes, MaxBytes), (MemoryBytes, MaxMemoryBytes), (DiskBytes, MaxDiskBytes));
 
     /// <summary>Gets whether the node can persist its votes.</summary>
     public bool CanWrite => !IsDiskFull && !IsDiskDamaged && !IsDiskHung && Broken is null;

@@ -14,6 +14,9 @@ public interface IJournal : IAsyncDisposable
     /// they resume automatically when space is freed.</summary>
     bool IsFull { get; }
 
+    /// <summary>Gets a recent measurement of the disk space, or null if there is no disk or it cannot be queried.</summary>
+    JournalSpace? Space => null;
+
     /// <summary>Gets the size of the data that waits for the disk, as a percentage of its limit. <see cref="Append"/> works
     /// beyond 100, so callers must apply backpressure until the backlog has been written.</summary>
     long BacklogPercent => 0;
@@ -38,6 +41,9 @@ public interface IJournal : IAsyncDisposable
 
     /// <summary>Lists the stores that have a base snapshot on disk.</summary>
     IReadOnlyList<string> ListStores() => [];
+
+    /// <summary>Returns the size of a store's snapshot and log on disk.</summary>
+    long SizeOf(string store) => 0;
 
     /// <summary>Loads a store's persisted state, which is empty if the store was never written. The entries are read lazily,
     /// and must be enumerated before the next <see cref="Append"/> to the store. They omit damaged decided entries.</summary>

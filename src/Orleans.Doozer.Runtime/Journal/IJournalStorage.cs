@@ -2,6 +2,12 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
+/// <summary>The size of a database's pages.</summary>
+/// <param name="UsedBytes">The pages that hold data.</param>
+/// <param name="FreeBytes">The pages that can be reused.</param>
+/// <param name="IsSettled">Whether no snapshot is being written and no data awaits its removal.</param>
+internal readonly record struct PageUsage(long UsedBytes, long FreeBytes, bool IsSettled);
+
 /// <summary>The storage behind <see cref="JournalWriter"/>. Only the writer thread calls its methods, and any exception stops the
 /// journal.</summary>
 internal interface IJournalStorage : IDisposable
@@ -11,6 +17,9 @@ internal interface IJournalStorage : IDisposable
 
     /// <summary>Gets a problem that does not yet prevent writes, or null if none is known. Any thread may read it.</summary>
     string? Problem { get; }
+
+    /// <summary>Gets the database's pages as of the last commit.</summary>
+    PageUsage Pages => default;
 
     /// <summary>Verifies that writes still reach the files in the data directory.</summary>
     /// <returns>Why they do not, or null.</returns>

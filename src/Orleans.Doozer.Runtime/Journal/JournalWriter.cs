@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Runtime.Journal;
@@ -5,12 +6,19 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <summary>
 /// The single thread that writes a journal. Writes that are queued during a commit share the next commit, after which their
 /// completions run in order. The thread is dedicated, because a sync on a pool thread starves the silo's probes. Votes have
-/// priority: between two vote commits, it writes at most one piece of a snapshot or removes a little obsolete data.
+/// priority: between two vote commits, it writes at most one piece of a snapshot or removes a little obsolete data. Only a
+/// disk with little room gives that work more turns.
 /// </summary>
 internal sealed class JournalWriter(
     IJournalStorage storage, string path, JournalOptions options, ILogger logger, Action<JournalException>? faulted)
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(500);
+
+    // The next piece of a snapshot is usually encoded well within this time.
+    private static readonly TimeSpan PieceDelay = TimeSpan.FromMilliseconds(20);
+
+    // This keeps the log that is written during a snapshot below a quarter of that snapshot.
+    private const long VoteBytesPerPiece = KeyStore.Backup.ChunkBytes / 4;
 
     // A full disk is logged again after this many pauses, which is every 30 seconds.
     private const int PausesPerFullLog = 60;
@@ -55,6 +63,9 @@ internal sealed class JournalWriter(
 
     /// <summary>Gets the scrubber whose findings suspend the writes, or null for a journal without files.</summary>
     public JournalScrubber? Scrubber { get; init; }
+
+    /// <summary>Gets the meter of the disk space, or null for a journal without files.</summary>
+    public DiskReserve? Reserve { get; init; }
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "doozer-journal" }.Start();
 
@@ -147,14 +158,12 @@ internal sealed class JournalWriter(
             Commit(_batch, JournalStep.BeforeCommit, JournalStep.AfterCommit);
             _batch.Clear();
             Interlocked.Add(ref _backlogBytes, -_batchBytes);
-            if (piece is { } work)
+            if (CommitBackgroundWork(piece))
             {
-                Commit([work], JournalStep.BeforePieceCommit, JournalStep.AfterPieceCommit);
+                KeepPace(_batchBytes / VoteBytesPerPiece);
             }
-            else if (NeedsCleaning)
-            {
-                Commit([new(target => target.Clean(), null)], null, JournalStep.AfterClean);
-            }
+
+            Reserve?.Measure(storage.Pages);
         }
 
         try
@@ -173,6 +182,49 @@ internal sealed class JournalWriter(
         }
 
         _stopped.SetResult();
+    }
+
+    private bool CommitBackgroundWork(Work? piece)
+    {
+        if (piece is { } work)
+        {
+            Commit([work], JournalStep.BeforePieceCommit, JournalStep.AfterPieceCommit);
+            return true;
+        }
+
+        if (!NeedsCleaning)
+        {
+            return false;
+        }
+
+        Commit([new(target => target.Clean(), null)], null, JournalStep.AfterClean);
+        return true;
+    }
+
+    // Large votes would otherwise outrun the snapshot that frees their space, and fill a small disk before it is complete.
+    private void KeepPace(long turns)
+    {
+        for (; turns > 0 && Reserve?.Space is { IsAmple: false }; turns--)
+        {
+            if (!CommitBackgroundWork(NeedsCleaning ? null : WaitForPiece()))
+            {
+                return;
+            }
+        }
+    }
+
+    private Work? WaitForPiece()
+    {
+        var started = Stopwatch.GetTimestamp();
+        lock (_gate)
+        {
+            while (_pieces.Count == 0 && !storage.Pages.IsSettled && Stopwatch.GetElapsedTime(started) < PieceDelay)
+            {
+                Monitor.Wait(_gate, PieceDelay);
+            }
+
+            return _pieces.TryDequeue(out var next) ? next : null;
+        }
     }
 
     // Waits until there is work or the lazy flush is due. Returns false when the writer is stopping and has no work left.
@@ -274,6 +326,7 @@ internal sealed class JournalWriter(
     {
         for (var pauses = 1; CheckSpace() == SpaceLevel.None && !Volatile.Read(ref _stopping); pauses++)
         {
+            Reserve?.Measure(storage.Pages);
             if (pauses % PausesPerFullLog == 0)
             {
                 JournalLog.Full(logger, path);

@@ -34,7 +34,8 @@ public sealed class SqliteJournal : IJournal
         DataDirectory directory, ILogger<SqliteJournal> logger, Action<JournalException>? faulted, JournalOptions options)
     {
         _directory = directory;
-        options = options with { GetSpaceLevel = options.GetSpaceLevel ?? new DiskReserve(directory.Path).GetLevel };
+        var reserve = new DiskReserve(directory.Path);
+        options = options with { GetSpaceLevel = options.GetSpaceLevel ?? reserve.GetLevel };
         SqliteConnection? connection = null;
         SqliteStorage? storage = null;
         try
@@ -42,10 +43,11 @@ public sealed class SqliteJournal : IJournal
             connection = JournalDatabase.OpenWriter(directory.Path, out _);
             storage = new SqliteStorage(connection, directory.Path, options, _pins);
             storage.SyncEarlierCommits();
+            reserve.Measure(storage.Pages);
             _scrubber = new JournalScrubber(
                 directory.Path, options, logger, storage.EvictCache,
                 (store, damage) => _repairs.GetValueOrDefault(store)?.Invoke(damage));
-            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted) { Scrubber = _scrubber };
+            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted) { Scrubber = _scrubber, Reserve = reserve };
             if (options.GetSpaceLevel() == SpaceLevel.Enough)
             {
                 JournalDatabase.PreallocateWal(directory.Path, options.CheckpointPages);
@@ -85,6 +87,9 @@ public sealed class SqliteJournal : IJournal
     public bool IsFull => _writer.IsFull;
 
     /// <inheritdoc/>
+    public JournalSpace? Space => _writer.Reserve?.Space;
+
+    /// <inheritdoc/>
     public long BacklogPercent => _writer.BacklogPercent;
 
     /// <inheritdoc/>
@@ -104,6 +109,9 @@ public sealed class SqliteJournal : IJournal
 
     /// <inheritdoc/>
     public IReadOnlyList<string> ListStores() => Read(reader => reader.Heads().Select(head => head.Store).ToList());
+
+    /// <inheritdoc/>
+    public long SizeOf(string store) => Read(reader => reader.SizeOf(store));
 
     /// <inheritdoc/>
     public PersistedState Load(string store) => Read(reader => reader.Marks(store)) is { Marks: var marks } acceptor

@@ -132,6 +132,15 @@ internal sealed class SqliteReader(SqliteConnection connection, string path, Act
         }
     }
 
+    /// <summary>Returns the size of a store's chunks and batches, which SQLite finds without reading them.</summary>
+    public long SizeOf(string store)
+    {
+        using var row = Prepare(
+            "SELECT (SELECT total(length(bytes)) FROM snapshot WHERE store = ?1) "
+            + "+ (SELECT total(length(batch)) FROM entry WHERE store = ?1)");
+        return row.BindText(1, Encoding.UTF8.GetBytes(store)).Step() ? row.Long(0) : 0;
+    }
+
     public byte[] Chunk(SnapshotHead head, long chunk) => FindChunk(head, chunk) ?? throw JournalErrors.Damaged(
         path, $"snapshot(store '{head.Store}', generation {head.Generation}, chunk {chunk}, slot {head.Slot})");
 

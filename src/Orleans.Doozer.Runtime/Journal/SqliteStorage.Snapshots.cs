@@ -10,6 +10,7 @@ internal sealed partial class SqliteStorage
     private const int SnapshotRows = 4;
 
     private readonly HashSet<Store> _truncated = [];
+    private readonly HashSet<string> _saving = new(StringComparer.Ordinal);
     private readonly List<(Store Store, long Generation)> _replaced = [];
     private SqliteStatement _chunk;
     private SqliteStatement _head;
@@ -30,6 +31,7 @@ internal sealed partial class SqliteStorage
 
     public void WriteChunk(string store, long generation, int chunk, Slot slot, byte[] bytes)
     {
+        _saving.Add(store);
         var utf8 = Get(store).Utf8;
         Run(_chunk.BindText(1, utf8).Bind(2, generation).Bind(3, chunk).Bind(4, slot.Value).BindBlob(5, bytes)
             .Bind(6, _hash.Chunk(utf8, generation, chunk, slot.Value, bytes)));
@@ -45,11 +47,16 @@ internal sealed partial class SqliteStorage
             _replaced.Add((target, target.Head.Generation));
         }
 
+        _saving.Remove(store);
         target.Head = (generation, slot);
         _bound.Store(store).Decide(slot);
     }
 
-    public void DropSnapshot(string store, long generation) => _replaced.Add((Get(store), generation));
+    public void DropSnapshot(string store, long generation)
+    {
+        _saving.Remove(store);
+        _replaced.Add((Get(store), generation));
+    }
 
     public void Clean()
     {

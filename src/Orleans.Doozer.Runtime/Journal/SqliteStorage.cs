@@ -26,6 +26,9 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly SqliteStatement _log;
     private readonly SqliteStatement _marks;
     private readonly SqliteStatement _record;
+    private readonly SqliteStatement _pageCount;
+    private readonly SqliteStatement _freePageCount;
+    private readonly long _pageBytes;
     private bool _inTransaction;
     private int _nextNumber;
 
@@ -52,9 +55,13 @@ internal sealed partial class SqliteStorage : IJournalStorage
                 "INSERT OR REPLACE INTO acceptor(store, number, round, node, truncated, decided, checksum) "
                 + "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)");
             _record = Prepare(JournalRecords.Put);
+            _pageCount = Prepare("PRAGMA page_count");
+            _freePageCount = Prepare("PRAGMA freelist_count");
+            _pageBytes = ReadNumber(Prepare("PRAGMA page_size"));
             PrepareSnapshots();
             var reader = new SqliteReader(connection, path);
             ReadStores(reader);
+            CountPages();
             _bound = JournalBound.Of(reader, path);
             _boundFile = new BoundFile(path);
             _files = new OpenJournalFiles(path);
@@ -70,6 +77,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
     }
 
     public string? Problem => _checkpointer.Problem;
+
+    public PageUsage Pages { get; private set; }
 
     /// <summary>Syncs the commits that a killed process left in the page cache, before any reply depends on them.</summary>
     public void SyncEarlierCommits() => Sync();
@@ -132,6 +141,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _touched.Clear();
         if (_inTransaction)
         {
+            // Inside the transaction, this needs no lock and no system call.
+            CountPages();
             _commit.Execute();
             _inTransaction = false;
             Sync();
@@ -157,6 +168,24 @@ internal sealed partial class SqliteStorage : IJournalStorage
         _boundFile?.Dispose();
         _connection.Dispose();
         _files?.Dispose();
+    }
+
+    private static long ReadNumber(SqliteStatement query)
+    {
+        long number = 0;
+        while (query.Step())
+        {
+            number = query.Long(0);
+        }
+
+        return number;
+    }
+
+    private void CountPages()
+    {
+        var free = ReadNumber(_freePageCount);
+        var isSettled = _saving.Count == 0 && _replaced.Count == 0 && _truncated.Count == 0;
+        Pages = new((ReadNumber(_pageCount) - free) * _pageBytes, free * _pageBytes, isSettled);
     }
 
     private SqliteStatement Prepare(string sql)

@@ -22,13 +22,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private readonly CancellationTokenSource _stop = new();
     private readonly PlacementMonitor _placement = new(host.Store, services.Options.Placement, services.Time, services.Logger);
     private readonly StoreDeparture _departure = new(host, node, services);
+    private readonly CapacityLog _capacity = new(host.Store, services.Logger);
     private Task _loop = Task.CompletedTask;
     private volatile bool _isRegistered;
     private long _appliedPublishedAt = services.Time.GetTimestamp();
     private int _nextPeer;
     private bool _hasProblem;
     private bool _hasPublishedProblem;
-    private bool _isFull;
     private bool _isIdle;
     private string _disk = "ok";
     private long _diskSince;
@@ -168,22 +168,10 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         _hasProblem = problem is not null;
     }
 
-    private void CheckStoreSize()
-    {
-        var size = host.Machine?.Current.SizeBytes ?? 0;
-        var isFull = size > services.Options.MaxStoreBytes;
-        if (isFull && !_isFull)
-        {
-            StoreLogMessages.Full(services.Logger, host.Store, size, services.Options.MaxStoreBytes);
-        }
-
-        _isFull = isFull;
-    }
-
     private async Task TryStepAsync()
     {
         CheckDisk();
-        CheckStoreSize();
+        _capacity.Observe(node.Status.Capacity);
         try
         {
             await StepAsync(_stop.Token);

@@ -27,7 +27,9 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
                 JournalOptions.Default with
                 {
                     Synced = metrics.RecordSync,
-                    MaxBacklogBytes = MemoryBudget.BacklogOf(ProcessLimits.Memory),
+                    MaxBacklogBytes = Math.Min(
+                        MemoryBudget.BacklogOf(ProcessLimits.Memory),
+                        DiskBudget.BacklogOf(DiskSpace.Capacity(directory.Path)?.Total ?? long.MaxValue)),
                 })
             : new MemoryJournal(loggers.CreateLogger<MemoryJournal>(), fault.Report);
     }

@@ -29,8 +29,10 @@ internal sealed class StoreOpener(
         foreach (var unlisted in services.Journal.ListStores().Except(names, StringComparer.Ordinal))
         {
             StoreLogMessages.Unlisted(services.Logger, unlisted);
+            services.Memory.Disk.UnlistedBytes += services.Journal.SizeOf(unlisted);
         }
 
+        CapacityLog.CheckFixedCosts(names.Count, services.Memory.Files, services.DiskShare, services.Logger);
         try
         {
             // The first store determines the cluster of the others. If it is the default store, it also describes the nodes.

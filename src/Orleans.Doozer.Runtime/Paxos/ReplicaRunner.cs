@@ -142,6 +142,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 
     private void Take(StoreInput input, long nowMs, Effects effects)
     {
+        _replica.Disk.Room = _services.Memory.Disk.RoomOf(_services.Journal.Space);
         switch (input)
         {
             case MessageInput message:
@@ -149,6 +150,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 break;
             case ProposeInput propose:
                 _replica.Memory = _services.Memory.Files;
+                _replica.Disk.Share = _services.DiskShare;
                 for (var i = 0; i < propose.Commands.Length; i++)
                 {
                     _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects, propose.Origin);

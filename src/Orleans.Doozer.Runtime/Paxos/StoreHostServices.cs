@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Journal;
@@ -23,6 +24,9 @@ internal sealed record StoreHostServices(
 
     /// <summary>Gets the node's memory budget, which all its stores share.</summary>
     public MemoryBudget Memory { get; init; } = new(Options);
+
+    /// <summary>Gets the files' share of the node's disk, and how all its stores use it.</summary>
+    public FileMemory DiskShare => Memory.Disk.ShareOf(Journal.Space);
 
     /// <summary>Gets the timers that the node's stores share, or null if it has only one store.</summary>
     public SharedTicks? Ticks { get; init; }

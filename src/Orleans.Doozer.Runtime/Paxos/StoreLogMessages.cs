@@ -8,11 +8,6 @@ internal static partial class StoreLogMessages
     [LoggerMessage(1, LogLevel.Information, "Store {Store}: the leader is {Leader}, ballot {Ballot}")]
     public static partial void LeaderChanged(ILogger logger, string store, NodeId leader, Ballot ballot);
 
-    [LoggerMessage(20, LogLevel.Error, "Store {Store}: its size is {Size} bytes, above this node's limit of {Limit}. "
-        + "If the leader's limit is exceeded too, only deletes are accepted. "
-        + "Delete files, or give the node more memory: the limit is one eighth of it")]
-    public static partial void Full(ILogger logger, string store, long size, long limit);
-
     [LoggerMessage(15, LogLevel.Warning, "Store {Store}: no leader for 10 s; writes wait until one is elected. "
         + "A majority of {Voters} must be able to reach each other. {Advice}")]
     public static partial void LeaderMissing(ILogger logger, string store, VotingConfiguration voters, string advice);

@@ -67,8 +67,8 @@ public interface IStoreNode
     Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Determines whether a store of the given size admits a transaction. Coordination has a reserve, and a node with less memory
-    /// than the leader uses the leader's limit.
+    /// Determines whether a store of the given size admits a transaction. A write that does not enlarge it always fits,
+    /// coordination has a reserve, and a node with less memory than the leader uses the leader's limit.
     /// </summary>
     internal ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
 

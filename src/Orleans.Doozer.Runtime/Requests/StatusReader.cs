@@ -1,4 +1,5 @@
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Requests;
@@ -6,7 +7,6 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>Builds a node's status from the state that its store host publishes, without locks or messages.</summary>
 internal sealed class StatusReader(StoreHost host, StoreHostServices services)
 {
-    private const long SmallFileBytes = 4096;
     private static readonly string Version = typeof(StatusReader).Assembly.GetName().Version?.ToString(3) ?? "0";
 
     private readonly long _started = services.Time.GetTimestamp();
@@ -22,6 +22,8 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         var machine = host.Machine;
         var view = machine?.Current;
         var memory = services.Memory.Files;
+        var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.UsedBytes - memory.EvictableBytes, memory.MaxDataBytes);
+        var disk = services.DiskShare;
         return new NodeStatus
         {
             Node = host.Self,
@@ -59,9 +61,11 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Repairs = repair.Count,
             VotersWanted = services.Options.Voters,
             MaxBytes = services.Options.MaxStoreBytes,
-            IsMemoryFull = memory.FreeBytes + memory.EvictableBytes < SmallFileBytes,
-            MemoryBytes = memory.UsedBytes - memory.EvictableBytes,
-            MaxMemoryBytes = memory.MaxDataBytes,
+            IsMemoryFull = memoryUse.IsFull,
+            MemoryBytes = memoryUse.UsedBytes,
+            MaxMemoryBytes = memoryUse.LimitBytes,
+            DiskBytes = disk.UsedBytes,
+            MaxDiskBytes = disk == FileMemory.Unlimited ? 0 : disk.MaxDataBytes,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),

@@ -13,12 +13,12 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 {
     // A waiting read with its timer and its caller's request.
     private const int FutureReadBytes = 2048;
+    private readonly StoreAdmission _admission = new(host, services);
     private readonly WriteForwarder _forwarder = new(host, services);
     private readonly LeaseForwarder _leases = new(host, services);
     private readonly StatusReader _status = new(host, services);
     private readonly VersionReader _versions = new(services.Time);
     private readonly Guid _client = Guid.NewGuid();
-    private readonly CachedQuery<long> _leaderLimit = new(TimeSpan.FromSeconds(1), services.Time);
     private readonly ConcurrentDictionary<string, TokenLimiter> _limiters = new(StringComparer.Ordinal);
     private long _sequence;
 
@@ -86,15 +86,9 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
             return new(problem.Error, problem.Detail, revision, position);
         }
 
-        if (size > services.Options.MaxStoreBytes && !await HasRoomAsync(request.Transaction, size).ConfigureAwait(false))
+        if (await _admission.CheckAsync(request.Transaction, size).ConfigureAwait(false) is { } full)
         {
-            return new(
-                DoozerErrorCode.LimitExceeded,
-                $"the store is full: {size} bytes; the limit of this node is {services.Options.MaxStoreBytes} "
-                + "(MaxStoreBytes, at most one eighth of its available memory), and the leader allows no more; "
-                + "delete files, or give the nodes more memory",
-                revision,
-                position);
+            return new(DoozerErrorCode.LimitExceeded, full, revision, position);
         }
 
         if (request.Id.Client == Guid.Empty && request.Id.Sequence == 0)
@@ -143,14 +137,7 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 
     public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) => _leases.SendAsync(token, request);
 
-    public async ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes)
-    {
-        var leader = host.Leader;
-        return bytes <= services.Options.MaxStoreBytes
-            || services.Memory.Files.RoomFor(transaction, services.Options.MaxStoreBytes - bytes) > 0
-            || (leader.Node != Self
-                && bytes <= await _leaderLimit.GetAsync(leader, () => QueryLimitAsync(leader)).ConfigureAwait(false));
-    }
+    public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) => _admission.HasRoomAsync(transaction, bytes);
 
     public Task<WatchReply> WatchAsync(WatchRequest request, CancellationToken cancellationToken) =>
         WatchAsync(default, request, cancellationToken);
@@ -164,25 +151,6 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
-
-    private async Task<long> QueryLimitAsync(LeaderView leader)
-    {
-        // Without a leader, the write is admitted. It waits for a leader and fails with that reason if none is elected.
-        if (services.Peers.Find(Store, leader.Node) is not { } peer)
-        {
-            return long.MaxValue;
-        }
-
-        try
-        {
-            return (await peer.GetStatusAsync(services.Envelope).WaitAsync(leader.Changed).ConfigureAwait(false)).MaxBytes;
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            StoreLogMessages.MessageLost(services.Logger, Store, leader.Node, exception.Message);
-            return long.MaxValue;
-        }
-    }
 
     private async Task<StoreView> ReadCoreAsync(string scope, DoozerRead read, CancellationToken cancellationToken)
     {

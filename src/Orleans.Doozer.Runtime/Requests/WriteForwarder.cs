@@ -28,6 +28,7 @@ internal sealed class WriteForwarder
     private readonly StoreHostServices _services;
     private readonly RequestBatcher<PendingWrite> _batcher;
     private readonly SilentLeaders _silent;
+    private readonly StoreAdmission _admission;
     private readonly long _started;
     private long _pendingBytes;
     private int _pending;
@@ -39,6 +40,7 @@ internal sealed class WriteForwarder
             CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
             isLocal: () => host.Leader.Node == host.Self);
         _silent = new(host.Store, services, CallTimeout);
+        _admission = new(host, services);
         _started = services.Time.GetTimestamp();
     }
 
@@ -150,6 +152,7 @@ internal sealed class WriteForwarder
         }
 
         var again = new List<PendingWrite>();
+        Task<string>? fullReason = null;
         for (var i = 0; i < batch.Count; i++)
         {
             var result = reply.Results[i];
@@ -165,7 +168,8 @@ internal sealed class WriteForwarder
                         + "upgrade them first (/ctl/node/*/version shows which)");
                     break;
                 case CommandStatus.NotProposed when result.Error == DoozerErrorCode.LimitExceeded:
-                    batch[i].Abandon(DoozerErrorCode.LimitExceeded, WriteLimits.DescribeFullMemory(leader.Node, _host.Machine));
+                    fullReason ??= _admission.DescribeLeaderAsync();
+                    _ = AbandonAsFullAsync(batch[i], fullReason);
                     break;
                 // The leader may not have heard from a newly joined node yet, so this result is retried for a short time.
                 case CommandStatus.LosesQuorum when NowMs > SubmittedAtMs(batch[i]) + JoinGraceMs:
@@ -191,6 +195,10 @@ internal sealed class WriteForwarder
 
         return again;
     }
+
+    // The reason may need a request to the leader, for which the other writes of the batch do not wait.
+    private static async Task AbandonAsFullAsync(PendingWrite write, Task<string> reason) =>
+        write.Abandon(DoozerErrorCode.LimitExceeded, await reason.ConfigureAwait(false));
 
     private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
 

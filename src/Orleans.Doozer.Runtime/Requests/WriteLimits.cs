@@ -1,5 +1,4 @@
 using System.Text;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 
@@ -44,20 +43,6 @@ internal static class WriteLimits
         }
 
         return Describe(then, options) ?? Describe(otherwise, options);
-    }
-
-    /// <summary>Returns the error message for a write that the leader has no memory for.</summary>
-    public static string DescribeFullMemory(NodeId leader, StateMachine? store)
-    {
-        var problem = $"the store is full: the files' share of the memory of its leader, node {leader}, is used up";
-        if (store?.Current is not { } view)
-        {
-            return $"{problem}; nothing was changed; delete files, or give the nodes more memory";
-        }
-
-        var remedy = view.VersionBytes > view.MemoryBytes ? "lower the limits of 'doozer versions'" : "delete files";
-        return $"{problem} (this store's {view.FileCount} files and their directories take {view.MemoryBytes} bytes, and its "
-            + $"versions {view.VersionBytes}); nothing was changed; {remedy}, or give the nodes more memory";
     }
 
     /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Net.Http.Headers;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Space;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer.Access;
@@ -19,6 +20,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     {
         routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/space", ApiRouting.ReadMethods, MeasureAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync)
             .WithMetadata(AccessRequirement.ReadFiles, ResponseMemory.ReservedByRoute);
         routes.MapMethods("/api/raw", ApiRouting.ReadMethods, GetRawAsync)
@@ -86,6 +88,18 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         }
 
         return new(view.Revision.Value, glob.Pattern, more, more ? files[^1].Path : null, files);
+    }
+
+    private async Task<IResult> MeasureAsync(HttpContext context, string? path, int? limit, long? revision)
+    {
+        var serving = node.Require(context);
+        var target = StoreReader.RequireGlob(path ?? DoozerPath.Root);
+        var count = StoreReader.RequireLimit(limit, SpaceScan.DefaultGroups, SpaceScan.MaxGroups);
+        var scan = new SpaceScan(target, TokenAuthorization.CallerOf(context).Token);
+        TokenAuthorization.Require(scan.Authorize());
+        var view = await ReadAsync(context, serving, target.Scope, revision);
+        var answer = await scan.RunAsync(view, count, context.RequestAborted);
+        return TypedResults.Json(SpaceDocument.Of(target.Pattern, view.Revision.Value, answer), ViewerJson.Shapes.SpaceDocument);
     }
 
     private async Task<IResult> GetAsync(HttpContext context, string? path, long? revision)

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
+using Orleans.Doozer.Operations.Space;
 using Orleans.Doozer.Viewer.Feeds;
 using Orleans.Doozer.Viewer.Live;
 
@@ -17,6 +18,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(SignIn))]
 [JsonSerializable(typeof(TreeReply))]
 [JsonSerializable(typeof(FindReply))]
+[JsonSerializable(typeof(SpaceDocument))]
 [JsonSerializable(typeof(FileInfoReply))]
 [JsonSerializable(typeof(HistoryReply))]
 [JsonSerializable(typeof(EventsReply))]

@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Viewer.Feeds;
 
 /// <summary>Presents the observations of <see cref="ClusterHealthMonitor"/> to the web UI and <c>/api/cluster</c>.</summary>
-internal sealed class ClusterFeed(TimeProvider time)
+internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
 {
     private const int TextMax = 256;
     private readonly CachedQuery<ClusterFrame> _cache = new(TimeSpan.FromMilliseconds(900), time);
@@ -37,7 +37,17 @@ internal sealed class ClusterFeed(TimeProvider time)
             Summary = seen.State.Summary,
             Remedy = seen.State.Remedy,
             Since = seen.Since,
+            Capacity = [.. viewer.State.Stores.Select(store => DescribeCapacity(store, store == serving ? seen.State : null))],
         };
+    }
+
+    /// <summary>Prefers the leader's figures. Those of the other stores are local, so that they cost no request.</summary>
+    private static CapacityRow DescribeCapacity(ServingNode serving, ClusterState? state)
+    {
+        var capacity = state?.Capacity ?? serving.Store.Status.Capacity;
+        return new(
+            serving.Store.Store, capacity.ResourceName, capacity.UsedBytes, capacity.LimitBytes, capacity.Percent,
+            capacity.NeedsWarning ? capacity.Remedy : null);
     }
 
     private static ClusterNode AddHealth(ClusterNode node, ClusterObservation seen)

@@ -15,7 +15,12 @@ internal sealed record ClusterFrame(
     public string? Remedy { get; init; }
 
     public long? Since { get; init; }
+
+    public IReadOnlyList<CapacityRow> Capacity { get; init; } = [];
 }
+
+/// <summary>How full one store is. It has a remedy only if it needs a warning.</summary>
+internal sealed record CapacityRow(string Store, string Resource, long UsedBytes, long LimitBytes, long Percent, string? Remedy);
 
 internal sealed record ClusterNode
 {

@@ -10,7 +10,7 @@ internal sealed class PageRoutes(EmbeddedFiles files)
     private static readonly string[] Views =
     [
         "/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos",
-        "/charts", "/signin",
+        "/space", "/charts", "/signin",
     ];
 
     public void Map(IEndpointRouteBuilder routes)

@@ -101,6 +101,7 @@
  * @property {string} [nextStep]
  * @property {string} summary
  * @property {string} [remedy]
+ * @property {import('./views/space/capacity.js').Capacity[]} capacity
  * @property {number} [since]
  * @property {string} clusterName
  * @property {string} clusterId

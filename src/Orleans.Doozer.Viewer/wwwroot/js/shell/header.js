@@ -12,7 +12,7 @@ import { mark } from './mark.js';
 
 /** @typedef {import('../main.js').App} App */
 
-const PAGES = [['overview', 'Overview'], ['tree', 'Tree'], ['events', 'Events'], ['locks', 'Locks'], ['jobs', 'Jobs'], ['services', 'Services'], ['tokens', 'Tokens'], ['cluster', 'Cluster'], ['paxos', 'Paxos'], ['charts', 'Charts']];
+const PAGES = [['overview', 'Overview'], ['tree', 'Tree'], ['events', 'Events'], ['locks', 'Locks'], ['jobs', 'Jobs'], ['services', 'Services'], ['tokens', 'Tokens'], ['space', 'Space'], ['cluster', 'Cluster'], ['paxos', 'Paxos'], ['charts', 'Charts']];
 
 /** @param {App} app @param {HTMLElement} header */
 export function createHeader(app, header) {

@@ -19,6 +19,7 @@ const VIEWS = {
     jobs: () => import('../views/jobs/jobs-view.js'),
     services: () => import('../views/services/services-view.js'),
     tokens: () => import('../views/tokens/tokens-view.js'),
+    space: () => import('../views/space/space-view.js'),
     cluster: () => import('../views/cluster/cluster-view.js'),
     paxos: () => import('../views/paxos/paxos-view.js'),
     charts: () => import('../views/charts/charts-view.js'),

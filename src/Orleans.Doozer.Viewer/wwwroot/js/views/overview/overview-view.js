@@ -8,6 +8,7 @@ import { link } from '../../lib/paths.js';
 import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
 import { statusOf } from '../jobs/job-status.js';
+import { describeCapacity, drawCapacity } from '../space/capacity.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -38,11 +39,13 @@ class OverviewView {
 
     verdict = h('section', { class: 'card first-look', 'aria-label': 'Write availability', 'data-testid': 'first-look' });
     nodes = h('div', { 'data-testid': 'first-nodes' });
+    capacity = h('div', { class: 'plain-list', 'data-testid': 'first-capacity' });
     changes = h('div', { 'data-testid': 'first-changes' });
     waiting = h('div', { 'data-testid': 'first-waiting' });
     soon = h('div', { 'data-testid': 'first-soon' });
     element = h('div', { class: 'page overview' }, h('h1', { class: 'visually-hidden' }, 'Overview'), this.verdict,
         part('Nodes', this.nodes, '/cluster', 'Node details'),
+        part('Capacity', this.capacity, '/space', 'What uses the space'),
         part('Warnings', this.soon),
         part('Waiting', this.waiting, '/locks', 'All locks'),
         part('Recent changes', this.changes, '/events', 'All changes'));
@@ -104,6 +107,7 @@ class OverviewView {
         this.#put(this.nodes, JSON.stringify(nodes.map((node) => [node.node, stateOf(node, frame.at), node.role, bytes(node.freeBytes)])),
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
+        this.#put(this.capacity, frame.capacity.map(describeCapacity).join(), () => frame.capacity.map(drawCapacity));
         this.#drawWarnings();
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Doozer.Cli.CommandLine;
+namespace Orleans.Doozer.Operations.Console;
 
 /// <summary>Parses and formats sizes such as <c>100MB</c> and <c>1.5 GiB</c>.</summary>
 internal static class ByteSize

@@ -1,0 +1,63 @@
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Journal;
+
+namespace Orleans.Doozer.Runtime;
+
+/// <summary>
+/// Divides the journal's room in three equal parts, for all stores together: their snapshots, the next snapshots, and the logs.
+/// The stores are therefore full while the disk still has space for deletes. docs/operations/capacity.md shows the result.
+/// </summary>
+internal sealed class DiskBudget(MemoryBudget memory)
+{
+    // Coordination's reserve is a part of the share, and must not vanish when another program fills the disk.
+    private const long MinShareBytes = 4 << 20;
+    private const long MinBacklogBytes = 4 << 20;
+
+    /// <summary>Gets or sets the size of the stores that the journal holds, but that this node does not serve.</summary>
+    public long UnlistedBytes { get; set; }
+
+    /// <summary>Returns how much data may wait for a disk of the given size. The WAL must hold it as one commit.</summary>
+    public static long BacklogOf(long diskBytes) => Math.Max(MinBacklogBytes, diskBytes / 32);
+
+    /// <summary>Returns the files' share of the disk, and how the stores use it.</summary>
+    public FileMemory ShareOf(JournalSpace? space)
+    {
+        // A node with a full disk stops leading, so clients should retry their writes instead of seeing them rejected.
+        if (space is not { IsFull: false })
+        {
+            return FileMemory.Unlimited;
+        }
+
+        var share = new FileMemory(Math.Max(MinShareBytes, (space.RoomBytes - UnlistedBytes) / 3)) { KeepsVersions = true };
+        long largest = 0;
+        foreach (var store in memory.Machines)
+        {
+            share = share.Add(store, store.SnapshotBytes);
+            largest = Math.Max(largest, store.SnapshotBytes);
+        }
+
+        // Without room for a snapshot, the log cannot be truncated. The store predates the limit, or the disk is shared.
+        var fitting = Math.Max(MinShareBytes, new DiskRoom(space.RoomBytes - space.SettledBytes, IsShort: true).MaxSnapshotBytes);
+        if (largest > fitting)
+        {
+            return share with { ShareBytes = Math.Min(share.ShareBytes, fitting), RejectsOverwrites = true };
+        }
+
+        return share;
+    }
+
+    /// <summary>Returns the space that is left for snapshots and logs.</summary>
+    public DiskRoom RoomOf(JournalSpace? space)
+    {
+        if (space is not { IsAmple: false })
+        {
+            return DiskRoom.Unlimited;
+        }
+
+        // The log grows by up to a quarter of a snapshot during its save. The margin is for the writes in flight.
+        var snapshots = memory.Machines.Sum(static store => store.SnapshotBytes);
+        var needed = Math.Max(space.UsedBytes, space.SettledBytes + snapshots + (snapshots / 4));
+        var margin = space.RoomBytes / 8;
+        return new(space.RoomBytes - space.UsedBytes, IsShort: needed + margin > space.RoomBytes);
+    }
+}

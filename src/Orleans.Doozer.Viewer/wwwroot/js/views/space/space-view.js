@@ -1,0 +1,116 @@
+// @ts-check
+// What uses the store's space, largest first. Each measurement scans the files, so the page does not poll.
+
+import { ApiError, isAborted } from '../../api/http.js';
+import { fill, h } from '../../lib/dom.js';
+import { bytes, integer, plural } from '../../lib/format.js';
+import { link, parentOf, ROOT } from '../../lib/paths.js';
+import { tableHead } from '../../lib/table.js';
+import { visible } from '../../lib/visible.js';
+import { drawBar } from './capacity.js';
+
+/**
+ * @typedef {{ path: string, kind: 'file' | 'directory' | 'grainType', bytes: number, files: number, grainType?: string }} Group
+ * @typedef {{ path: string, bytes: number, files: number, partial: boolean, groups: Group[] }} Space
+ */
+
+class SpaceView {
+    #path = ROOT;
+    #request = new AbortController();
+
+    title = 'Space';
+    summary = h('p', { 'data-testid': 'summary' });
+    place = h('p', { class: 'code' });
+    refresh = h('button', { type: 'button', class: 'button' }, 'Refresh');
+    content = h('div', { 'data-testid': 'space' });
+    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Space'), this.summary),
+        h('section', { class: 'card part space' }, h('div', { class: 'part-head' }, this.place, this.refresh), this.content));
+
+    /** @param {import('../../main.js').App} app */
+    constructor(app) {
+        this.app = app;
+        this.refresh.addEventListener('click', () => void this.#load());
+    }
+
+    /** @param {import('../../shell/router.js').Route} route */
+    show({ path }) {
+        this.#path = path;
+        const parent = parentOf(path.split(/[*?]/)[0]);
+        fill(this.place, path !== ROOT && h('a', { href: spaceLink(parent) }, 'Up'), ' ', visible(path));
+        void this.#load();
+    }
+
+    hide() {
+        this.#request.abort();
+    }
+
+    async #load() {
+        this.#request.abort();
+        this.#request = new AbortController();
+        fill(this.summary, 'Measuring.');
+        fill(this.content);
+        try {
+            this.#draw(await this.app.http.get('/api/space', { path: this.#path }, this.#request.signal));
+        } catch (error) {
+            if (error instanceof ApiError) {
+                fill(this.summary);
+                fill(this.content, h('p', { class: 'notice warning' }, visible(error.message)));
+            } else if (!isAborted(error)) {
+                throw error;
+            }
+        }
+    }
+
+    /** @param {Space} space */
+    #draw(space) {
+        fill(this.summary, `${bytes(space.bytes)} of paths and values in ${plural(space.files, 'file')}.`,
+            space.partial && ' Only the files that your access token may read are counted.');
+        const rows = space.groups.map((group) => drawRow(drawName(group), group, space.bytes));
+        const others = {
+            bytes: space.groups.reduce((rest, group) => rest - group.bytes, space.bytes),
+            files: space.groups.reduce((rest, group) => rest - group.files, space.files),
+        };
+        if (others.files > 0) {
+            rows.push(drawRow(h('td', {}, 'Others'), others, space.bytes));
+        }
+        if (rows.length > 0) {
+            fill(this.content, h('table', { class: 'plain' }, tableHead('Name', 'Size', 'Files', 'Share'), h('tbody', {}, ...rows)));
+        }
+    }
+}
+
+/**
+ * @param {string} path
+ * @returns {string}
+ */
+function spaceLink(path) {
+    return link('space', ROOT, { path });
+}
+
+/**
+ * @param {Group} group
+ * @returns {HTMLElement}
+ */
+function drawName({ path, kind, grainType }) {
+    const href = kind === 'file' ? link('tree', path) : spaceLink(path);
+    return h('td', { class: 'code' }, h('a', { href }, visible(grainType ?? path)),
+        grainType !== undefined && h('div', { class: 'quiet' }, visible(path)));
+}
+
+/**
+ * @param {HTMLElement} name
+ * @param {{ bytes: number, files: number }} group
+ * @param {number} totalBytes
+ * @returns {HTMLElement}
+ */
+function drawRow(name, group, totalBytes) {
+    const percent = 100 * group.bytes / totalBytes;
+    return h('tr', {}, name, h('td', {}, bytes(group.bytes)), h('td', {}, integer(group.files)),
+        h('td', { class: 'space-share' }, `${Math.round(percent)}%`, drawBar(percent)));
+}
+
+/**
+ * @param {import('../../main.js').App} app
+ * @returns {SpaceView}
+ */
+export const create = (app) => new SpaceView(app);
