@@ -29,7 +29,7 @@ public static class SnapshotCodec
         CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes = 1 << 20)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(chunkBytes, ChunkBytesMin);
-        return EncodeLazily(state, configurations, chunkBytes);
+        return new LazyChunks(EncodeLazily(state, configurations, chunkBytes), EstimateSize(state.View, state.Requests.Count));
     }
 
     /// <summary>Decodes a snapshot, in the layout that suits a state machine with <paramref name="options"/>, if given.</summary>

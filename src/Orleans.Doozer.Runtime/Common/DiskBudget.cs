@@ -11,7 +11,8 @@ internal sealed class DiskBudget(MemoryBudget memory)
 {
     // Coordination's reserve is a part of the share, and must not vanish when another program fills the disk.
     private const long MinShareBytes = 4 << 20;
-    private const long MinBacklogBytes = 4 << 20;
+    private const long MinBacklogBytes = 2 << 20;
+    private const long MinMarginBytes = 10 << 20;
 
     /// <summary>Gets or sets the size of the stores that the journal holds, but that this node does not serve.</summary>
     public long UnlistedBytes { get; set; }
@@ -57,7 +58,7 @@ internal sealed class DiskBudget(MemoryBudget memory)
         // The log grows by up to a quarter of a snapshot during its save. The margin is for the writes in flight.
         var snapshots = memory.Machines.Sum(static store => store.SnapshotBytes);
         var needed = Math.Max(space.UsedBytes, space.SettledBytes + snapshots + (snapshots / 4));
-        var margin = space.RoomBytes / 8;
-        return new(space.RoomBytes - space.UsedBytes, IsShort: needed + margin > space.RoomBytes);
+        var margin = Math.Max(MinMarginBytes, space.RoomBytes / 8);
+        return new(space.AvailableBytes, IsShort: needed + margin > space.RoomBytes);
     }
 }

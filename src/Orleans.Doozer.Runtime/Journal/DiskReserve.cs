@@ -54,13 +54,13 @@ internal sealed class DiskReserve
     }
 
     /// <summary>Updates <see cref="Space"/>. Only the writer calls it, so no checkpoint grows the file meanwhile.</summary>
-    public void Measure(PageUsage pages)
+    public void Measure(PageUsage pages, long claimedBytes = 0)
     {
         Volatile.Write(ref _freePageBytes, pages.FreeBytes);
         var settled = pages.IsSettled ? pages.UsedBytes : Math.Min(pages.UsedBytes, _space?.SettledBytes ?? pages.UsedBytes);
         if (_space is { } recent && Environment.TickCount64 < _measureAtMs)
         {
-            _space = recent with { UsedBytes = pages.UsedBytes, SettledBytes = settled };
+            _space = recent with { UsedBytes = pages.UsedBytes, SettledBytes = settled, ClaimedBytes = claimedBytes };
             return;
         }
 
@@ -70,7 +70,8 @@ internal sealed class DiskReserve
             if (_disk?.AvailableFreeSpace is { } free)
             {
                 var isFull = LevelOf(free, pages.FreeBytes, _reserveBytes) != SpaceLevel.Enough;
-                _space = new(new FileInfo(_database).Length + free - _reserveBytes, pages.UsedBytes, settled, isFull);
+                var room = new FileInfo(_database).Length + free - _reserveBytes;
+                _space = new(room, pages.UsedBytes, settled, isFull) { ClaimedBytes = claimedBytes };
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -7,6 +7,12 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <param name="IsFull">Whether the disk was full.</param>
 public sealed record JournalSpace(long RoomBytes, long UsedBytes, long SettledBytes, bool IsFull = false)
 {
+    /// <summary>Gets the space that the snapshots in progress still need.</summary>
+    public long ClaimedBytes { get; init; }
+
+    /// <summary>Gets the room that is neither used nor claimed.</summary>
+    public long AvailableBytes => RoomBytes - UsedBytes - ClaimedBytes;
+
     /// <summary>Gets whether space is no concern, because no snapshot is much larger than the data that it replaces.</summary>
-    public bool IsAmple => UsedBytes <= RoomBytes / 3;
+    public bool IsAmple => UsedBytes + ClaimedBytes <= RoomBytes / 3;
 }

@@ -14,8 +14,8 @@ internal sealed class JournalWriter(
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(500);
 
-    // The next piece of a snapshot is usually encoded well within this time.
-    private static readonly TimeSpan PieceDelay = TimeSpan.FromMilliseconds(20);
+    // Votes wait at most this long for a snapshot to catch up, as long as the disk has space for both.
+    private static readonly TimeSpan MaxPacingDelay = TimeSpan.FromSeconds(1);
 
     // This keeps the log that is written during a snapshot below a quarter of that snapshot.
     private const long VoteBytesPerPiece = KeyStore.Backup.ChunkBytes / 4;
@@ -36,6 +36,8 @@ internal sealed class JournalWriter(
     private long _queuedBytes;
     private long _batchBytes;
     private long _backlogBytes;
+    private long _unpacedBytes;
+    private long _claimedBytes;
     private bool _isAwaited;
     private bool _stopping;
     private bool _isFull;
@@ -112,6 +114,16 @@ internal sealed class JournalWriter(
         return done.Task;
     }
 
+    /// <summary>Changes the space that the snapshots in progress still need. Votes wait instead of taking it.</summary>
+    public void Claim(long bytes)
+    {
+        lock (_gate)
+        {
+            _claimedBytes += bytes;
+            Monitor.Pulse(_gate);
+        }
+    }
+
     /// <summary>Commits the queued writes and stops the thread.</summary>
     public Task StopAsync()
     {
@@ -155,15 +167,14 @@ internal sealed class JournalWriter(
                 CheckSpace();
             }
 
+            MakeRoom(ref piece);
             Commit(_batch, JournalStep.BeforeCommit, JournalStep.AfterCommit);
             _batch.Clear();
             Interlocked.Add(ref _backlogBytes, -_batchBytes);
-            if (CommitBackgroundWork(piece))
-            {
-                KeepPace(_batchBytes / VoteBytesPerPiece);
-            }
-
-            Reserve?.Measure(storage.Pages);
+            _unpacedBytes += _batchBytes;
+            Measure();
+            CommitBackgroundWork(piece);
+            KeepPace();
         }
 
         try
@@ -184,46 +195,78 @@ internal sealed class JournalWriter(
         _stopped.SetResult();
     }
 
-    private bool CommitBackgroundWork(Work? piece)
+    private void CommitBackgroundWork(Work? piece)
     {
         if (piece is { } work)
         {
             Commit([work], JournalStep.BeforePieceCommit, JournalStep.AfterPieceCommit);
-            return true;
         }
-
-        if (!NeedsCleaning)
+        else if (NeedsCleaning)
         {
-            return false;
+            Commit([new(target => target.Clean(), null)], null, JournalStep.AfterClean);
+        }
+        else
+        {
+            return;
         }
 
-        Commit([new(target => target.Clean(), null)], null, JournalStep.AfterClean);
-        return true;
+        _unpacedBytes = Math.Max(0, _unpacedBytes - VoteBytesPerPiece);
+        Measure();
+    }
+
+    private void Measure() => Reserve?.Measure(storage.Pages, Volatile.Read(ref _claimedBytes));
+
+    // A snapshot that runs out of space can free none, so it is completed before the votes that would cause that.
+    private void MakeRoom(ref Work? piece)
+    {
+        // A log row can leave half of its page empty.
+        while (_batchBytes > 0 && Reserve?.Space is { } space && space.AvailableBytes < 2 * _batchBytes
+            && (piece is not null || WaitForBackgroundWork(MaxPacingDelay, out piece)))
+        {
+            CommitBackgroundWork(piece);
+            piece = null;
+        }
     }
 
     // Large votes would otherwise outrun the snapshot that frees their space, and fill a small disk before it is complete.
-    private void KeepPace(long turns)
+    private void KeepPace()
     {
-        for (; turns > 0 && Reserve?.Space is { IsAmple: false }; turns--)
+        var started = Stopwatch.GetTimestamp();
+        while (_unpacedBytes >= VoteBytesPerPiece && MaxPacingDelay - Stopwatch.GetElapsedTime(started) is { Ticks: > 0 } remaining)
         {
-            if (!CommitBackgroundWork(NeedsCleaning ? null : WaitForPiece()))
+            if (Reserve?.Space is not { IsAmple: false } || !WaitForBackgroundWork(remaining, out var piece))
             {
+                _unpacedBytes = 0;
                 return;
             }
+
+            CommitBackgroundWork(piece);
         }
     }
 
-    private Work? WaitForPiece()
+    // Returns false if no such work is expected. Removals come first, because they free the pages for the pieces.
+    private bool WaitForBackgroundWork(TimeSpan timeout, out Work? piece)
     {
-        var started = Stopwatch.GetTimestamp();
+        piece = null;
         lock (_gate)
         {
-            while (_pieces.Count == 0 && !storage.Pages.IsSettled && Stopwatch.GetElapsedTime(started) < PieceDelay)
+            if (NeedsCleaning)
             {
-                Monitor.Wait(_gate, PieceDelay);
+                return true;
             }
 
-            return _pieces.TryDequeue(out var next) ? next : null;
+            if (_claimedBytes == 0 || _stopping)
+            {
+                return false;
+            }
+
+            if (_pieces.Count == 0)
+            {
+                Monitor.Wait(_gate, timeout);
+            }
+
+            piece = _pieces.TryDequeue(out var next) ? next : null;
+            return true;
         }
     }
 
@@ -326,7 +369,7 @@ internal sealed class JournalWriter(
     {
         for (var pauses = 1; CheckSpace() == SpaceLevel.None && !Volatile.Read(ref _stopping); pauses++)
         {
-            Reserve?.Measure(storage.Pages);
+            Measure();
             if (pauses % PausesPerFullLog == 0)
             {
                 JournalLog.Full(logger, path);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -11,8 +12,35 @@ internal sealed class SnapshotSaver(JournalWriter writer)
 {
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _gates = new(StringComparer.Ordinal);
 
-    public Task SaveAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken) =>
-        Task.Run(() => SaveOneAsync(store, slot, chunks, cancellationToken), cancellationToken);
+    /// <summary>Saves a snapshot, and keeps the votes from taking the space that its remaining chunks need.</summary>
+    public async Task SaveAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken)
+    {
+        var claimed = chunks switch
+        {
+            LazyChunks lazy => lazy.EstimatedBytes,
+            IReadOnlyCollection<byte[]> copied => copied.Sum(static chunk => (long)chunk.Length),
+            _ => 0,
+        };
+        writer.Claim(claimed);
+        try
+        {
+            await Task.Run(() => SaveOneAsync(store, slot, chunks.Select(Release), cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            writer.Claim(-claimed);
+        }
+
+        byte[] Release(byte[] chunk)
+        {
+            // A part of the claim remains until the end, in case the estimate is too low.
+            var bytes = Math.Min(chunk.Length, claimed / 2);
+            claimed -= bytes;
+            writer.Claim(-bytes);
+            return chunk;
+        }
+    }
 
     private async Task SaveOneAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken)
     {

@@ -9,8 +9,12 @@ internal sealed partial class SqliteStorage
     // The number of obsolete chunks that one commit deletes. It is small because votes wait for that commit.
     private const int SnapshotRows = 4;
 
+    // The log that a new snapshot covers is about to be truncated, unless a peer needs it or there is none.
+    private const int TruncationDelayMs = 10_000;
+
     private readonly HashSet<Store> _truncated = [];
     private readonly HashSet<string> _saving = new(StringComparer.Ordinal);
+    private readonly Dictionary<Store, long> _truncationDueMs = [];
     private readonly List<(Store Store, long Generation)> _replaced = [];
     private SqliteStatement _chunk;
     private SqliteStatement _head;
@@ -22,6 +26,9 @@ internal sealed partial class SqliteStorage
 
     public bool HasObsoleteData =>
         _truncated.Count > 0 || (_replaced.Count > 0 && _replaced.Exists(old => _pins.IsFree(old.Store.Name, old.Generation)));
+
+    private bool IsSettled => _saving.Count == 0 && _replaced.Count == 0 && _truncated.Count == 0
+        && _truncationDueMs.Values.All(static dueMs => Environment.TickCount64 > dueMs);
 
     public long? NewGeneration(string store, Slot slot)
     {
@@ -48,6 +55,11 @@ internal sealed partial class SqliteStorage
         }
 
         _saving.Remove(store);
+        if (slot > target.Marks.TruncatedTo)
+        {
+            _truncationDueMs[target] = Environment.TickCount64 + TruncationDelayMs;
+        }
+
         target.Head = (generation, slot);
         _bound.Store(store).Decide(slot);
     }

@@ -29,6 +29,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
     private readonly SqliteStatement _pageCount;
     private readonly SqliteStatement _freePageCount;
     private readonly long _pageBytes;
+    private long _usedPages;
+    private long _freePages;
     private bool _inTransaction;
     private int _nextNumber;
 
@@ -78,7 +80,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     public string? Problem => _checkpointer.Problem;
 
-    public PageUsage Pages { get; private set; }
+    public PageUsage Pages => new(_usedPages * _pageBytes, _freePages * _pageBytes, IsSettled);
 
     /// <summary>Syncs the commits that a killed process left in the page cache, before any reply depends on them.</summary>
     public void SyncEarlierCommits() => Sync();
@@ -183,9 +185,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
 
     private void CountPages()
     {
-        var free = ReadNumber(_freePageCount);
-        var isSettled = _saving.Count == 0 && _replaced.Count == 0 && _truncated.Count == 0;
-        Pages = new((ReadNumber(_pageCount) - free) * _pageBytes, free * _pageBytes, isSettled);
+        _freePages = ReadNumber(_freePageCount);
+        _usedPages = ReadNumber(_pageCount) - _freePages;
     }
 
     private SqliteStatement Prepare(string sql)
@@ -262,6 +263,7 @@ internal sealed partial class SqliteStorage : IJournalStorage
         if (truncated > (store.Written ?? default).TruncatedTo)
         {
             _truncated.Add(store);
+            _truncationDueMs.Remove(store);
         }
 
         store.Written = store.Marks;

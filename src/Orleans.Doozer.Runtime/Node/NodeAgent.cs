@@ -171,7 +171,11 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
     private async Task TryStepAsync()
     {
         CheckDisk();
-        _capacity.Observe(node.Status.Capacity);
+        if (node.Status is { HasJoined: true, IsDiskFull: false } status)
+        {
+            _capacity.Observe(status.Capacity);
+        }
+
         try
         {
             await StepAsync(_stop.Token);
