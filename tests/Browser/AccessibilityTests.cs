@@ -7,7 +7,7 @@ public sealed class AccessibilityTests(Browser browser, SharedNode node)
 {
     private static readonly string[] Views =
     [
-        "/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos",
+        "/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/services", "/tokens", "/space", "/cluster", "/paxos",
         "/charts", "/signin",
     ];
 

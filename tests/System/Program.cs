@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 using Orleans.Doozer.SystemTests;
+using Orleans.Doozer.SystemTests.Capacity;
 using Orleans.Doozer.SystemTests.Elastic;
 using Orleans.Doozer.SystemTests.Outages;
 using Orleans.Doozer.SystemTests.Scripts;
@@ -13,6 +14,11 @@ if (args is [ElasticSilo.Command, var settings])
 if (args is [DrillApplication.Command, var application])
 {
     return await DrillApplication.RunAsync(application);
+}
+
+if (args is [CapacitySilo.Command, .. var silo])
+{
+    return await CapacitySilo.RunAsync(silo);
 }
 
 if (args is [OutOfMemoryTests.Command])

@@ -10,7 +10,7 @@ namespace Orleans.Doozer.SystemTests;
 public sealed class SmallMachineTests
 {
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
-    private const string FullLine = "Free disk space; the node resumes automatically\n";
+    internal const string FullLine = "Free disk space; the node resumes automatically\n";
 
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]

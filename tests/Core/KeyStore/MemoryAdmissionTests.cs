@@ -77,6 +77,38 @@ public sealed class MemoryAdmissionTests
         Assert.True(TryWrite(new(WriteKind.Set, "/lock/b/1", LockQueueFiles.Released), new(WriteKind.Delete, "/lock/b/1")));
     }
 
+    [Fact]
+    public void Check_FileIsMovedInAFullStore_FitsOnlyWithoutPendingGrowth()
+    {
+        Fill(i => Write($"/data/{i}", 10_000));
+        var delete = new DoozerWrite(WriteKind.Delete, "/data/1");
+        var move = new Command(Request(1), new DoozerTransaction([], [delete, Write("/data/x", 10_000)], []));
+
+        Assert.Equal(MemoryVerdict.Fits, _admission.Check(_store, move, Memory, 0, out var growth));
+        Assert.Equal(MemoryVerdict.Later, _admission.Check(_store, move, Memory, growth, out _));
+        Assert.False(TryWrite(delete, delete, Write("/data/x", 20_000)));
+        Assert.False(NetGrowth.EnlargesSize(_store.Current, move.Transaction));
+        Assert.True(NetGrowth.EnlargesSize(_store.Current, new([], [delete, delete, Write("/data/x", 10_001)], [])));
+        Assert.True(NetGrowth.EnlargesSize(_store.Current, new([], [delete], [Write("/data/1", 10_001)])));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Check_DiskShareIsExceeded_AdmitsDeletesAndLocks(bool rejectsOverwrites)
+    {
+        Fill(i => Write($"/data/{i}", 10_000));
+        var disk = new FileMemory(1 << 19) { RejectsOverwrites = rejectsOverwrites }.Add(_store, _store.SnapshotBytes);
+
+        Assert.False(Fits(Write("/data/1", 10_001)));
+        Assert.Equal(!rejectsOverwrites, Fits(Write("/data/1", 10_000)));
+        Assert.True(Fits(new(WriteKind.Delete, "/data/1")));
+        Assert.True(Fits(TakeLock));
+
+        bool Fits(DoozerWrite write) => MemoryVerdict.Fits == _admission.Check(
+            _store, new(Request(1), new DoozerTransaction([], [write], [])), FileMemory.Unlimited, disk, 0, out _);
+    }
+
     private static DoozerWrite Write(string path, int bytes) => new(WriteKind.Set, path, new byte[bytes]);
 
     /// <summary>Returns how many of 1,000 writes are admitted before the first rejection.</summary>

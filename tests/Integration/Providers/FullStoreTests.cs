@@ -20,6 +20,20 @@ public sealed class FullStoreTests
         Assert.False((await cluster.Client.StatAsync("/lock/a")).IsDirectory);
     }
 
+    [Theory]
+    [InlineData(85_000, true)]
+    [InlineData(95_000, false)]
+    public async Task State_ClearedInANearlyFullStore_LeavesATombstoneOnlyBelow90Percent(int bytes, bool leavesTombstone)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        var written = await cluster.Client.SetAsync("/grain/a", new byte[bytes], Revision.Clobber);
+
+        await new StateTombstones(cluster.Client, "test", TimeProvider.System).ClearAsync("/grain/a", written, default);
+
+        Assert.Equal(leavesTombstone, (await cluster.Client.StatAsync("/grain/a")).IsFile);
+    }
+
     [Fact]
     public async Task State_ClearedInAFullStore_MakesRoom()
     {
@@ -33,6 +47,9 @@ public sealed class FullStoreTests
         var reminder = await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
         var state = new GrainState<Cart> { State = new() { Note = new string('n', 10_000) } };
         await storage.WriteStateAsync("cart", grain, state);
+        state.State = new() { Note = new string('n', 9_000) };
+        await storage.WriteStateAsync("cart", grain, state);
+        state.State = new() { Note = new string('n', 9_001) };
         var refused = await Assert.ThrowsAsync<OrleansException>(() => storage.WriteStateAsync("cart", grain, state));
         Assert.Contains("the store is full", refused.Message, StringComparison.Ordinal);
 
@@ -40,6 +57,7 @@ public sealed class FullStoreTests
         await storage.ClearStateAsync("cart", grain, state);
 
         Assert.False(state.RecordExists);
+        Assert.False((await cluster.Client.StatAsync("/grain")).IsDirectory);
         await storage.WriteStateAsync("cart", grain, state);
         await reminders.UpsertRow(new() { GrainId = grain, ReminderName = "tick" });
     }

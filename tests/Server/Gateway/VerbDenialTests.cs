@@ -31,6 +31,7 @@ public sealed class VerbDenialTests
         ["WALK"] = directory => Ask(DoozerVerb.Walk, $"{directory}/*", offset: 0),
         ["SNAPSHOT"] = directory => Ask(DoozerVerb.Snapshot, $"{directory}/*", offset: 0),
         ["HISTORY"] = directory => Ask(DoozerVerb.History, $"{directory}/*"),
+        ["SPACE"] = directory => Call(DoozerVerb.Space, new SpaceCall { Path = directory }),
         ["WAIT"] = directory => Ask(DoozerVerb.Wait, $"{directory}/*", rev: 1),
         ["SET"] = directory => Ask(DoozerVerb.Set, $"{directory}/a", rev: -1, value: "new"),
         ["DEL"] = directory => Ask(DoozerVerb.Delete, $"{directory}/a", rev: -1),

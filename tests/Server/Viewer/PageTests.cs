@@ -18,6 +18,7 @@ public sealed class PageTests(OneNode one)
     [InlineData("/jobs")]
     [InlineData("/services")]
     [InlineData("/tokens")]
+    [InlineData("/space")]
     [InlineData("/cluster")]
     [InlineData("/paxos")]
     [InlineData("/charts")]

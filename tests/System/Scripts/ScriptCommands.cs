@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Orleans.Doozer.SystemTests.Application;
+using Orleans.Doozer.SystemTests.Capacity;
 using Orleans.Doozer.SystemTests.Outages;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
@@ -19,6 +20,8 @@ internal static class ScriptCommands
         SharedPressure.CreateCommand(Number("--minutes", "How long.", 20), Seed(), Doozerd()),
         Neighbor.CreateCommand(),
         Crowd.CreateCommand(Number("--clients", "How many on each transport.", 1000), Doozerd()),
+        CapacityDrill.CreateCommand(Seed()),
+        Footprint.CreateCommand(),
         CreateLocks(),
         CreateHolder(),
         CreateBlocked(),

@@ -1,0 +1,27 @@
+using Microsoft.Playwright;
+
+namespace Orleans.Doozer.Viewer.BrowserTests;
+
+[Collection(OneBrowser.Name)]
+public sealed class SpaceTests(Browser browser, SharedWritableNode node)
+{
+    [SkippableFact]
+    public async Task Space_OpenedFromTheOverview_LeadsToTheLargestGrain()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/grain/shop/Default/user%2F1/state", "{}");
+        await site.Client.SetAsync("/grain/shop/Default/%3Cb%3Ecart%2F1/state", "{}");
+        await site.Client.SetAsync("/grain/shop/Default/%3Cb%3Ecart%2F2/state", new string('x', 100_000));
+        var page = await site.OpenSignedInAsync("/", Site.ReadWrite);
+        await Assertions.Expect(page.GetByTestId("first-capacity")).ToContainTextAsync("%), limited by");
+
+        await page.GetByText("What uses the space").ClickAsync();
+        var links = page.GetByTestId("space").GetByRole(AriaRole.Link);
+        await links.Filter(new() { HasText = "/grain" }).ClickAsync();
+        await Assertions.Expect(links).ToHaveTextAsync(["<b>cart", "user"]);
+        await links.First.ClickAsync();
+
+        await Assertions.Expect(links.First).ToHaveTextAsync("/grain/shop/Default/%3Cb%3Ecart%2F2");
+        Assert.Empty(site.Faults);
+    }
+}
