@@ -108,6 +108,8 @@ tests:
       - { series: 'doozer_files_memory_bytes{instance="db2"}', values: 180+0x30 }
       - { series: 'doozer_files_memory_bytes_max{instance="db1"}', values: 200+0x30 }
       - { series: 'doozer_files_memory_bytes_max{instance="db2"}', values: 200+0x30 }
+      - { series: 'doozer_store_capacity_bytes{instance="db3",resource="disk"}', values: 90+0x30 }
+      - { series: 'doozer_store_capacity_bytes_max{instance="db3",resource="disk"}', values: 100+0x30 }
     alert_rule_test:
       - eval_time: 25m
         alertname: DoozerStoreAlmostFull
@@ -115,11 +117,15 @@ tests:
           - exp_labels: { severity: warning, instance: db1, limit: size }
             exp_annotations:
               summary: "The store is over 80% of its size limit on db1."
-              description: "Delete files, or give the nodes more memory."
+              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
           - exp_labels: { severity: warning, instance: db2, limit: memory }
             exp_annotations:
               summary: "The store is over 80% of its memory limit on db2."
-              description: "Delete files, or give the nodes more memory."
+              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
+          - exp_labels: { severity: warning, instance: db3, limit: disk, resource: disk }
+            exp_annotations:
+              summary: "The store is over 80% of its disk limit on db3."
+              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
   - interval: 1m
     input_series:
       - { series: 'doozer_write_duration_seconds_count{outcome="ok",instance="db1"}', values: 0+10x30 }

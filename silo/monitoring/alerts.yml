@@ -76,11 +76,12 @@ groups:
         expr: |-
           label_replace(doozer_store_bytes / doozer_store_bytes_max > 0.8, "limit", "size", "", "")
             or label_replace(doozer_files_memory_bytes / doozer_files_memory_bytes_max > 0.8, "limit", "memory", "", "")
+            or label_replace(doozer_store_capacity_bytes{resource="disk"} / doozer_store_capacity_bytes_max > 0.8, "limit", "disk", "", "")
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "The store is over 80% of its {{ $labels.limit }} limit on {{ $labels.instance }}."
-          description: "Delete files, or give the nodes more memory."
+          description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
       - alert: DoozerWritesFailing
         expr: |-
           sum by (instance) (rate(doozer_write_duration_seconds_count{outcome=~"Unavailable|OutcomeUnknown|ReadOnly|LimitExceeded"}[5m]))
