@@ -29,14 +29,18 @@ internal static class StatusText
             ]);
         }
 
-        string notices = string.Concat(state.Notices.Select(notice => $"{ServerError.Printable(notice)}\n"));
+        // This warning precedes the summary, so that a growing store does not change the last line.
+        string? nearlyFull = ClusterNotices.FindNearlyFull(state)?.Warning;
+        string warningLine = nearlyFull is null ? "" : nearlyFull + "\n";
+        string notices = string.Concat(
+            state.Notices.Where(notice => notice != nearlyFull).Select(notice => $"{ServerError.Printable(notice)}\n"));
         IEnumerable<string> problems = state.Nodes
             .Where(node => node.Health is NodeHealth.Broken or NodeHealth.DiskFailing || node.IsWaiting)
             .GroupBy(node => node.IsWaiting ? node.Reason : node.Id)
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
-        return $"{Heading(state)}{table}{string.Concat(problems)}{CapacityOf(stores)}{Of(locks)}{ListOf(stores)}"
+        return $"{Heading(state)}{table}{string.Concat(problems)}{CapacityOf(stores)}{warningLine}{Of(locks)}{ListOf(stores)}"
             + $"{stores.Summary}\n{remedyLine}{notices}";
     }
 

@@ -28,7 +28,7 @@ internal sealed class StatusCommand : Verb
         exit code is 0 if a write would succeed, and 2 otherwise.
 
         One line for each store shows its use, its limit, and whether size, memory or disk
-        sets that limit. From 80% on, a warning follows the summary.
+        sets that limit. From 80% on, a warning names the remedy.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if
@@ -92,7 +92,9 @@ internal sealed class StatusCommand : Verb
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
 
             // A full store must not fail the rolling restart that gives it more room.
-            bool isSuccess = context.Get(Wait) ? stores.All.All(store => store.State is { IsHealthy: true }) : stores.TakesWrites;
+            bool isSuccess = context.Get(Wait)
+                ? stores.All.All(store => store.State is { IsHealthy: true, Split: null })
+                : stores.TakesWrites;
             return isSuccess ? ExitCode.Success : ExitCode.Failure;
         }
         catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)

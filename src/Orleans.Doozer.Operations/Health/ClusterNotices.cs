@@ -48,15 +48,19 @@ internal static class ClusterNotices
             return reported.Prepend(DescribeLackOfRoom(node.Report!));
         }
 
-        // Nodes usually have the same limits, so one warning stands for all.
-        if (node.Capacity is { NeedsWarning: true } capacity && !state.IsStoreFull
-            && node.Id == state.Nodes.Where(other => !other.LacksRoom).MaxBy(other => other.Capacity?.Percent)?.Id)
+        return FindNearlyFull(state) is { } fullest && fullest.Node == node.Id ? reported.Prepend(fullest.Warning) : reported;
+    }
+
+    /// <summary>Returns the warning about a nearly full store, or null. The fullest node stands for all.</summary>
+    internal static (string Node, string Warning)? FindNearlyFull(ClusterState state)
+    {
+        NodeState? node = state.Nodes.Where(other => !other.LacksRoom).MaxBy(other => other.Capacity?.Percent);
+        if (state.IsStoreFull || node?.Capacity is not { NeedsWarning: true } capacity)
         {
-            return reported.Prepend(
-                $"Store {state.Store} is nearly full on {state.NameOf(node)}: {capacity.Description}. {capacity.Remedy}");
+            return null;
         }
 
-        return reported;
+        return (node.Id, $"The store is nearly full on {state.NameOf(node)}: {capacity.Description}. {capacity.Remedy}");
     }
 
     /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>

@@ -47,7 +47,11 @@ public sealed class SqliteJournal : IJournal
             _scrubber = new JournalScrubber(
                 directory.Path, options, logger, storage.EvictCache,
                 (store, damage) => _repairs.GetValueOrDefault(store)?.Invoke(damage));
-            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted) { Scrubber = _scrubber, Reserve = reserve };
+            _writer = new JournalWriter(storage, directory.Path, options, logger, faulted)
+            {
+                Scrubber = _scrubber,
+                Reserve = reserve,
+            };
             if (options.GetSpaceLevel() == SpaceLevel.Enough)
             {
                 JournalDatabase.PreallocateWal(directory.Path, options.CheckpointPages);

@@ -65,6 +65,7 @@ internal sealed partial class CapacityLog(string store, ILogger logger)
     private static partial void LogHasRoom(ILogger logger, string store, string use);
 
     [LoggerMessage(62, LogLevel.Warning, "This node has too little {Resource} for its stores ({Stores}): the results of their "
-        + "recent requests can take {Results} of the {Share} for files, and no delete frees them. Give it more, or use fewer stores")]
+        + "recent requests can take {Results} of the {Share} for files, and no delete frees them. "
+        + "Give it more, or use fewer stores")]
     private static partial void LogFixedCosts(ILogger logger, string resource, int stores, string results, string share);
 }

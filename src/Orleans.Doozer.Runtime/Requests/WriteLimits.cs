@@ -1,6 +1,5 @@
 using System.Text;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Requests;
 

@@ -1,5 +1,3 @@
-using Doozer.Cli.CommandLine;
-
 namespace Doozer.Cli.Tests;
 
 public sealed class ByteSizeTests

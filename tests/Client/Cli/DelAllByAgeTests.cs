@@ -25,7 +25,8 @@ public sealed class DelAllByAgeTests : GatewayTest
         CommandResult result = await RunAsync("delall", "/a/*", "--older-than", "90d");
 
         Assert.Equal(
-            (0, "deleted 1 file; kept 1 newer; kept 1 written meanwhile; kept 1 without a time\n"), (result.ExitCode, result.Output));
+            (0, "deleted 1 file; kept 1 newer; kept 1 written meanwhile; kept 1 without a time\n"),
+            (result.ExitCode, result.Output));
         Assert.Equal("recent\nrevived\nundated\n", (await RunAsync("ls", "/a")).Output);
     }
 

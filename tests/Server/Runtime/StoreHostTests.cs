@@ -287,7 +287,7 @@ public sealed class StoreHostTests : IDisposable
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
         {
-            nameof(IJournal.OnDamaged) => null,
+            nameof(IJournal.OnDamaged) or $"get_{nameof(IJournal.Space)}" => null,
             nameof(IJournal.SaveSnapshotAsync) => Call = Task.Delay(Timeout.Infinite, (CancellationToken)args![^1]!),
             var other => throw new NotSupportedException(other),
         };

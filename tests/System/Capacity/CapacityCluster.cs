@@ -58,9 +58,9 @@ internal sealed class CapacityCluster(string resource, string[] stores) : IAsync
         await RunCliAsync("status", "--wait");
     }
 
-    /// <summary>Returns the status of a store, which must accept writes.</summary>
-    public async Task<StatusDocument> ReadStatusAsync(string store) => JsonSerializer.Deserialize(
-        await RunCliAsync("--store", store, "status", "--json", "-t", "20s"), StatusJson.Default.StatusDocument)!;
+    /// <summary>Returns the status of the cluster, which must accept writes.</summary>
+    public async Task<StatusDocument> ReadStatusAsync() => JsonSerializer.Deserialize(
+        await RunCliAsync("status", "--json", "-t", "20s"), StatusJson.Default.StatusDocument)!;
 
     public Task<string> RunCliAsync(params string[] arguments) => RequireAsync(Programs.Doozer, ["-a", Uri, .. arguments]);
 

@@ -100,10 +100,20 @@ internal sealed class CapacityDrill(ScriptRun run, CapacityCluster cluster, stri
             var limit = await FillUntilWarningAsync(data);
             var rejection = await FillAsync(data, limit);
             await Task.WhenAll(stores.Select(async store => await (await store.Client.AcquireLockAsync(kind)).DisposeAsync()));
-            await data.RewriteAsync();
-            await Task.WhenAll(kind == GrowingData.SmallStates ? [data.ClearAsync()] : stores.Select(store => DeleteAsync(store, kind)));
+
+            // Four rounds of files or large states write more log than a small volume holds.
+            await data.RewriteAsync(rounds: resource == "disk" ? 4 : 1);
+            if (kind == GrowingData.SmallStates)
+            {
+                await data.ClearAsync();
+            }
+            else
+            {
+                await Task.WhenAll(stores.Select(store => DeleteAsync(store, kind)));
+            }
+
             run.Print($"{kind}: wrote and deleted {data.Count}; {rejection}");
-            await RequireGrowthAsync(data, limit / 50, "after the deletes");
+            await RequireGrowthAsync(data, (long)(limit / 25 / data.Cost), "after the deletes");
             cluster.RequireVoting();
         }
 
@@ -129,17 +139,15 @@ internal sealed class CapacityDrill(ScriptRun run, CapacityCluster cluster, stri
         while (true)
         {
             run.Stop.ThrowIfCancellationRequested();
-            var fullest = (await cluster.ReadStatusAsync("default")).Stores.MaxBy(store => store.Capacity!.Percent)!;
-            var capacity = fullest.Capacity!;
+            var status = await cluster.ReadStatusAsync();
+            var capacity = status.Stores.Select(store => store.Capacity!).MaxBy(store => store.Percent)!;
             var limit = capacity.LimitBytes * (resource == "size" ? stores.Count : 1);
             if (capacity.Percent < 80)
             {
-                // A small state costs up to three times its value.
-                await RequireGrowthAsync(data, limit * (95 - capacity.Percent) / 300, "before the warning");
+                await RequireGrowthAsync(data, (long)(limit * (93 - capacity.Percent) / 100 / data.Cost), "before the warning");
                 continue;
             }
 
-            var status = await cluster.ReadStatusAsync(fullest.Name);
             Require(capacity.Resource == resource, $"the store is limited by {capacity.Resource}");
             Require(status is { Healthy: true, Standing: "warning" } && status.Notices.Any(IsWarning), "the status does not warn");
             await Wait.UntilAsync(

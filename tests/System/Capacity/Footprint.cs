@@ -7,7 +7,7 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.SystemTests.Capacity;
 
-/// <summary>Measures the memory and disk of one silo whose grain states are rewritten constantly, for the page "Capacity".</summary>
+/// <summary>Measures the memory and disk of one silo whose grain states are rewritten constantly.</summary>
 internal static class Footprint
 {
     private const int Grains = 5000;

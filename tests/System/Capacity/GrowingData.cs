@@ -14,11 +14,14 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
     public const string SmallStates = "small";
 
     private readonly ConcurrentQueue<Item> _written = new();
-    private readonly ParallelOptions _writers = new() { MaxDegreeOfParallelism = kind == LargeStates ? 8 : 128 };
+    private readonly ParallelOptions _writers = new() { MaxDegreeOfParallelism = kind == LargeStates ? 8 : 256 };
     private readonly string _name = $"{random.Next():x8}";
     private int _next;
 
     public int Count => _written.Count;
+
+    /// <summary>Gets an upper bound of the space that the data takes for each byte of its values.</summary>
+    public double Cost => kind == SmallStates ? 4 : 1.1;
 
     /// <summary>Adds values of about the given total size. Returns the message of the first rejection, or null.</summary>
     public async Task<string?> GrowAsync(long bytes)
@@ -31,7 +34,8 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
                 await WriteAsync(item, item.Length);
                 _written.Enqueue(item);
             }
-            catch (Exception exception) when (exception.GetBaseException() is DoozerException { Code: DoozerErrorCode.LimitExceeded })
+            catch (Exception exception)
+                when (exception.GetBaseException() is DoozerException { Code: DoozerErrorCode.LimitExceeded })
             {
                 rejections.Enqueue(exception.GetBaseException().Message);
             }
@@ -39,10 +43,10 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
         return rejections.FirstOrDefault();
     }
 
-    /// <summary>Rewrites values with their size, and then one with less. Unless they are small, the log exceeds a volume.</summary>
-    public async Task RewriteAsync()
+    /// <summary>Rewrites values with their size, and then one with less.</summary>
+    public async Task RewriteAsync(int rounds)
     {
-        for (var round = 0; round < 4; round++)
+        for (var round = 0; round < rounds; round++)
         {
             await Parallel.ForEachAsync(_written.Take(2000), _writers, async (item, _) => await WriteAsync(item, item.Length));
         }

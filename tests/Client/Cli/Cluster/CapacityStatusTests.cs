@@ -24,6 +24,7 @@ public sealed class CapacityStatusTests
 
         Assert.Contains(
             $"store default uses {percent}MiB of 100MiB ({percent}%), limited by {resource}", StatusText.Of(stores).Split('\n'));
+        Assert.EndsWith("quorum ok\n", StatusText.Of(stores), StringComparison.Ordinal);
         Assert.Equal(resource, (string?)json["stores"]![0]!["capacity"]!["resource"]);
         Assert.Equal((true, standing), ((bool)json["healthy"]!, (string?)json["standing"]));
         Assert.Equal(standing == "good" ? 0 : 1, json["notices"]!.AsArray().Count);

@@ -131,7 +131,8 @@ public sealed class StatusFormatTests
                   "leaderSeen": "NODE1XXXX",
                   "files": 20,
                   "bytes": 3000,
-                  "zone": null
+                  "zone": null,
+                  "capacity": null
                 },
                 {
                   "id": "NODE2XXXX",
@@ -155,7 +156,8 @@ public sealed class StatusFormatTests
                   "leaderSeen": null,
                   "files": null,
                   "bytes": null,
-                  "zone": null
+                  "zone": null,
+                  "capacity": null
                 }
               ],
               "leases": 1,
@@ -176,7 +178,8 @@ public sealed class StatusFormatTests
                   "revision": 500,
                   "leader": "NODE1XXXX",
                   "voterMayFail": false,
-                  "voterMayFailReason": "there is only 1 voter"
+                  "voterMayFailReason": "there is only 1 voter",
+                  "capacity": null
                 }
               ]
             }
