@@ -53,6 +53,14 @@ public sealed class SinglePortTests(OverTcp shared) : IClassFixture<OverTcp>, IA
     }
 
     [Fact]
+    public async Task Write_LargerThanAFrame_NamesTheValueLimit()
+    {
+        var refusal = await Assert.ThrowsAsync<DoozerException>(() => _client.CreateAsync(_directory, new byte[2 * Large]));
+
+        Assert.Contains($"at most {Large} are allowed (MaxValueBytes)", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Commit_ReadsExceedOneReply_ReturnsAllOfThem()
     {
         string[] paths = [_directory + "/one", _directory + "/two"];

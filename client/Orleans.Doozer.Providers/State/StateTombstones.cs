@@ -20,7 +20,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
         {
             return await MarkAsync(path, expected, cancellationToken).ConfigureAwait(false);
         }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+        catch (DoozerException exception) when (exception.LacksRoom)
         {
             // A nearly full store rejects tombstones, because only a delete is certain to free space.
             return await doozer.If(path).IsAt(expected).Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);

@@ -78,6 +78,7 @@ internal static class NodeVerbs
             FrameBytes = session.FrameBytesMax,
             SupportsAdd = StoreFormat.Of(view) >= StoreFormat.AtomicAdd,
             SupportsCredit = true,
+            MaxValueBytes = session.Options.MaxValueBytes,
         };
         foreach (var node in NodesOf(session).Take(MembersMax))
         {

@@ -5,7 +5,6 @@ using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -97,7 +96,7 @@ internal static class TransactionVerbs
         }
 
         var bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
-        return WriteLimits.DescribeValueSize(bytes, call.Then.Count + call.Otherwise.Count, maxValueBytes) is { } excess
+        return ValueLimit.Describe(bytes, call.Then.Count + call.Otherwise.Count, maxValueBytes) is { } excess
             ? ErrorResponses.LimitExceeded(excess)
             : null;
     }

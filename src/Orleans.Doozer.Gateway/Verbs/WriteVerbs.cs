@@ -3,7 +3,6 @@ using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
-using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Verbs;
 
@@ -57,7 +56,7 @@ internal static class WriteVerbs
     }
 
     private static Response? CheckSize(ClientRequest request) =>
-        WriteLimits.DescribeValueSize(request.Message.Value.Length, 1, request.Session.Options.MaxValueBytes) is { } excess
+        ValueLimit.Describe(request.Message.Value.Length, 1, request.Session.Options.MaxValueBytes) is { } excess
             ? ErrorResponses.LimitExceeded(excess)
             : null;
 

@@ -44,11 +44,6 @@ internal static class WriteLimits
         return Describe(then, options) ?? Describe(otherwise, options);
     }
 
-    /// <summary>Returns an error message if the total size of some values exceeds a limit; otherwise null.</summary>
-    public static string? DescribeValueSize(long bytes, int values, long limit) => bytes <= limit
-        ? null
-        : $"the {(values == 1 ? "value has" : "values total")} {bytes} bytes; at most {limit} are allowed (MaxValueBytes)";
-
     private static string? DescribeControlWrite(DoozerWrite write) => write switch
     {
         { Kind: not WriteKind.Set } => null,
@@ -62,7 +57,6 @@ internal static class WriteLimits
 
     private static (DoozerErrorCode Error, string Detail)? Describe(DoozerWrite[] writes, DoozerOptions options)
     {
-        long bytes = 0;
         foreach (var write in writes)
         {
             if (!Enum.IsDefined(write.Kind))
@@ -81,11 +75,9 @@ internal static class WriteLimits
             {
                 return (DoozerErrorCode.Other, $"cannot write {write.Path}: {invalid}");
             }
-
-            bytes += write.Value.Length;
         }
 
-        return DescribeValueSize(bytes, writes.Length, options.MaxValueBytes) is { } excess
+        return ValueLimit.Describe(writes, options.MaxValueBytes) is { } excess
             ? (DoozerErrorCode.LimitExceeded, excess)
             : null;
     }

@@ -13,6 +13,16 @@ public sealed class ThrottledWriteTests
     private ReminderWriterTests.HeldStore Store => (ReminderWriterTests.HeldStore)_client;
 
     [Fact]
+    public async Task State_ClearIsThrottled_IsNotDeletedWithoutATombstone()
+    {
+        var tombstones = new StateTombstones(_client, "owner", TimeProvider.System);
+
+        await Assert.ThrowsAsync<DoozerException>(() => tombstones.ClearAsync("/state", new(5), CancellationToken.None));
+
+        Assert.Single(Store.Commits);
+    }
+
+    [Fact]
     public async Task Reminder_RemovalIsThrottled_IsNotDeletedWithoutTheMarker()
     {
         await using var reminders = SingleNode.Reminders(_client, "shop");

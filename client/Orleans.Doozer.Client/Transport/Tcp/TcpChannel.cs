@@ -173,6 +173,7 @@ internal sealed class TcpChannel(
             new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId))
         {
             SupportsAdd = answer.SupportsAdd,
+            MaxValueBytes = answer.MaxValueBytes,
         };
     }
 
