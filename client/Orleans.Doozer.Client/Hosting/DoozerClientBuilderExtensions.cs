@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Security;
@@ -67,7 +69,7 @@ public static class DoozerClientBuilderExtensions
 
         return builder.UseGateways(
             services => new(
-                nodes, clusterName, (node, hello) => QuerySiloAsync(node, identity, hello),
+                nodes, FindRequiredName(services, clusterName), (node, hello) => QuerySiloAsync(node, identity, hello),
                 services.GetRequiredService<ILogger<GatewayFinder>>(), TimeProvider.System),
             clusterName,
             identity);
@@ -90,10 +92,15 @@ public static class DoozerClientBuilderExtensions
         }
     }
 
+    // A ClusterId that is set in code replaces the name. Older silos do not report it, so only Orleans' handshake checks it.
+    private static string? FindRequiredName(IServiceProvider services, string clusterName) =>
+        services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId == clusterName ? clusterName : null;
+
     private static IClientBuilder FindGateways(
         this IClientBuilder builder, IReadOnlyList<NodeAddress> nodes, string clusterName, ClusterIdentity? identity) =>
         builder.UseGateways(
-            services => GatewayFinder.Create(nodes, identity, clusterName, services.GetRequiredService<ILogger<GatewayFinder>>()),
+            services => GatewayFinder.Create(
+                nodes, identity, FindRequiredName(services, clusterName), services.GetRequiredService<ILogger<GatewayFinder>>()),
             clusterName,
             identity);
 

@@ -59,8 +59,8 @@ public sealed record NodeStatus
     public required long BallotRound { get; init; }
 
     /// <summary>Gets the voters of the next slot.</summary>
-    [Id(12)]
-    public required IReadOnlyList<NodeId> Voters { get; init; }
+    [field: Id(12)]
+    public required IReadOnlyList<NodeId> Voters { get; init => field = SerializableList.From(value); }
 
     /// <summary>Gets whether this node is one of the <see cref="Voters"/>.</summary>
     [Id(13)]
@@ -139,15 +139,15 @@ public sealed record NodeStatus
     public long MaxBytes { get; init; }
 
     /// <summary>Gets notices for the operator, one sentence each, or null if they were not requested.</summary>
-    [Id(32)]
-    public IReadOnlyList<string>? Notices { get; init; }
+    [field: Id(32)]
+    public IReadOnlyList<string>? Notices { get; init => field = SerializableList.From(value); }
 
     /// <summary>
     /// Gets the ids of the nodes that host the membership register, as this node knows them. Null if they were not requested or
     /// there is no register.
     /// </summary>
-    [Id(33)]
-    public IReadOnlyList<string>? RegisterKeepers { get; init; }
+    [field: Id(33)]
+    public IReadOnlyList<string>? RegisterKeepers { get; init => field = SerializableList.From(value); }
 
     /// <summary>Gets whether the files of this node's stores fill their share of its memory.</summary>
     [Id(34)]

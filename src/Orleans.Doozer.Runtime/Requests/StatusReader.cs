@@ -67,7 +67,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             DiskBytes = disk.UsedBytes,
             MaxDiskBytes = disk == FileMemory.Unlimited ? 0 : disk.MaxDataBytes,
             VersionBytes = view?.VersionBytes ?? 0,
-            CatchUp = CatchUpNotice.Describe(
+            CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),
         };
     }

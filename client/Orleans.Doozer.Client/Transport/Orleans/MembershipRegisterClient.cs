@@ -69,7 +69,8 @@ internal static class MembershipRegisterClient
 
     private static async Task<ClusterTable> QueryAsync(Stream stream, Action onHello, CancellationToken cancellationToken)
     {
-        var hello = await ExchangeAsync(stream, "hello", cancellationToken).ConfigureAwait(false)
+        var question = new RegisterQuestion("hello", RegisterCallers.OrleansClient);
+        var hello = await ExchangeAsync(stream, question, cancellationToken).ConfigureAwait(false)
             ?? throw new IOException("it closed the connection without responding; it may run another version of Doozer");
         if (hello.Reason == Handshake.Wanted)
         {
@@ -82,7 +83,7 @@ internal static class MembershipRegisterClient
         }
 
         onHello();
-        var answer = await ExchangeAsync(stream, "read", cancellationToken).ConfigureAwait(false)
+        var answer = await ExchangeAsync(stream, new("read"), cancellationToken).ConfigureAwait(false)
             ?? throw new NodeNotReadyException(NodeNotReadyException.NoMajority);
         var state = answer.State ?? throw new IOException(answer.Reason ?? "its response has no membership table");
         return new(
@@ -92,9 +93,10 @@ internal static class MembershipRegisterClient
             [.. state.Acceptors.Select(peer => ("", peer.Address))]);
     }
 
-    private static async Task<RegisterAnswer?> ExchangeAsync(Stream stream, string kind, CancellationToken cancellationToken)
+    private static async Task<RegisterAnswer?> ExchangeAsync(
+        Stream stream, RegisterQuestion question, CancellationToken cancellationToken)
     {
-        var frame = new RegisterFrame("", "", new(kind));
+        var frame = new RegisterFrame("", "", question);
         await FrameStream.WriteAsync(stream, frame, RegisterQuestions.Default.RegisterFrame, cancellationToken)
             .ConfigureAwait(false);
         return await FrameStream.ReadAsync(stream, RegisterQuestions.Default.RegisterAnswer, QueryTimeout, cancellationToken)
@@ -117,7 +119,9 @@ internal sealed class NodeNotReadyException(string reason) : IOException(reason)
 
 internal sealed record RegisterFrame(string ClusterId, string To, RegisterQuestion Request);
 
-internal sealed record RegisterQuestion([property: JsonPropertyName("$type")] string Kind);
+internal sealed record RegisterQuestion(
+    [property: JsonPropertyName("$type")] string Kind,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Node = null);
 
 internal sealed record RegisterAnswer(string? ClusterId, string? ClusterName, string? Reason, RegisterMembers? State);
 
