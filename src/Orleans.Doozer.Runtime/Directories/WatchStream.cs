@@ -112,7 +112,8 @@ internal sealed class WatchStream
 
                 if (delivery.HistoryFrom is null)
                 {
-                    await delivery.Woken.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await delivery.Woken.WaitAsync(GetTimeUntilStall(), _time, timeout.Token)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
         }
@@ -225,6 +226,18 @@ internal sealed class WatchStream
     // The wait cannot be canceled, because the changes that were just taken would be lost.
     private ConfiguredValueTaskAwaitable<StateMachine> GetMachineAsync() =>
         _host.GetMachineAsync(CancellationToken.None).ConfigureAwait(false);
+
+    /// <summary>Limits a wait that begins without a leader, so that the client need not sit out another whole poll.</summary>
+    private TimeSpan GetTimeUntilStall()
+    {
+        var leaderless = _host.Leaderless;
+        if (leaderless == TimeSpan.Zero)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        return TimeSpan.FromMilliseconds(Math.Max(Math.Ceiling((MaxLeaderless - leaderless).TotalMilliseconds), 1));
+    }
 
     private string? DescribeStall(Delivery delivery)
     {
