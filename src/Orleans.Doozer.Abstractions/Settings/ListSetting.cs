@@ -13,6 +13,13 @@ internal sealed class ListSetting(IConfigurationSection section)
     /// <summary>Gets the items of the array.</summary>
     public List<string> Array { get; } = [.. section.GetChildren().SelectMany(item => SettingText.SplitList(item.Value ?? ""))];
 
+    /// <summary>Gets whether the array has an empty item, as a variable that is not set leaves.</summary>
+    public bool HasEmptyArrayItem => section.GetChildren().Any(item => !SettingText.SplitList(item.Value ?? "").Any());
+
+    /// <summary>Gets whether the text has an empty item. A trailing separator does not count.</summary>
+    public bool HasEmptyTextItem =>
+        (section.Value ?? "").Split(',', ';').SkipLast(1).Any(item => !SettingText.SplitList(item).Any());
+
     /// <summary>Gets whether both forms have items, and disagree.</summary>
     public bool HasConflict => Text.Count > 0 && Array.Count > 0 && !Text.SequenceEqual(Array, StringComparer.Ordinal);
 

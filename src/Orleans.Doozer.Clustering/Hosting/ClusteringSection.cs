@@ -64,10 +64,10 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         var attach = section.GetSection("Attach");
         var list = new ListSetting(attach);
         var addresses = attach.GetChildren().Any() ? list.Array : list.Text;
-        if (addresses.Count == 0 && (attach.GetChildren().Any() || attach.Value.AsSpan().ContainsAny("\"';")))
+        if (list.HasEmptyArrayItem || (addresses.Count == 0 && attach.Value.AsSpan().ContainsAny("\"';")))
         {
-            // A silo without a list would create a cluster of its own.
-            throw CreateError("Attach has only empty items: write host:port, or remove it.");
+            // A silo with an incomplete list could create a cluster of its own.
+            throw CreateError("Attach has an empty item: write host:port, or remove it.");
         }
 
         foreach (var address in addresses.Where(address => !RegisterAddress.TryParse(address, out _, out _)))

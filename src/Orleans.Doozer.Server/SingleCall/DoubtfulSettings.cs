@@ -9,6 +9,7 @@ internal static class DoubtfulSettings
 {
     // These are doozerd's name for the list, and the key one level too high.
     private static readonly string[] PeerAliases = ["DOOZERATTACH", "ORLEANSDOOZERATTACH", "ORLEANSPEERS"];
+    private static readonly string[] OwnPrefixes = ["ORLEANS", "DOOZER"];
 
     public static IEnumerable<string> Find(SiloSection settings) => OfShapes(settings).Concat(OfStrayKeys(settings));
 
@@ -32,13 +33,10 @@ internal static class DoubtfulSettings
             yield return $"The array in {peers.Path} is not read, because a text is set too. Use the same form in all sources.";
         }
 
-        // "$A,$B,$C" leaves such a list if two of the variables are not set.
-        var hasLostItems = list.Text.Count == 0
-            ? list.Array.Count == 1 && peers.GetChildren().Count() > 1
-            : list.Text.Count == 1 && peers.Value.AsSpan().ContainsAny(',', ';');
-        if (hasLostItems)
+        // "$A,$B" leaves such a list if the second variable is not set.
+        if (list.Text.Count == 1 && peers.Value.AsSpan().ContainsAny(',', ';'))
         {
-            yield return $"{peers.Path} has one address, and empty items. List all storage silos, or remove those items.";
+            yield return $"{peers.Path} has one address, and a separator. List all storage silos, or remove the separator.";
         }
     }
 
@@ -65,17 +63,28 @@ internal static class DoubtfulSettings
         var section = Spelling.Normalize(settings.Name);
         if (name.StartsWith(section, StringComparison.Ordinal) && FindKey(name[section.Length..]) is { } key)
         {
-            // The application may have copied the value into the section.
-            var value = SiloSection.Flatten(settings.Configuration.GetSection(path));
-            var isInEffect = value == SiloSection.Flatten(settings.Find(key));
             var isCredential = path is "DOOZER_SECRET" or "DOOZER_SECRET_FILE";
-            return isInEffect || isCredential ? null : key;
+            return IsInEffect(settings, path, key) || isCredential ? null : key;
         }
 
-        // Any other name may belong to another program, so it counts only if the silo lacks that setting.
         var similar = PeerAliases.Contains(name) ? nameof(settings.Peers) : SimilarNames.FindSetting(path, SiloSection.StoreKeys);
-        return similar is not null && !settings.Find(similar).Exists() ? similar : null;
+        if (similar is null || IsInEffect(settings, path, similar))
+        {
+            return null;
+        }
+
+        // A name that may belong to another silo or program counts only if this silo lacks the setting.
+        var mayBeForeign = section != "ORLEANSDOOZER" || name is "DOOZERATTACH" or "DOOZERDATA" || !HasOwnPrefix(name);
+        return mayBeForeign && settings.Find(similar).Exists() ? null : similar;
     }
+
+    // The application may have copied the value into the section.
+    private static bool IsInEffect(SiloSection settings, string path, string key) =>
+        SiloSection.Flatten(settings.Configuration.GetSection(path)) == SiloSection.Flatten(settings.Find(key));
+
+    // A missing letter counts twice, because it shifts another one into the prefix.
+    private static bool HasOwnPrefix(string name) => Array.Exists(
+        OwnPrefixes, prefix => name.Length > prefix.Length && Spelling.EditDistance(name[..prefix.Length], prefix) <= 2);
 
     // A leading digit belongs to the name of another section, as in Store2:Peers beside Store:Peers.
     private static string? FindKey(string name) => name is [var first, ..] && char.IsLetter(first)

@@ -127,9 +127,12 @@ internal sealed record SiloPlan(
                 nameof(settings.Address), $"'{self.Host}' cannot be resolved. Set it to this machine's name or IP address.");
         }
 
-        // The default is the machine's name, which often resolves to a loopback address as well.
-        var routable = resolved.FindAll(AddressChoice.IsRoutable);
-        return AddressChoice.Choose(routable.Count > 0 ? routable : resolved, machine.IsLocal);
+        // The machine's name often resolves to a loopback address as well. Unlike in doozerd, a translated IPv4 address beats a
+        // local IPv6 one, because released silos advertise it.
+        var preferred = resolved
+            .GroupBy(address => (IPAddress.IsLoopback(address), address.AddressFamily != AddressFamily.InterNetwork))
+            .MinBy(group => group.Key)!;
+        return AddressChoice.Choose(preferred, machine.IsLocal);
     }
 
     private static ClusterIdentity? ChooseCredentials(IPAddress advertised, SiloSection settings, Machine machine)

@@ -14,6 +14,7 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     public static readonly string[] Keys = [.. StoreKeys, nameof(Secret), nameof(GrainPrefix)];
 
     private const string IsEmpty = "is empty. Give it a value, or remove it.";
+    private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
 
     public IConfiguration Configuration => configuration;
 
@@ -35,6 +36,11 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
             if (items.Count == 0)
             {
                 throw Invalid(nameof(Peers), IsEmpty);
+            }
+
+            if (usesArray ? list.HasEmptyArrayItem : list.HasEmptyTextItem)
+            {
+                throw Invalid(nameof(Peers), "has the invalid address ''. Fill in the empty item, or remove it.");
             }
 
             return [.. items.Select(item => Parse(nameof(Peers), item)).Distinct()];
@@ -84,6 +90,11 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
             {
                 throw Invalid(first.Key, $"and {second.Path} are the same setting with different values. Remove one of them.");
             }
+        }
+
+        if (Peers.Count == 0 && Array.Find(MisplacedPeers, other => configuration.GetSection(other).Exists()) is { } misplaced)
+        {
+            throw Invalid(nameof(Peers), $"is not set, and {misplaced} is not read. Move the settings to the section {name}.");
         }
     }
 

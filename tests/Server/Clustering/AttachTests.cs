@@ -15,7 +15,7 @@ public sealed class AttachTests : IDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TcpListener _silent = Listen();
     private readonly TcpListener _garbage = Listen();
-    private readonly WarningLog _log;
+    private readonly TimedLog _log;
 
     public AttachTests()
     {
@@ -44,6 +44,7 @@ public sealed class AttachTests : IDisposable
         var times = _log.Lines.Select(line => line.At).ToList();
         var pauses = times.Zip(times.Skip(1), (one, next) => next - one).ToList();
         Assert.Equal(_time.Start, times[0]);
+        Assert.All(_log.Lines, line => Assert.Equal(line.At >= _time.Start.AddSeconds(10), line.Level == LogLevel.Warning));
         Assert.True(pauses[0] >= TimeSpan.FromSeconds(2), $"the node logged again after {pauses[0]}");
         Assert.All(pauses.Skip(4), pause => Assert.True(pause.TotalSeconds >= 20, $"the node logged again after {pause}"));
         Assert.All(_log.Lines, line => Assert.Single(line.Text.Split('\n')));
@@ -152,17 +153,17 @@ public sealed class AttachTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
     }
 
-    private sealed class WarningLog(TimeProvider time) : ILogger<RegisterNode>
+    private sealed class TimedLog(TimeProvider time) : ILogger<RegisterNode>
     {
-        public ConcurrentQueue<(string Text, DateTimeOffset At)> Lines { get; } = new();
+        public ConcurrentQueue<(string Text, DateTimeOffset At, LogLevel Level)> Lines { get; } = new();
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Enqueue((formatter(state, exception), time.GetUtcNow()));
+            Lines.Enqueue((formatter(state, exception), time.GetUtcNow(), logLevel));
     }
 }

@@ -63,6 +63,8 @@ public sealed class SettingRulesTests : IDisposable
         // Each host keeps the meaning with which it was released.
         ["misspelled key"] = new(Topic.Peers, Both, Doubtful) { Rename = name => name[..^1], Single = Rejected, Individual = "" },
         ["empty list"] = new(Topic.Peers, "", Doubtful) { Single = Rejected, Individual = "" },
+        ["empty item in a text"] = new(Topic.Peers, $"{A},,{B}", Both) { Single = Rejected },
+        ["empty item in an array"] = new(Topic.Peers, $"{A}||{B}", Rejected) { Doozerd = Both },
         ["only itself"] = new(Topic.Peers, "127.0.0.1:8046", "127.0.0.1:8046") { Doozerd = Rejected },
         ["empty port"] = new(Topic.Address, "127.0.0.1:", Rejected) { Single = "127.0.0.1:8046" },
         ["array over a file's text"] = new(Topic.Peers, $"{A}|{B}", Both) { InFile = A, Single = Doubtful },

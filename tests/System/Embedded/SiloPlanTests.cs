@@ -14,6 +14,7 @@ public sealed class SiloPlanTests
         "app1" => [IPAddress.Parse("127.0.1.1"), IPAddress.Parse("fd00::1"), IPAddress.Parse("10.0.0.1")],
         "app1.example" => [IPAddress.Parse("10.0.0.1")],
         "laptop" => [IPAddress.Parse("127.0.1.1")],
+        "nat" => [IPAddress.Parse("fd00::1"), IPAddress.Parse("10.9.9.9")],
         "moved" => [IPAddress.Parse("10.9.9.9"), IPAddress.Parse("10.0.0.1")],
         _ => [],
     })
@@ -36,6 +37,7 @@ public sealed class SiloPlanTests
     [InlineData("Peers=app1 Address=10.0.0.1:8047 Secret=s", "10.0.0.1:8047", "10.0.0.1", "10.0.0.1", null)]
     [InlineData("Peers=[fd00::1]:8046 Address=fd00::9 Secret=s", "[fd00::9]:8046", "fd00::9", "fd00::9", null)]
     [InlineData("Peers=app2 Address=moved Secret=s", "moved:8046", "10.0.0.1", "0.0.0.0", null)]
+    [InlineData("Peers=app2 Address=nat Secret=s", "nat:8046", "10.9.9.9", "0.0.0.0", null)]
     [InlineData("DATA_DIRECTORY=d", "127.0.0.1:8046", "127.0.0.1", "127.0.0.1", "d")]
     public void Settings_Valid_ChooseTheAddressesAndTheRole(
         string settings, string self, string advertised, string listen, string? directory)
@@ -43,13 +45,14 @@ public sealed class SiloPlanTests
         var plan = Plan(settings, App1);
 
         Assert.Equal(
-            (self, advertised, listen, directory),
-            ($"{plan.Self}", $"{plan.Advertised}", $"{plan.Listen}", Path.GetFileName(plan.DataDirectory)));
+            (self, advertised, listen, directory == "d" ? Path.GetFullPath("/app/d") : directory),
+            ($"{plan.Self}", $"{plan.Advertised}", $"{plan.Listen}", plan.DataDirectory));
     }
 
     [Theory]
     [InlineData("Peer=app1", "Doozer:Peer is not a setting")]
     [InlineData("Peers=", "Doozer:Peers is empty")]
+    [InlineData("Peers=app1,,app3", "Doozer:Peers has the invalid address ''")]
     [InlineData("Peers=,,", "Doozer:Peers is empty")]
     [InlineData("Peers=doozer:?ca=app1", "Doozer:Peers has the invalid address")]
     [InlineData("DataDirectory=a Data_Directory=b", "are the same setting with different values")]
@@ -104,11 +107,15 @@ public sealed class SiloPlanTests
     [InlineData("ORLEANS_DOOZER_DATA_DIR=a", true)]
     [InlineData("Orleans.Doozer.Secret=a", true)]
     [InlineData("Orleans:Dozer:Peers:0=a", true)]
-    [InlineData("Orleans:Peers=a", true)]
+    [InlineData("Orleans:Peers=a Orleans:Doozer:Peers=b", true)]
+    [InlineData("DOOZER_PEERS=a Orleans:Doozer:Peers=b", true)]
+    [InlineData("Orleans:Dozer:Peers=a Orleans:Doozer:Peers=b", true)]
+    [InlineData("Doozer:DataDirectory=a Orleans:Doozer:DataDirectory=b", true)]
+    [InlineData("SHOP_DOOZER_PEERS=a DOOZER_ATTACH=a Orleans:Doozer:Peers=b", false)]
     [InlineData("Logging:Orleans:Doozer:Address=a", true)]
     [InlineData("Orleans:Doozer=a", true)]
     [InlineData("Orleans:Doozer:DataDirectory:0=a", true)]
-    [InlineData("Orleans:Doozer:Peers=a,,", true)]
+    [InlineData("Orleans:Doozer:Peers=a,", true)]
     [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=a", false)]
     [InlineData("DOOZER_DATA=a Orleans:Doozer:DataDirectory=b", false)]
     [InlineData("DOOZER_SECRET=a DOOZER_SECRET_FILE=a DOOZER_URI=a DOCKER_DATA=a ConnectionStrings:doozer=a", false)]
@@ -119,6 +126,18 @@ public sealed class SiloPlanTests
         var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine(keys.Split(' ')).Build(), "Orleans:Doozer");
 
         Assert.Equal(isDoubtful ? 1 : 0, DoubtfulSettings.Find(settings).Count());
+    }
+
+    [Theory]
+    [InlineData("Doozer:Peers")]
+    [InlineData("DOOZER_PEERS")]
+    public void Peers_OutsideTheSection_FailInsteadOfRunningAlone(string key)
+    {
+        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine([$"{key}=app2"]).Build(), "Orleans:Doozer");
+
+        var error = Assert.Throws<OrleansConfigurationException>(() => SiloPlan.Create(settings, App1));
+
+        Assert.Contains($"{key} is not read", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
