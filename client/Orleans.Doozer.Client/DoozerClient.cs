@@ -348,10 +348,11 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     internal string UnavailableReason => _connection.UnstartedReason
         ?? _connection.OutageReason
         ?? (_connection.Opened.IsCompleted
-            ? $"no majority of its nodes answers{RejectionClause} ({CallDeadline.ThreadPoolState})"
+            ? $"{FailureClause} ({CallDeadline.ThreadPoolState})"
             : _connection.Problem);
 
-    private string RejectionClause => _caller.Rejection is { } reason ? $"; the last request was rejected: {reason}" : "";
+    private string FailureClause =>
+        _caller.Rejection is { } reason ? $"the last request was rejected: {reason}" : "no majority of its nodes answers";
 
     /// <summary>Determines whether all nodes support <see cref="WriteKind.Add"/>.</summary>
     internal async ValueTask<bool> SupportsAddAsync(CancellationToken cancellationToken) =>

@@ -84,17 +84,13 @@ internal sealed partial class StoreCaller
             try
             {
                 return _storeState.FreshPosition
-                    ?? await WaitSharedAsync(_storeState.RefreshPositionAsync(QueryPositionAsync), deadline, cancellationToken)
-                        .ConfigureAwait(false);
+                    ?? await WaitSharedAsync(RefreshRouteAsync(deadline), deadline, cancellationToken).ConfigureAwait(false);
             }
             catch (DoozerUnavailableException) when (!deadline.IsExpired)
             {
                 // The shared request ran under an earlier write's deadline. This write still has time.
             }
         }
-
-        async Task<long> QueryPositionAsync() =>
-            (await RouteAsync(CancellationToken.None, deadline).ConfigureAwait(false)).Status.Position;
     }
 
     /// <summary>Reads a file through any channel.</summary>
@@ -174,6 +170,10 @@ internal sealed partial class StoreCaller
     private Task<T> MeasureAsync<T>(string operation, Func<Task<T>> request) =>
         Telemetry.IsEnabled ? Telemetry.MeasureAsync(operation, _options.Store, request) : request();
 
+    /// <summary>Starts or joins the route query that writes share, and returns its log position.</summary>
+    private Task<long> RefreshRouteAsync(CallDeadline deadline) => _storeState.RefreshPositionAsync(
+        async () => (await RouteAsync(CancellationToken.None, deadline).ConfigureAwait(false)).Status.Position);
+
     private static bool MayWait(DoozerRead read) => read.Consistency is ReadConsistency.At or ReadConsistency.AtLeast;
 
     private async Task<TReply> ReadAsync<TReply>(
@@ -244,9 +244,15 @@ internal sealed partial class StoreCaller
             return null;
         }
 
-        // A limit that admits the write needs no refresh, which could queue behind other large writes.
-        if (_storeState.Limit is { } known && (known.IsRecent || (known.Bytes > 0 && Describe(known.Bytes) is null)))
+        // A write that the limit admits must not wait for a refresh, which could queue behind other large writes.
+        if (_storeState.Limit is { } known && (known.IsRecent || Describe(known.Bytes) is null))
         {
+            if (known is { Bytes: 0, IsRecent: false })
+            {
+                // The nodes may have been upgraded to a version that reports its limit.
+                RefreshRouteAsync(deadline).Abandon();
+            }
+
             return Describe(known.Bytes);
         }
 

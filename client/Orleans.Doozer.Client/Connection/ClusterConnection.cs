@@ -102,13 +102,13 @@ internal sealed class ClusterConnection(Task? opened = null)
         Interlocked.Exchange(ref _gatewayLost, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     /// <summary>Waits for a call that has just started. A gateway loss before this wait is left to the call's timeouts.</summary>
-    /// <exception cref="IOException">A gateway was lost first.</exception>
+    /// <exception cref="GatewayLostException">A gateway was lost first.</exception>
     public async Task<T> WaitAsync<T>(Task<T> call)
     {
         if (await Task.WhenAny(call, Volatile.Read(ref _gatewayLost).Task).ConfigureAwait(false) != call)
         {
             call.Abandon();
-            throw new IOException("the connection to an Orleans gateway closed during the call");
+            throw new GatewayLostException();
         }
 
         return await call.ConfigureAwait(false);

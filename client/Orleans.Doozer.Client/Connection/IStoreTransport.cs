@@ -87,6 +87,9 @@ internal interface IConnectedChannel : IStoreChannel
 {
     string NodeId { get; }
 
+    /// <summary>Gets whether the node has missed a ping.</summary>
+    bool IsSuspected { get; }
+
     /// <summary>Gets whether a large message is in flight. On a slow link, a retry would only add to the delay.</summary>
     bool HasLargeTransfer { get; }
 }
@@ -112,3 +115,6 @@ internal sealed record StreamPage(WatchStreamReply Reply, Func<Task<StreamPage>>
 
 /// <summary>The request never left this process, so it has certainly not been applied.</summary>
 internal sealed class NotSentException(string reason, Exception? cause = null) : IOException(reason, cause);
+
+/// <summary>The connection to a gateway has closed. The request may have used another gateway.</summary>
+internal sealed class GatewayLostException() : IOException("the connection to an Orleans gateway closed during the call");

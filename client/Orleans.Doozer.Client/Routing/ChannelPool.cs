@@ -46,6 +46,14 @@ internal sealed class ChannelPool
         get
         {
             UpdateConnections();
+            if (Array.Exists(_table.Preferred, static channel => channel.IsNewlySuspected))
+            {
+                lock (_lock)
+                {
+                    _table.RecordSuspicions();
+                }
+            }
+
             return _table.Preferred;
         }
     }
@@ -143,16 +151,20 @@ internal sealed class ChannelPool
         ProbeNow(now);
     }
 
-    /// <summary>Excludes a node, because it has lost a watch or could not serve it.</summary>
+    /// <summary>Records that a node has lost or rejected a watch, and probes whether it still serves calls.</summary>
     public void RecordWatchFailure(HealthRecord node)
     {
-        var now = _time.GetTimestamp();
+        UpdateConnections();
+        ChannelState? channel;
         lock (_lock)
         {
-            _table.RecordFailure(node, NodeEvent.RequestFailed, now - _silenceTicks, now);
+            channel = _table.RecordWatchFailure(node, _time.GetTimestamp());
         }
 
-        ProbeNow(now);
+        if (channel is not null)
+        {
+            Verify(channel);
+        }
     }
 
     /// <inheritdoc cref="ChannelTable.HealthOf"/>
@@ -278,16 +290,25 @@ internal sealed class ChannelPool
         if (!await SucceedsAsync(query, ProbePlanner.Gap).ConfigureAwait(false))
         {
             Apply(() => _table.RecordOverdueRoute(channel));
+            if (channel.HasLargeTransfer)
+            {
+                // The query may be queued behind calls that an isolated node cannot complete. The read uses a second connection.
+                await ProbeMajorityAsync(channel).ConfigureAwait(false);
+                return;
+            }
         }
 
         var route = await query.ConfigureAwait(false);
         var needsRead = false;
         Apply(() => needsRead = _table.RecordRoute(channel, route));
-        if (!needsRead)
+        if (needsRead)
         {
-            return;
+            await ProbeMajorityAsync(channel).ConfigureAwait(false);
         }
+    }
 
+    private async Task ProbeMajorityAsync(ChannelState channel)
+    {
         // The route query has measured the round trip, for which the node is not responsible.
         var sentAt = _time.GetTimestamp();
         var patience = ProbePlanner.Gap + _time.GetElapsedTime(channel.Probes.StartedAt, sentAt);

@@ -25,7 +25,7 @@ internal enum RouteState
     /// <summary>A request has failed on this channel, or on one that may share its gateway.</summary>
     InDoubt,
 
-    /// <summary>The last probe is overdue, has failed, or found a node without a replica.</summary>
+    /// <summary>A ping or the last probe is overdue, or that probe has failed or found a node without a replica.</summary>
     Unresponsive,
 }
 
@@ -63,6 +63,9 @@ internal sealed class ChannelState(ChannelKind kind, int key)
     public bool IsUnresponsive => Route == RouteState.Unresponsive;
 
     public bool IsServing => Route == RouteState.Open && Health.IsServing;
+
+    /// <summary>Gets whether the connection has missed a ping, which <see cref="Route"/> does not reflect yet.</summary>
+    public bool IsNewlySuspected => !IsUnresponsive && Opened is IConnectedChannel { IsSuspected: true };
 
     /// <summary>Gets whether a large transfer may be delaying the channel's calls.</summary>
     public bool HasLargeTransfer => Opened is IConnectedChannel { HasLargeTransfer: true };

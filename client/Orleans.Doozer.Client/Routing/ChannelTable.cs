@@ -130,20 +130,19 @@ internal sealed class ChannelTable
         }
     }
 
-    /// <summary>Records that a node has not served since a timestamp.</summary>
-    public void RecordFailure(HealthRecord failed, NodeEvent failure, long since, long now)
+    /// <summary>Records a watch's failure, and returns the best channel to its node, or null if none is known.</summary>
+    public ChannelState? RecordWatchFailure(HealthRecord node, long now)
     {
-        // One fault fails many requests. If each renewed the doubt, no probe would be recent enough to end it.
-        if (since >= _doubtedAt && !failed.HasFailed)
-        {
-            DoubtAll(now);
-        }
+        node.Apply(NodeEvent.WatchFailed, now);
+        return _direct.Where(channel => channel.Health == node).MinBy(channel => channel.Route);
+    }
 
-        failed.Apply(failure, now);
-        foreach (var channel in All.Where(channel => channel.Health == failed))
+    /// <summary>Marks the connections that have missed a ping as unresponsive, until they answer a call or a probe.</summary>
+    public void RecordSuspicions()
+    {
+        foreach (var channel in _direct.Where(channel => channel.IsNewlySuspected))
         {
-            RecordWrite(channel, atLeader: false);
-            channel.IsTried = false;
+            channel.Route = RouteState.Unresponsive;
         }
 
         Rank();
@@ -269,6 +268,25 @@ internal sealed class ChannelTable
             _ => 5,
         };
         return (tier, channel.Health.IsExcluded ? channel.Health.FailedAt : 0, channel.Kind == ChannelKind.Relay);
+    }
+
+    /// <summary>Records that a node has not served since a timestamp.</summary>
+    private void RecordFailure(HealthRecord failed, NodeEvent failure, long since, long now)
+    {
+        // One fault fails many requests. If each renewed the doubt, no probe would be recent enough to end it.
+        if (since >= _doubtedAt && !failed.HasFailed)
+        {
+            DoubtAll(now);
+        }
+
+        failed.Apply(failure, now);
+        foreach (var channel in All.Where(channel => channel.Health == failed))
+        {
+            RecordWrite(channel, atLeader: false);
+            channel.IsTried = false;
+        }
+
+        Rank();
     }
 
     private void DoubtAll(long now)

@@ -12,7 +12,7 @@ internal enum HealthState
     /// <summary>The node has served a probe, but its exclusion continues, because it may still reject other requests.</summary>
     Recovering,
 
-    /// <summary>The node has lost or rejected a call or a watch.</summary>
+    /// <summary>The node has lost or rejected a call.</summary>
     Failed,
 
     /// <summary>The node has answered a probe, but not the probe's linearizable read.</summary>
@@ -33,6 +33,9 @@ internal enum NodeEvent
     OtherNodeFailed,
     RequestFailed,
     MajorityMissed,
+
+    /// <summary>The node has lost or rejected a watch. The cause may be the watch's own, so the state does not change.</summary>
+    WatchFailed,
 }
 
 /// <summary>
@@ -52,6 +55,9 @@ internal sealed class HealthRecord(string? id, HealthState state)
 
     /// <summary>Gets when the node last failed. A client returns to the nodes in this order.</summary>
     public long FailedAt { get; private set; }
+
+    /// <summary>Gets when the node last lost or rejected a watch.</summary>
+    public long WatchFailedAt { get; private set; }
 
     public bool IsServing => State is HealthState.Serving or HealthState.Recovering;
 
@@ -80,6 +86,10 @@ internal sealed class HealthRecord(string? id, HealthState state)
         if (observed is NodeEvent.RequestFailed or NodeEvent.MajorityMissed)
         {
             FailedAt = Math.Max(FailedAt, at);
+        }
+        else if (observed == NodeEvent.WatchFailed)
+        {
+            WatchFailedAt = at;
         }
     }
 

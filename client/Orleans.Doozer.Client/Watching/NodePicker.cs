@@ -5,6 +5,8 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, RetryPolicy retryPolicy)
 {
+    // This exceeds the time that a watch spends at an isolated node, which may deliver a page before it fails.
+    private static readonly TimeSpan MemoryPerAttempt = TimeSpan.FromSeconds(10);
     private KnownNodes _known = new(null, []);
 
     /// <summary>
@@ -24,7 +26,7 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
     {
         var silence = retryPolicy.ProbeTimeout(failures);
         if (failed is not null
-            && await FindAliveAsync(Others(_known, cluster), silence, cancellationToken).ConfigureAwait(false) is { } alive)
+            && await FindAliveAsync(Others(_known, cluster), failures, cancellationToken).ConfigureAwait(false) is { } alive)
         {
             return alive;
         }
@@ -95,9 +97,10 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
     /// the oldest failure wins, and the first answer decides only among equals. A watch thus tries every node in turn.
     /// </summary>
     private async Task<WatchNode?> FindAliveAsync(
-        IEnumerable<string> nodes, TimeSpan silence, CancellationToken cancellationToken)
+        IEnumerable<string> nodes, int failures, CancellationToken cancellationToken)
     {
-        var probes = nodes.Select(id => (caller.Channels.HealthOf(id).FailedAt, Answer: ProbeAsync(id))).ToList();
+        var silence = retryPolicy.ProbeTimeout(failures);
+        var probes = nodes.Select(id => (FailedAt: GetRelevantFailure(id, failures), Answer: ProbeAsync(id))).ToList();
         probes.ForEach(probe => probe.Answer.Abandon());
         foreach (var equals in probes.OrderBy(probe => probe.FailedAt).GroupBy(probe => probe.FailedAt, probe => probe.Answer))
         {
@@ -115,14 +118,21 @@ internal sealed class NodePicker(IStoreTransport transport, StoreCaller caller, 
         async Task<WatchNode?> ProbeAsync(string id)
         {
             var node = CreateNode(id, silence);
-            if (await node.IsAliveAsync(cancellationToken).ConfigureAwait(false))
-            {
-                return node;
-            }
-
-            node.RecordFailure();
-            return null;
+            return await node.IsAliveAsync(cancellationToken).ConfigureAwait(false) ? node : null;
         }
+    }
+
+    /// <summary>Returns when a node last failed, or 0 if it is not excluded and has failed no watch recently.</summary>
+    private long GetRelevantFailure(string id, int failures)
+    {
+        var health = caller.Channels.HealthOf(id);
+        if (health.IsExcluded)
+        {
+            return Math.Max(health.FailedAt, health.WatchFailedAt);
+        }
+
+        var isRecent = retryPolicy.Time.GetElapsedTime(health.WatchFailedAt) < MemoryPerAttempt * (failures + 1);
+        return isRecent ? health.WatchFailedAt : 0;
     }
 
     private sealed record KnownNodes(string? Cluster, string[] Nodes);

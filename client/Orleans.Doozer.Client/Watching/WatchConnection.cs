@@ -79,7 +79,7 @@ internal sealed class WatchConnection
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
-            Node.RecordFailure();
+            Node.RecordFailure(exception);
             return null;
         }
     }
@@ -137,7 +137,7 @@ internal sealed class WatchConnection
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
             // The stream is abandoned, and its watches resume on a new one.
-            Node.RecordFailure();
+            Node.RecordFailure(exception);
         }
         finally
         {

@@ -54,16 +54,16 @@ internal sealed class WatchNode(
         retryPolicy.WaitAsync(call, CanServeAsync, Silence, timeout, cancellationToken);
 
     /// <summary>Records that the node has lost a watch's request, or has reported that it cannot serve it.</summary>
-    public void RecordFailure()
+    public void RecordFailure(Exception? cause = null)
     {
-        // Closing the client fails its watches, which must not start probes.
-        if (!retryPolicy.IsClosed)
+        // Closing the client fails its watches, which must not start probes. Losing any gateway fails them too.
+        if (!retryPolicy.IsClosed && cause is not GatewayLostException)
         {
             channels.RecordWatchFailure(channels.HealthOf(id));
         }
     }
 
-    /// <summary>Checks whether the node answers.</summary>
+    /// <summary>Checks whether the node answers, and records a failure if it does not.</summary>
     public async Task<bool> IsAliveAsync(CancellationToken cancellationToken)
     {
         try
@@ -74,6 +74,7 @@ internal sealed class WatchNode(
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {
+            RecordFailure(exception);
             return false;
         }
     }

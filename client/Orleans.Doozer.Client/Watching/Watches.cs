@@ -120,6 +120,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
                 && reply.Status.Revision < request.From)
             {
                 // This node lacks a revision that another has already discarded. It may be partitioned, so it counts as failed.
+                node?.RecordFailure();
                 reply = null;
             }
 
@@ -140,7 +141,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
             // One node may have too many watches, or less history because it recently copied its state. A rejection is therefore
             // final only when all nodes have rejected the watch.
             ThrowUnlessRetryable(reply?.Status.Error, reply?.Status.Detail, node?.Id, refused);
-            if (reply is null or { Status.Error: DoozerErrorCode.Unavailable })
+            if (reply is { Status.Error: DoozerErrorCode.Unavailable })
             {
                 node?.RecordFailure();
             }
@@ -179,6 +180,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {
+            node.RecordFailure(exception);
             return null;
         }
     }

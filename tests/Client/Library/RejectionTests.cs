@@ -48,6 +48,23 @@ public sealed class RejectionTests : IDisposable
     }
 
     [Fact]
+    public async Task Write_NodeReportedNoLimitLongAgo_RefreshesItWithoutWaiting()
+    {
+        var node = new FakeConnection("A");
+        using var client = new DoozerClient(_ => new FakeConnections(node), new(), new ClusterConnection(), _time, null, null);
+        await client.CreateAsync("/a", new byte[Limit]);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        await client.RevisionAsync();
+        node.IsBlocked = true;
+        var routes = node.Routes;
+
+        await client.CreateAsync("/b", new byte[Limit]).WaitAsync(TestTimes.Hang);
+        await client.CreateAsync("/c", new byte[Limit]).WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(routes + 1, node.Routes);
+    }
+
+    [Fact]
     public async Task Transaction_EachBranchIsWithinTheLimit_IsSent()
     {
         DoozerWrite[] branch = [new(WriteKind.Set, "/a", new byte[Limit])];
@@ -75,6 +92,6 @@ public sealed class RejectionTests : IDisposable
         var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => _time.RunAsync(_client.RevisionAsync()));
 
         Assert.Contains("shedding load", error.Message, StringComparison.Ordinal);
-        Assert.Contains("shedding load", _client.UnavailableReason, StringComparison.Ordinal);
+        Assert.StartsWith("the last request was rejected: shedding load", _client.UnavailableReason, StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -30,8 +29,7 @@ public sealed class SilenceTests
     [InlineData(true)]
     public void Channel_AnswersNoCall_IsSilentExceptDuringALargeTransfer(bool isTransferring)
     {
-        var connection = DispatchProxy.Create<IConnectedChannel, Transfer>();
-        ((Transfer)connection).IsLarge = isTransferring;
+        var connection = new FakeConnection("A") { HasLargeTransfer = isTransferring };
         var channel = new ChannelState(ChannelKind.Connection, 0) { Opened = connection };
 
         Assert.Equal(!isTransferring, FakeStore.CreateChannels(_time).IsSilent(channel, isLocal: false));
@@ -73,13 +71,5 @@ public sealed class SilenceTests
         node.RecordPage([new(DoozerEventKind.Set, "/a", new byte[pageBytes], new(1), null)]);
 
         Assert.Equal(silence * _options.SilenceTimeout, node.Silence);
-    }
-
-    /// <summary>A connection that reports only whether it has a large transfer.</summary>
-    public class Transfer : DispatchProxy
-    {
-        public bool IsLarge { get; set; }
-
-        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => IsLarge;
     }
 }

@@ -23,13 +23,6 @@ internal sealed class HandoverScenario(World world) : Scenario
     {
         var holder = Launch();
         var held = await holder.Client.AcquireLockAsync(Target);
-
-        // A starting node rejects watch streams until its directory grains can activate, which would add a failover.
-        while (!Array.TrueForAll(world.Nodes, node => node.Process.Directories.AreReachable))
-        {
-            await holder.SleepAsync(TimeSpan.FromSeconds(0.1), default);
-        }
-
         var waiters = Enumerable.Range(0, Waiters).Select(_ => Launch()).ToList();
 
         // The first lock creates the lease that the wait will use.

@@ -8,6 +8,9 @@ namespace Orleans.Doozer.ClientSimulation;
 /// </summary>
 internal sealed class MinorityScenario(World world) : Scenario
 {
+    // A node's request cap is scaled down to the size of the simulated bursts.
+    private const int BurstCap = 8;
+
     // This exceeds the TTL of a lease.
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(14);
     private readonly List<DoozerClient> _clients = [];
@@ -48,7 +51,7 @@ internal sealed class MinorityScenario(World world) : Scenario
         var shared = world.Chance(0.3) ? Connect(machine, channels) : null;
         var activities = new[]
         {
-            user.SendBurstsAsync(NextClient()),
+            user.SendBurstsAsync(shared ?? Connect(machine, channels, BurstCap)),
             user.CallEveryKindAsync(NextClient()),
             user.CheckHealthAsync(NextClient(), TimeSpan.FromSeconds(hasLeader ? 3 : 2)),
             user.HoldAsync(NextClient()),
@@ -70,12 +73,12 @@ internal sealed class MinorityScenario(World world) : Scenario
         world.Note($"the minority is {string.Join(", ", minority.Select(node => node.Id))}");
     }
 
-    private DoozerClient Connect(Machine machine, int channels)
+    private DoozerClient Connect(Machine machine, int channels, int maxOutstanding = int.MaxValue)
     {
         var options = new DoozerClientOptions { Owner = "app", Author = "app", FrontDoors = channels };
         if (UsesTcp)
         {
-            var tcp = NodeLink.CreateTransport(world, machine);
+            var tcp = NodeLink.CreateTransport(world, machine, maxOutstanding);
             _clients.Add(new(_ => tcp, options, tcp.Connection, machine, tcp, null));
         }
         else

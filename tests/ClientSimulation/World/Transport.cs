@@ -47,10 +47,11 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
 
         public Task<LeaseReply> Leases(LeaseRequest request) => Call(to => to.Store.RequestLeasesAsync(bugs.Apply(request)));
 
-        public Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
+        public virtual Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Reads.GetAsync(request, default));
 
-        public Task<GetReply?[]> GetAll(PathRequest[] requests) => Call(to => BatchRequests.ReadAsync(to.Reads, requests));
+        public virtual Task<GetReply?[]> GetAll(PathRequest[] requests) =>
+            Call(to => BatchRequests.ReadAsync(to.Reads, requests));
 
         public Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken) =>
             Call(to => to.Reads.StatAsync(request, default));
@@ -68,7 +69,7 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         public Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken) =>
             Call(to => to.Reads.PositionAsync(bugs.ApplyToPosition(read), default));
 
-        public Task<RouteReply> Route() => Call(async to => new RouteReply(
+        public virtual Task<RouteReply> Route() => Call(async to => new RouteReply(
             to.Store.Self.Value,
             [.. world.Nodes.Select(each => each.Id.Value)],
             await to.Reads.PositionAsync(DoozerRead.Local, default))

@@ -7,9 +7,6 @@ namespace Orleans.Doozer;
 /// <summary>A connection that carries calls to one node.</summary>
 internal interface INodeChannel : INodeLink, IConnectedChannel, IWatchChannel
 {
-    /// <summary>Gets whether the node has missed a ping.</summary>
-    bool IsSuspected { get; }
-
     string IConnectedChannel.NodeId => Node.Node;
 }
 
