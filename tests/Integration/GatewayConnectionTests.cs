@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Configuration;
-using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -54,8 +53,8 @@ public sealed class GatewayConnectionTests : IDisposable
     }
 
     [Fact]
-    public Task Connect_SiloHasAnotherClusterId_NamesIt() =>
-        AssertRejectedAsync("prod", silo => silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod"));
+    public Task Connect_SiloHasAnotherClusterId_NamesThatSetting() =>
+        AssertRejectedAsync("ClusterId", silo => silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod"));
 
     [Fact]
     public Task Connect_GatewayIsTooBusy_NamesThatCause() => AssertRejectedAsync("shedding now", silo =>

@@ -39,7 +39,7 @@ internal sealed class ConnectionRetry(
         return true;
     }
 
-    /// <summary>Determines whether a gateway has answered the handshake with another cluster's ID.</summary>
+    /// <summary>Determines whether a gateway has accepted the connection, but Orleans' handshake has failed.</summary>
     private static bool IsRejection(Exception? failure) =>
         failure is ConnectionFailedException && failure.GetBaseException().GetType() == typeof(InvalidOperationException);
 
@@ -49,7 +49,9 @@ internal sealed class ConnectionRetry(
         var cause = failure.GetBaseException();
         if (IsRejection(failure))
         {
-            _reporter.ReportRejection(cause.Message);
+            // The gateway also closes the connection, so Orleans' own message does not always name the IDs.
+            _reporter.ReportRejection(
+                $"the handshake failed, as it does if the silos' ClusterId is not the cluster's name ({cause.Message})");
             return;
         }
 
