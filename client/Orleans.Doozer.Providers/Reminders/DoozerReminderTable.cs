@@ -72,7 +72,7 @@ internal sealed partial class DoozerReminderTable(
         }
         catch (DoozerException exception) when (exception.LacksRoom)
         {
-            // A full store accepts only deletes. Without the marker, released silos see the change slightly later.
+            // A full store may reject the marker. Without the marker, released silos see the change slightly later.
             return (await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false)).Succeeded;
         }
     }

@@ -38,7 +38,8 @@ internal sealed class MemoryAdmission
     {
         growth = MemoryCost.MaxGrowth(command);
         if (memory.RejectsOverwrites && MemoryCost.IsNewRequest(store, command)
-            && Coordination.PriorityOf(command.Transaction) == WritePriority.Data)
+            && Coordination.PriorityOf(command.Transaction) == WritePriority.Data
+            && NetGrowth.LogsMoreThanItFrees(store.Current, command.Transaction))
         {
             return MemoryVerdict.Full;
         }

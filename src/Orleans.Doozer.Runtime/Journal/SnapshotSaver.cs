@@ -10,6 +10,9 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// </summary>
 internal sealed class SnapshotSaver(JournalWriter writer)
 {
+    // No store has an empty name.
+    private const string AllStores = "";
+
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _gates = new(StringComparer.Ordinal);
 
     /// <summary>Saves a snapshot, and keeps the votes from taking the space that its remaining chunks need.</summary>
@@ -24,13 +27,14 @@ internal sealed class SnapshotSaver(JournalWriter writer)
         writer.Claim(claimed);
         try
         {
-            await Task.Run(() => SaveOneAsync(store, slot, chunks.Select(Release), cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+            await Task.Run(() => SaveInTurnAsync(store, Save, cancellationToken), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
             writer.Claim(-claimed);
         }
+
+        Task Save() => SaveOneAsync(store, slot, chunks.Select(Release), cancellationToken);
 
         byte[] Release(byte[] chunk)
         {
@@ -42,20 +46,30 @@ internal sealed class SnapshotSaver(JournalWriter writer)
         }
     }
 
+    // Concurrent saves could divide scarce space so that none completes, and none frees its predecessor.
+    private Task SaveInTurnAsync(string store, Func<Task> save, CancellationToken cancellationToken) =>
+        writer.Reserve?.Space is { IsAmple: false }
+            ? RunInTurnAsync(store, () => RunInTurnAsync(AllStores, save, cancellationToken), cancellationToken)
+            : RunInTurnAsync(store, save, cancellationToken);
+
     private async Task SaveOneAsync(string store, Slot slot, IEnumerable<byte[]> chunks, CancellationToken cancellationToken)
     {
-        var gate = _gates.GetOrAdd(store, _ => new SemaphoreSlim(1));
+        long? generation = null;
+        await writer.WritePieceAsync(storage => generation = storage.NewGeneration(store, slot));
+        await WriteAsync(
+            store,
+            generation ?? throw new ArgumentOutOfRangeException(
+                nameof(slot), $"The base snapshot of store '{store}' is newer than slot {slot}; replacing it would lose entries."),
+            slot, chunks, cancellationToken);
+    }
+
+    private async Task RunInTurnAsync(string key, Func<Task> work, CancellationToken cancellationToken)
+    {
+        var gate = _gates.GetOrAdd(key, _ => new SemaphoreSlim(1));
         await gate.WaitAsync(cancellationToken);
         try
         {
-            long? generation = null;
-            await writer.WritePieceAsync(storage => generation = storage.NewGeneration(store, slot));
-            await WriteAsync(
-                store,
-                generation ?? throw new ArgumentOutOfRangeException(
-                    nameof(slot),
-                    $"The base snapshot of store '{store}' is newer than slot {slot}; replacing it would lose entries."),
-                slot, chunks, cancellationToken);
+            await work();
         }
         finally
         {

@@ -226,11 +226,15 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             _placement.Check(node.Current);
         }
 
+        host.MajorityDiskBytes = DiskLimits.OfMajority(node.Current, host.Self);
         await RegisterAsync(status.IsVoter, cancellationToken);
         _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
+
+        // A volume can grow while nothing is written, so a node with a published limit keeps checking.
+        var hasDiskLimit = await PublishDiskLimitAsync(cancellationToken);
         _isIdle = services.Options.Pulse == TimeSpan.Zero && _disk == "ok" && !ControlFiles.IsDiskBad(node.Current, host.Self)
-            && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
+            && !hasDiskLimit && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
     }
 
     private void RequestState()
@@ -299,6 +303,18 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         }
 
         return hasLasted;
+    }
+
+    private async Task<bool> PublishDiskLimitAsync(CancellationToken cancellationToken)
+    {
+        var published = DiskLimits.Read(node.Current, host.Self);
+        var limit = DiskLimits.Choose(services.DiskShare, published);
+        if (limit != published)
+        {
+            await WriteOwnAsync(DiskLimits.FileName, limit?.ToString(CultureInfo.InvariantCulture) ?? "", cancellationToken);
+        }
+
+        return limit is not null;
     }
 
     // This precedes the address, without which the node gets no vote. It follows the node's first file, by which a later

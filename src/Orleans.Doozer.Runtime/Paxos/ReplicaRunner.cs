@@ -150,7 +150,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 break;
             case ProposeInput propose:
                 _replica.Memory = _services.Memory.Files;
-                _replica.Disk.Share = _services.DiskShare;
+                _replica.Disk.Share = _host.DiskShare;
                 for (var i = 0; i < propose.Commands.Length; i++)
                 {
                     _replica.Propose(_effects.AddWaiter(propose, i), propose.Commands[i], effects, propose.Origin);

@@ -15,11 +15,13 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
     private const int ChunksPerSecond = 256;
     private const long MinStoreLimitBytes = 64 << 20;
     private static readonly TimeSpan ReaderIdleTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromMinutes(1);
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _reading = new(1);
     private Task _transfers = Task.CompletedTask;
     private volatile Task _save = Task.CompletedTask;
     private IEnumerator<byte[]>? _chunks;
+    private ITimer? _abandonment;
     private NodeId _reader;
     private Slot _slot;
     private int _next;
@@ -70,13 +72,14 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
                 RetainLog(reader, Slot.Zero);
                 var snapshot = services.Journal.LoadSnapshot(host.Store)
                     ?? throw new DoozerUnavailableException($"node {host.Self} has no snapshot to copy yet");
-                _chunks?.Dispose();
+                CloseReader();
                 (_slot, _chunks, _reader, _next) = (snapshot.Slot, snapshot.Chunks.GetEnumerator(), reader, 0);
+                _abandonment = services.Time.CreateTimer(_ => CloseIfAbandoned(), null, AbandonedAfter, AbandonedAfter);
             }
 
             if (_chunks is null || _reader != reader || _next != chunk)
             {
-                throw new DoozerUnavailableException("another node started copying the snapshot; restart the transfer");
+                throw new DoozerUnavailableException("the transfer timed out, or another node started one; restart it");
             }
 
             RetainLog(reader, _slot);
@@ -85,8 +88,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
             var bytes = await Task.Run(() => _chunks.MoveNext() ? _chunks.Current : null);
             if (bytes is null)
             {
-                _chunks.Dispose();
-                _chunks = null;
+                CloseReader();
             }
 
             var format = host.Machine is { } machine ? StoreFormat.Of(machine.Current) : StoreFormat.First;
@@ -95,8 +97,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
         catch (JournalException) when (!_stop.IsCancellationRequested)
         {
             // The journal verifies itself after a failed read, and has a damaged snapshot replaced.
-            _chunks?.Dispose();
-            _chunks = null;
+            CloseReader();
             throw new DoozerUnavailableException($"node {host.Self} cannot read its snapshot; try again shortly");
         }
         finally
@@ -116,7 +117,35 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
 
         // The token source and the semaphore are not disposed, so that late callers see a cancellation.
         await _reading.WaitAsync();
+        CloseReader();
+    }
+
+    private void CloseReader()
+    {
+        _abandonment?.Dispose();
         _chunks?.Dispose();
+        _chunks = null;
+    }
+
+    // An open reader keeps a replaced snapshot on the disk, in the space that the next snapshot needs.
+    private void CloseIfAbandoned()
+    {
+        if (!_reading.Wait(0))
+        {
+            return;
+        }
+
+        try
+        {
+            if (services.Time.GetElapsedTime(_lastReadAt) >= AbandonedAfter)
+            {
+                CloseReader();
+            }
+        }
+        finally
+        {
+            _reading.Release();
+        }
     }
 
     private void RetainLog(NodeId reader, Slot slot) =>

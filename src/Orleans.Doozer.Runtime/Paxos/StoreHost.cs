@@ -74,6 +74,20 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets or sets the work that must complete before a snapshot of the given cluster is copied further.</summary>
     public Func<string, CancellationToken, Task>? CopyStarted { get; set; }
 
+    /// <summary>Gets or sets the limit that the other voters' disks set while this node leads.</summary>
+    public long MajorityDiskBytes { get; set; } = long.MaxValue;
+
+    /// <summary>Gets the files' share of the disk. That of a leader is at most what a majority can hold.</summary>
+    public FileMemory DiskShare
+    {
+        get
+        {
+            var own = _services.DiskShare;
+            var isCapped = MajorityDiskBytes < own.ShareBytes && Leader.Node == Self && own != FileMemory.Unlimited;
+            return isCapped ? own with { ShareBytes = MajorityDiskBytes } : own;
+        }
+    }
+
     public ReadGate Reads { get; }
 
     public ForwardedCalls Forwarded { get; } = new();

@@ -23,7 +23,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         var view = machine?.Current;
         var memory = services.Memory.Files;
         var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.UsedBytes - memory.EvictableBytes, memory.MaxDataBytes);
-        var disk = services.DiskShare;
+        var disk = host.DiskShare;
         return new NodeStatus
         {
             Node = host.Self,

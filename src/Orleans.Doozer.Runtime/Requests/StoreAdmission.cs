@@ -28,7 +28,9 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
             return Describe(new(CapacityResource.Size, bytes, services.Options.MaxStoreBytes), "this node");
         }
 
-        if (WritesTombstone(transaction) && _status.Read().Capacity is { Percent: >= TombstonePercent } capacity)
+        // This node may be smaller than the leader, whose limits decide.
+        if (WritesTombstone(transaction) && _status.Read().Capacity.Percent >= TombstonePercent
+            && await GetLeaderStatusAsync().ConfigureAwait(false) is { Capacity: { Percent: >= TombstonePercent } capacity })
         {
             return $"the store is too full to mark state as cleared: {capacity.Description}; delete the file instead";
         }

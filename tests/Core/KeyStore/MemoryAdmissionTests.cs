@@ -103,6 +103,7 @@ public sealed class MemoryAdmissionTests
         Assert.False(Fits(Write("/data/1", 10_001)));
         Assert.Equal(!rejectsOverwrites, Fits(Write("/data/1", 10_000)));
         Assert.True(Fits(new(WriteKind.Delete, "/data/1")));
+        Assert.True(Fits(Write("/data/1", 10)));
         Assert.True(Fits(TakeLock));
 
         bool Fits(DoozerWrite write) => MemoryVerdict.Fits == _admission.Check(

@@ -204,6 +204,27 @@ public sealed class StoreHostTests : IDisposable
         }
     }
 
+    /// <summary>Otherwise a replaced snapshot would stay on the disk.</summary>
+    [Fact]
+    public async Task SnapshotReader_Abandoned_IsClosed()
+    {
+        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider();
+        await using var journal = new MemoryJournal();
+        await journal.SaveSnapshotAsync("default", Slot.Zero, [[1], [2], [3]], default);
+        var services = Services(journal, new(), time: time);
+        await using var host = Start(journal, null);
+        await using var transfer = new SnapshotTransfer(host, host.RequiredRunner, services);
+        await transfer.ReadChunkAsync(Other, 0);
+        time.Advance(TimeSpan.FromSeconds(50));
+        await transfer.ReadChunkAsync(Other, 1);
+        time.Advance(TimeSpan.FromSeconds(50));
+        await transfer.ReadChunkAsync(Other, 2);
+
+        time.Advance(TimeSpan.FromMinutes(2));
+
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => transfer.ReadChunkAsync(Other, 3));
+    }
+
     /// <summary>Otherwise the journal would be closed while they use it.</summary>
     [Fact]
     public async Task DisposeAsync_SnapshotsInProgress_CancelsAndAwaitsThem()

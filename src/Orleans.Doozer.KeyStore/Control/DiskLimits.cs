@@ -1,0 +1,46 @@
+using System.Globalization;
+using Orleans.Doozer.Consensus;
+
+namespace Orleans.Doozer.KeyStore;
+
+/// <summary>
+/// Keeps a leader with a large disk from filling the disks of a majority. A node publishes the files' share of its disk once
+/// half of that is in use, and the leader admits only what a majority of the voters has room for.
+/// </summary>
+public static class DiskLimits
+{
+    /// <summary>The file below <c>/ctl/node/ID</c> with the node's share in bytes. An empty file sets no limit.</summary>
+    public const string FileName = "disk-limit";
+
+    /// <summary>Returns the share that a node has published, or null.</summary>
+    public static long? Read(StoreView view, NodeId node)
+    {
+        var text = view.Get(ControlFiles.NodeFile(node, FileName)).Value.Span;
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes > 0 ? bytes : null;
+    }
+
+    /// <summary>Returns the share to publish, or null for none. Small changes are ignored, because each uses a revision.</summary>
+    public static long? Choose(FileMemory share, long? published)
+    {
+        if (published is not { } bytes)
+        {
+            return share.UsedBytes >= share.ShareBytes / 2 ? share.ShareBytes : null;
+        }
+
+        if (share.UsedBytes < share.ShareBytes / 3)
+        {
+            return null;
+        }
+
+        return Math.Abs(share.ShareBytes - bytes) > bytes / 16 ? share.ShareBytes : bytes;
+    }
+
+    /// <summary>Returns the largest share that a leader and enough other voters for a majority can hold.</summary>
+    /// <remarks>The leader applies its own share directly, so its file does not count.</remarks>
+    public static long OfMajority(StoreView view, NodeId leader)
+    {
+        var voters = ControlFiles.Voters(view);
+        return voters.Where(voter => voter != leader).Select(voter => Read(view, voter) ?? long.MaxValue)
+            .OrderDescending().Take(voters.Count / 2).LastOrDefault(long.MaxValue);
+    }
+}
