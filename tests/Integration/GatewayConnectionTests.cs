@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Configuration;
+using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -53,8 +54,13 @@ public sealed class GatewayConnectionTests : IDisposable
     }
 
     [Fact]
-    public Task Connect_SiloHasAnotherClusterId_NamesThatSetting() =>
-        AssertRejectedAsync("ClusterId", silo => silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod"));
+    public Task Connect_OlderSiloDoesNotReportItsClusterId_NamesThatSetting() => AssertRejectedAsync("ClusterId", silo => silo
+        .Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod")
+        .AddStartupTask((services, _) =>
+        {
+            services.GetRequiredService<RegisterNode>().OrleansClusterId = null;
+            return Task.CompletedTask;
+        }));
 
     [Fact]
     public Task Connect_GatewayIsTooBusy_NamesThatCause() => AssertRejectedAsync("shedding now", silo =>
