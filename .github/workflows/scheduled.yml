@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, fuzzing, tests, system, drills, upgrade, windows, coverage]
+        part: [seeds, fuzzing, tests, system, drills, disks, upgrade, windows, coverage]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
