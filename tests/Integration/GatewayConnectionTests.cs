@@ -29,7 +29,15 @@ public sealed class GatewayConnectionTests : IDisposable
     {
         await File.WriteAllTextAsync(_secretFile, ClusterSecret.Create());
         var identity = ClusterIdentity.FromSecretFile(_secretFile);
-        using var silo = await StartSiloAsync(each => each.Configure<DoozerClusteringOptions>(own => own.Identity = identity));
+        var closedAtSilo = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var silo = await StartSiloAsync(each => each
+            .Configure<DoozerClusteringOptions>(own => own.Identity = identity)
+            .Configure<SiloConnectionOptions>(connections => connections.ConfigureGatewayInboundConnection(
+                connection => connection.Use(next => async context =>
+                {
+                    await next(context);
+                    closedAtSilo.TrySetResult();
+                }))));
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.UseOrleansClient(client => client
@@ -45,7 +53,9 @@ public sealed class GatewayConnectionTests : IDisposable
         Assert.Equal(1, await fromSilo.Ping(1));
 
         await File.WriteAllTextAsync(_secretFile, ClusterSecret.Create());
-        await closed.Task.WaitAsync(TestTimes.Hang);
+
+        // A call that the silo sends before it has noticed the close is in flight on the old connection, and may fail.
+        await Task.WhenAll(closed.Task, closedAtSilo.Task).WaitAsync(TestTimes.Hang);
 
         Assert.Equal(2, await fromSilo.Ping(2));
         GC.KeepAlive(observer);
