@@ -22,6 +22,12 @@ public static class DiskLimits
     /// <summary>Returns the share to publish, or null for none. Small changes are ignored, because each uses a revision.</summary>
     public static long? Choose(FileMemory share, long? published)
     {
+        if (share == FileMemory.Unlimited)
+        {
+            // A full disk has no share, and must not count as a large one.
+            return published;
+        }
+
         if (published is not { } bytes)
         {
             return share.UsedBytes >= share.ShareBytes / 2 ? share.ShareBytes : null;
@@ -40,7 +46,8 @@ public static class DiskLimits
     public static long OfMajority(StoreView view, NodeId leader)
     {
         var voters = ControlFiles.Voters(view);
-        return voters.Where(voter => voter != leader).Select(voter => Read(view, voter) ?? long.MaxValue)
+        return voters.Where(voter => voter != leader && !ControlFiles.IsDiskBad(view, voter))
+            .Select(voter => Read(view, voter) ?? long.MaxValue)
             .OrderDescending().Take(voters.Count / 2).LastOrDefault(long.MaxValue);
     }
 }

@@ -30,6 +30,7 @@ public sealed class DiskLimitsTests
     [InlineData(1000, 500, null, 1000L)]
     [InlineData(1010, 400, 1000L, 1000L)]
     [InlineData(2000, 900, 1000L, 2000L)]
+    [InlineData(long.MaxValue / 2, 0, 1000L, 1000L)]
     [InlineData(1000, 300, 1000L, null)]
     public void Choose_UseOrShareChanges_PublishesOnlyLargeChanges(long share, long used, long? published, long? expected) =>
         Assert.Equal(expected, DiskLimits.Choose(new(share) { UsedBytes = used }, published));
