@@ -86,7 +86,7 @@ internal sealed class DoozerGrainStorage(
 
         throw new InconsistentStateException(
             $"The state '{stateName}' of grain {Shorten(grainId)} was not written: its ETag does not match. "
-                + "Another activation changed it, or the store was restored or replaced. "
+                + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
                 + "Orleans deactivates the grain, and the next call reloads the state.",
             storedEtag: null, currentEtag: etag);
     }

@@ -54,7 +54,7 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     {
         CapacityResource.Size => "give the nodes more memory (MaxStoreBytes defaults to 1/8 of the heap, at most 2GiB)",
         CapacityResource.Memory => "give the nodes more memory (all stores share it)",
-        _ => "give the nodes more disk space (all stores together may fill 1/3 of it)",
+        _ => "give the nodes more disk space (all stores together may fill 1/3 of it; a leader reports its majority's limit)",
     };
 
     internal string Remedy => $"Delete files ('doozer du' shows the largest), or {Enlargement}.";
