@@ -11,6 +11,9 @@ public sealed class ClientSimulationTests
     [Fact]
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection Handover {FaultScenarios} --seeds 2");
 
+    [Fact]
+    public Task LocalRead_QueuedBehindABurstAtAnIsolatedNode_Moves() => SweepAsync("--scenario Minority --from 9311797 --seeds 1");
+
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

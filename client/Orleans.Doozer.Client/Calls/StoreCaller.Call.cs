@@ -312,7 +312,7 @@ internal sealed partial class StoreCaller
             return true;
         }
 
-        private bool IsStranded(Attempt<TReply> sent) =>
-            !IsLocal && sent.Channel is { } channel && caller._channels.IsInMinority(channel.Health);
+        // A delayed local read moves too, because it may be queued behind calls that the node cannot complete.
+        private bool IsStranded(Attempt<TReply> sent) => sent.Channel is { } channel && caller._channels.IsInMinority(channel.Health);
     }
 }
