@@ -40,8 +40,12 @@ internal sealed class ConnectionRetry(
     }
 
     /// <summary>Determines whether a gateway has accepted the connection, but Orleans' handshake has failed.</summary>
-    private static bool IsRejection(Exception? failure) =>
-        failure is ConnectionFailedException && failure.GetBaseException().GetType() == typeof(InvalidOperationException);
+    /// <remarks>The gateway closes the connection, which cancels the handshake unless the handshake notices it first.</remarks>
+    private static bool IsRejection(Exception? failure)
+    {
+        var cause = (failure as ConnectionFailedException)?.GetBaseException();
+        return cause is OperationCanceledException || cause?.GetType() == typeof(InvalidOperationException);
+    }
 
     private void Report(Exception failure)
     {
