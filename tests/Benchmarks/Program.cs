@@ -6,7 +6,10 @@ const int WrongUse = 1;
 
 var root = new RootCommand("Load for Orleans.Doozer, named as in etcd's own benchmark tool, and comparisons with its peers on this machine.");
 Command[] commands =
-    [.. ApplicationCommand.Create(), .. LoadCommands.Create(), .. HelperCommands.Create(), .. PlacementCommand.Create()];
+[
+    .. ApplicationCommand.Create(), .. LoadCommands.Create(), .. HelperCommands.Create(), .. PlacementCommand.Create(),
+    .. ProvidersCommand.Create(),
+];
 foreach (var command in commands)
 {
     root.Subcommands.Add(command);
@@ -18,7 +21,6 @@ root.Subcommands.Add(StoresCommand.Create());
 root.Subcommands.Add(ScaleCommand.Create());
 root.Subcommands.Add(GrowthCommand.Create());
 root.Subcommands.Add(QuotaCommand.Create());
-root.Subcommands.Add(ProvidersCommand.Create());
 root.Subcommands.Add(MicroCommand.Create());
 root.Subcommands.Add(TestClusterCommand.Create());
 var parsed = root.Parse(args);

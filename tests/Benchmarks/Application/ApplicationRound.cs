@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Orleans.Doozer.Benchmarks.Compare;
 using Orleans.Doozer.Benchmarks.Placement;
 using Orleans.Doozer.Benchmarks.Servers;
@@ -85,12 +84,5 @@ internal sealed class ApplicationRound(string? doozerd, Samples samples, Cancell
         }
     }
 
-    private void Record(string column, string results)
-    {
-        foreach (var (measure, value) in JsonSerializer.Deserialize<Dictionary<string, double>>(results)!)
-        {
-            samples.Add(new(column, measure, value));
-            Console.Error.WriteLine($"{column}: {samples.All[^1]}");
-        }
-    }
+    private void Record(string column, string results) => samples.AddJson(column, results, Console.Error);
 }

@@ -32,6 +32,10 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         Load(
             "rare-write",
             new("Write, one every 0.5 s", Workload.Write, 1) { Length = 3, Options = ["--rate", 2], HasP99 = false }),
+        new("sustained", round => round.MeasureMemoryAsync(new("Sustained writes, 256 clients", Workload.Write, 256) { Length = 10 }))
+        {
+            IsOptional = true,
+        },
         new("idle", round => round.MeasureIdleCpuAsync(length: 2.5)),
         new("idle-watches", round => round.MeasureBesideIdleWatchesAsync(
             new("Writes beside 100,000 idle watches", Workload.Write, 256) { WarmUp = 0.5, Length = 1.5 }, watches: 100_000))

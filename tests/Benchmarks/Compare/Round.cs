@@ -16,11 +16,36 @@ internal sealed class Round(
 
     private const int MaxConnections = 16;
     private const int GapWriters = 8;
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdleCpuTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadingInterval = TimeSpan.FromMilliseconds(250);
 
     public void RecordStartup() => Record("Startup until the first write (s)", cluster.StartupTime.TotalSeconds);
 
-    public void RecordMemory(string title) =>
-        Record($"{title} (MiB)", cluster.Processes.Average(process => UsageMeter.ReadMemoryMb(process.Id)));
+    public void RecordMemory(string title) => Record($"{title} (MiB)", ReadMemory());
+
+    /// <summary>Measures the memory of a settled node before a load, during the load's second half, and a minute later.</summary>
+    public async Task MeasureMemoryAsync(LoadPlan plan)
+    {
+        await Task.Delay(SettlingTime, cancellationToken);
+        RecordMemory("RSS of an idle node before the load");
+
+        // The heap shrinks with each full collection, so one reading would depend on its timing.
+        var readings = new List<double>();
+        var load = MeasureAsync(plan);
+        do
+        {
+            await Task.Delay(ReadingInterval, cancellationToken);
+            readings.Add(ReadMemory());
+        }
+        while (!load.IsCompleted);
+        await load;
+        Record("RSS of a node under sustained load (MiB)", readings.Skip(readings.Count / 2).Average());
+
+        await Task.Delay(TimeSpan.FromMinutes(1) - IdleCpuTime, cancellationToken);
+        await MeasureIdleCpuAsync(IdleCpuTime / unit);
+        RecordMemory("RSS of a node a minute later");
+    }
 
     /// <summary>Exercises the server's JIT with many clients and with one, without recording anything.</summary>
     public async Task WarmUpAsync(TimeSpan duration)
@@ -147,6 +172,8 @@ internal sealed class Round(
         var followers = Enumerable.Range(0, cluster.Processes.Count).Where(node => node != leader);
         return target == Target.Followers ? [.. followers] : [leader, .. followers];
     }
+
+    private double ReadMemory() => cluster.Processes.Average(process => UsageMeter.ReadMemoryMb(process.Id));
 
     private TimeSpan ReadCpuTime() =>
         cluster.Processes.Aggregate(TimeSpan.Zero, (sum, process) => sum + UsageMeter.ReadCpuTime(process.Id));

@@ -42,6 +42,16 @@ internal sealed class Samples
 
     public void Add(Sample sample) => _all.Add(sample);
 
+    /// <summary>Adds and logs the measures that a load program printed as one JSON object.</summary>
+    public void AddJson(string system, string results, TextWriter log)
+    {
+        foreach (var (measure, value) in JsonSerializer.Deserialize<Dictionary<string, double>>(results)!)
+        {
+            Add(new(system, measure, value));
+            log.WriteLine($"{system}: {_all[^1]}");
+        }
+    }
+
     public void Write(string path) => File.WriteAllText(path, JsonSerializer.Serialize(_all, Json));
 
     /// <summary>Returns the values of a measure in ascending order.</summary>

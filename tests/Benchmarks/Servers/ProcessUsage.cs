@@ -32,9 +32,6 @@ internal sealed class UsageMeter
     /// <summary>Checks whether a process exists.</summary>
     public static bool IsAlive(int processId) => Directory.Exists($"/proc/{processId}");
 
-    /// <summary>Reads the resident memory in MiB, excluding mapped files.</summary>
-    public static double ReadOwnMemoryMb(int processId) => ReadMemoryMb(processId, "RssAnon:");
-
     /// <summary>Reads a process's CPU clock. The 10 ms steps of /proc are too coarse for an idle node.</summary>
     /// <exception cref="UsageException">The process has exited.</exception>
     public static TimeSpan ReadCpuTime(int processId) =>

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using Orleans.Doozer.Benchmarks.Compare;
+using Orleans.Doozer.Benchmarks.Servers;
+using Orleans.Doozer.Benchmarks.Sessions;
+
+namespace Orleans.Doozer.Benchmarks.Providers;
+
+/// <summary>Runs the servers of one <see cref="ProviderSystem"/> in a temporary directory.</summary>
+internal sealed class ProviderServers(string? doozerd, string? sqlFolder, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    private const string PostgresVersions = "/usr/lib/postgresql";
+    private static readonly string[] SqlParts = ["Main", "Clustering", "Persistence", "Reminders"];
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly string _home = Directory.CreateTempSubdirectory("doozer-providers-").FullName;
+    private readonly List<string> _databases = [];
+    private ServerProcess? _redis;
+    private DoozerdCluster? _cluster;
+
+    /// <summary>Starts the servers, and returns their connection string. For embedded nodes, it returns a directory.</summary>
+    public Task<string> StartAsync(ProviderSystem system) => system switch
+    {
+        ProviderSystem.Redis => StartRedisAsync(),
+        ProviderSystem.Postgres => StartPostgresAsync(),
+        ProviderSystem.Doozerd => StartDoozerdAsync(),
+        _ => Task.FromResult(_home),
+    };
+
+    public async ValueTask DisposeAsync()
+    {
+        _redis?.Dispose();
+        if (_cluster is not null)
+        {
+            await _cluster.DisposeAsync();
+        }
+
+        foreach (var database in _databases)
+        {
+            await Postgres("pg_ctl").With("stop", "-D", database, "-m", "immediate").RunAsync(CancellationToken.None);
+        }
+
+        Directory.Delete(_home, recursive: true);
+    }
+
+    // PostgreSQL refuses to run as root, and Debian keeps its programs off the PATH.
+    private static LoadProgram Postgres(string program)
+    {
+        if (Directory.Exists(PostgresVersions))
+        {
+            program = Path.Combine(Directory.GetDirectories(PostgresVersions).Max()!, "bin", program);
+        }
+
+        return Environment.IsPrivilegedProcess ? new("runuser", "-u", "postgres", "--", program) : new(program);
+    }
+
+    private async Task<string> StartDoozerdAsync()
+    {
+        _cluster = await DoozerdCluster.StartAsync(new(DoozerdProgram.Find(doozerd), _home), cancellationToken);
+        return Endpoint.ToUri(_cluster.Endpoints);
+    }
+
+    private async Task<string> StartRedisAsync()
+    {
+        var server = Executables.FindOnPath("redis-server")
+            ?? throw new UsageException("redis-server is not on the PATH; install it, or omit redis from --systems");
+        var port = $"{TestPorts.Take()}";
+        string[] durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
+        _redis = new("redis", [server, "--bind", "127.0.0.1", "--port", port, .. durability], _home);
+        await WaitForOutputAsync(new("redis-cli", "-h", "127.0.0.1", "-p", port, "ping"), "PONG");
+        return $"127.0.0.1:{port}";
+    }
+
+    private async Task<string> StartPostgresAsync()
+    {
+        var scripts = Array.ConvertAll(SqlParts, part => $"--file={FindScript($"PostgreSQL-{part}.sql")}");
+        if (Environment.IsPrivilegedProcess)
+        {
+            await new LoadProgram("chown", "postgres", _home).RunAsync(cancellationToken);
+        }
+
+        var ports = TestPorts.Take(3);
+        string[] primary = ["-h", "127.0.0.1", "-p", $"{ports[0]}", "-U", "postgres"];
+        var psql = new LoadProgram("psql", [.. primary, "-qAt", "-v", "ON_ERROR_STOP=1"]);
+        await StartDatabaseAsync(Postgres("initdb").With("-A", "trust", "-U", "postgres", "-E", "UTF8"), ports[0]);
+        await psql.With([.. scripts]).RunAsync(cancellationToken);
+        foreach (var port in ports[1..])
+        {
+            await StartDatabaseAsync(Postgres("pg_basebackup").With([.. primary, "-R", "-c", "fast"]), port);
+        }
+
+        await psql.With("-c", "alter system set synchronous_standby_names = 'ANY 1 (*)'", "-c", "select pg_reload_conf()")
+            .RunAsync(cancellationToken);
+        await WaitForOutputAsync(psql.With("-c", "select count(*) from pg_stat_replication where sync_state = 'quorum'"), "2");
+        return $"Host=127.0.0.1;Port={ports[0]};Username=postgres;"
+            + "Maximum Pool Size=64;Max Auto Prepare=20;GSS Encryption Mode=Disable";
+    }
+
+    private async Task StartDatabaseAsync(LoadProgram create, int port)
+    {
+        var database = Path.Combine(_home, $"{port}");
+        await create.With("-D", database).RunAsync(cancellationToken);
+
+        // The server outlives pg_ctl, so a canceled start would leave it running.
+        await Postgres("pg_ctl").With("start", "-D", database, "-l", $"{database}.log", "-o", $"-h 127.0.0.1 -p {port} -k '' -N 300")
+            .RunAsync(CancellationToken.None);
+        _databases.Add(database);
+    }
+
+    private string FindScript(string name)
+    {
+        var found = Directory.Exists(sqlFolder) ? Directory.GetFiles(sqlFolder, name, SearchOption.AllDirectories) : [];
+        return found.FirstOrDefault()
+            ?? throw new UsageException($"--sql: {name} was not found; name the folder src/AdoNet of Orleans' source");
+    }
+
+    private async Task WaitForOutputAsync(LoadProgram probe, string expected)
+    {
+        var started = Stopwatch.GetTimestamp();
+        var output = "";
+        while (output.Trim() != expected)
+        {
+            if (Stopwatch.GetElapsedTime(started) > MaxWait)
+            {
+                throw new UsageException($"'{probe}' did not print {expected} within {MaxWait.TotalSeconds} s: {output}");
+            }
+
+            await Task.Delay(PollInterval, cancellationToken);
+            try
+            {
+                output = await probe.RunAsync(cancellationToken);
+            }
+            catch (UsageException exception)
+            {
+                output = exception.Message;
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using StackExchange.Redis;
+
+namespace Orleans.Doozer.Benchmarks.Providers;
+
+/// <summary>Three silos that use one system for membership, grain state and reminders. They run until the process exits.</summary>
+internal sealed class ProviderSilos(ProviderSystem system, string connection)
+{
+    public const int Count = 3;
+
+    private const string Npgsql = "Npgsql";
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly IHost[] _silos = new IHost[Count];
+    private readonly int[] _ports = TestPorts.Take(Count);
+    private readonly string[] _registers = [.. TestPorts.Take(Count).Select(port => $"127.0.0.1:{port}")];
+
+    public IReminderTable Reminders => _silos[0].Services.GetRequiredService<IReminderTable>();
+
+    /// <summary>Returns a grain that runs on the silo that calls it, so that only the provider uses the network.</summary>
+    public IStateGrain Grain(long number) =>
+        _silos[number % Count].Services.GetRequiredService<IGrainFactory>().GetGrain<IStateGrain>(number);
+
+    /// <summary>Starts all silos, and waits until they know each other, and until every embedded node votes.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(silo => StartAsync(silo, cancellationToken)));
+        while (!Array.TrueForAll(_silos, KnowsAllSilos) || await LacksVotersAsync(cancellationToken))
+        {
+            await Task.Delay(PollInterval, cancellationToken);
+        }
+    }
+
+    public Task StartAsync(int silo, CancellationToken cancellationToken)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(each => AddProviders(each.ConfigureEndpoints(IPAddress.Loopback, _ports[silo], gatewayPort: 0), silo));
+        _silos[silo] = builder.Build();
+        return _silos[silo].StartAsync(cancellationToken);
+    }
+
+    public async Task StopAsync(int silo, CancellationToken cancellationToken)
+    {
+        await _silos[silo].StopAsync(cancellationToken);
+        _silos[silo].Dispose();
+    }
+
+    private static bool KnowsAllSilos(IHost silo) => silo.Services.GetRequiredService<IClusterMembershipService>()
+        .CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active) == Count;
+
+    private async Task<bool> LacksVotersAsync(CancellationToken cancellationToken)
+    {
+        if (system != ProviderSystem.Embedded)
+        {
+            return false;
+        }
+
+        var slots = _silos[0].Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/cal/*", cancellationToken: cancellationToken);
+        return await slots.CountAsync(slot => slot.Value.Length > 0, cancellationToken) < Count;
+    }
+
+    private ISiloBuilder AddProviders(ISiloBuilder builder, int silo) => system switch
+    {
+        ProviderSystem.Redis => builder.UseRedisClustering(connection)
+            .AddRedisGrainStorageAsDefault(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(connection))
+            .UseRedisReminderService(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
+        ProviderSystem.Postgres => builder.UseAdoNetClustering(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection))
+            .AddAdoNetGrainStorageAsDefault(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection))
+            .UseAdoNetReminderService(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection)),
+        ProviderSystem.Doozerd => builder.UseDoozer(connection).AddDoozerGrainStorageAsDefault(connection),
+        _ => builder.UseDoozerClustering(_registers[silo], _registers, directory: null)
+            .AddDoozer(store => store.DataDirectory = Path.Combine(connection, $"{silo}"))
+            .AddDoozerGrainStorageAsDefault()
+            .UseDoozerReminderService()
+            .ConfigureServices(services => services.AddDoozerClient()),
+    };
+}
