@@ -29,6 +29,45 @@ public sealed class GatewayConnectionTests : IDisposable
     {
         await File.WriteAllTextAsync(_secretFile, ClusterSecret.Create());
         var identity = ClusterIdentity.FromSecretFile(_secretFile);
+
+        await AssertObserverIsCalledAsync(identity, () => File.WriteAllText(_secretFile, ClusterSecret.Create()));
+    }
+
+    [Fact]
+    public async Task Observer_OfAnIdleClient_IsCalledAfterACaRotation()
+    {
+        using var old = new TestCertificateAuthority();
+        using var next = new TestCertificateAuthority(name: "next");
+        next.Write("node", days: 90);
+        var used = old.FilesOf("node");
+        var issued = next.FilesOf("node");
+
+        await AssertObserverIsCalledAsync(old.Certify(), () =>
+        {
+            File.AppendAllText(used.Authority!, "\n" + File.ReadAllText(issued.Authority!));
+            File.Move(issued.Key!, used.Key!, overwrite: true);
+            File.Move(issued.Certificate!, used.Certificate!, overwrite: true);
+            File.Move(issued.Authority!, used.Authority!, overwrite: true);
+        });
+    }
+
+    [Fact]
+    public Task Connect_OlderSiloDoesNotReportItsClusterId_NamesThatSetting() => AssertRejectedAsync("ClusterId", silo => silo
+        .Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod")
+        .AddStartupTask((services, _) =>
+        {
+            services.GetRequiredService<RegisterNode>().OrleansClusterId = null;
+            return Task.CompletedTask;
+        }));
+
+    [Fact]
+    public Task Connect_GatewayIsTooBusy_NamesThatCause() => AssertRejectedAsync("shedding now", silo =>
+        silo.AddIncomingGrainCallFilter(call => call.InterfaceName.Contains("Manifest", StringComparison.Ordinal)
+            ? throw new GatewayTooBusyException("shedding now")
+            : call.Invoke()));
+
+    private async Task AssertObserverIsCalledAsync(ClusterIdentity identity, Action rotate)
+    {
         var closedAtSilo = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var silo = await StartSiloAsync(each => each
             .Configure<DoozerClusteringOptions>(own => own.Identity = identity)
@@ -52,7 +91,7 @@ public sealed class GatewayConnectionTests : IDisposable
         var fromSilo = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IPingObserver>(id.GetGrainId());
         Assert.Equal(1, await fromSilo.Ping(1));
 
-        await File.WriteAllTextAsync(_secretFile, ClusterSecret.Create());
+        rotate();
 
         // A call that the silo sends before it has noticed the close is in flight on the old connection, and may fail.
         await Task.WhenAll(closed.Task, closedAtSilo.Task).WaitAsync(TestTimes.Hang);
@@ -62,21 +101,6 @@ public sealed class GatewayConnectionTests : IDisposable
         await application.StopAsync();
         await silo.StopAsync();
     }
-
-    [Fact]
-    public Task Connect_OlderSiloDoesNotReportItsClusterId_NamesThatSetting() => AssertRejectedAsync("ClusterId", silo => silo
-        .Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod")
-        .AddStartupTask((services, _) =>
-        {
-            services.GetRequiredService<RegisterNode>().OrleansClusterId = null;
-            return Task.CompletedTask;
-        }));
-
-    [Fact]
-    public Task Connect_GatewayIsTooBusy_NamesThatCause() => AssertRejectedAsync("shedding now", silo =>
-        silo.AddIncomingGrainCallFilter(call => call.InterfaceName.Contains("Manifest", StringComparison.Ordinal)
-            ? throw new GatewayTooBusyException("shedding now")
-            : call.Invoke()));
 
     private async Task AssertRejectedAsync(string cause, Action<ISiloBuilder> configure)
     {
