@@ -9,11 +9,9 @@ using Orleans.Doozer.KeyStore.Protocol;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The encoding of commands in the log and in the journal (commands.proto).</summary>
+/// <remarks>The values of a decoded command refer to its bytes, so code that keeps a value must copy it.</remarks>
 public static class CommandCodec
 {
-    private const string Unreadable = "contains data that this version cannot read";
-    private static readonly MessageParser<CommandMessage> Parser = CommandMessage.Parser.WithDiscardUnknownFields(true);
-
     /// <summary>Encodes a command.</summary>
     public static byte[] Encode(Command command)
     {
@@ -53,14 +51,14 @@ public static class CommandCodec
     /// <exception cref="InvariantViolationException">This version cannot read the command. A decided command must not be
     /// skipped, because the node's state would diverge from the others.</exception>
     public static Command Decode(ReadOnlyMemory<byte> bytes, int newest = StoreFormat.Newest) =>
-        Read(bytes.Span, newest, out var problem) ?? throw new InvariantViolationException($"a command in the log {problem}");
+        Read(bytes, newest, out var problem) ?? throw new InvariantViolationException($"a command in the log {problem}");
 
     /// <summary>
     /// Decodes a command that is not in the log yet. Returns false if it is unreadable or needs a format above
     /// <paramref name="newest"/>.
     /// </summary>
     public static bool TryDecode(
-        ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out Command? command, int newest = StoreFormat.Newest) =>
+        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out Command? command, int newest = StoreFormat.Newest) =>
         (command = Read(bytes, newest, out _)) is not null;
 
     /// <summary>Returns the oldest format that can express a command.</summary>
@@ -76,40 +74,23 @@ public static class CommandCodec
         static bool IsAdd(DoozerWrite write) => write.Kind == WriteKind.Add;
     }
 
-    private static Command? Read(ReadOnlySpan<byte> bytes, int newest, out string? problem)
+    private static Command? Read(ReadOnlyMemory<byte> bytes, int newest, out string problem)
     {
-        CommandMessage message;
+        problem = FieldReader.Unreadable;
         try
         {
-            if (LegacyCommand.Is(bytes))
-            {
-                problem = Unreadable;
-                return LegacyCommand.Read(bytes);
-            }
-
-            message = Parser.ParseFrom(bytes);
+            return LegacyCommand.Is(bytes.Span) ? LegacyCommand.Read(bytes.Span) : CommandReader.Read(bytes, newest);
         }
         catch (InvalidProtocolBufferException exception)
         {
             problem = $"cannot be decoded: {exception.Message}";
-            return null;
+        }
+        catch (InvalidDataException exception)
+        {
+            problem = exception.Message;
         }
 
-        // The parser drops unknown fields, which shortens the message. They had a meaning in a newer version, so it is
-        // rejected.
-        problem = message.Version < StoreFormat.First || message.Version > newest
-            ? $"has version {message.Version}, but this node reads version {newest}; upgrade it"
-            : message.CalculateSize() != bytes.Length || !IsKnown(message) ? Unreadable
-            : null;
-        if (problem is not null)
-        {
-            return null;
-        }
-
-        return new(ToRequestId(message.Request), ToTransaction(message))
-        {
-            Author = message.Author.Length == 0 ? null : message.Author,
-        };
+        return null;
     }
 
     private static void AddTo(RepeatedField<WriteMessage> messages, DoozerWrite[] writes)
@@ -124,57 +105,6 @@ public static class CommandCodec
                 Lease = write.Lease.Value,
             });
         }
-    }
-
-    private static bool IsKnown(CommandMessage message) =>
-        (message.Author.Length == 0 || (message.Version >= StoreFormat.Stamps && AuthorName.IsValidInLog(message.Author)))
-        && All(message.Compares, static compare => (uint)compare.Kind <= (uint)CompareKind.Lease)
-        && AreKnown(message.Then, message.Version)
-        && AreKnown(message.Otherwise, message.Version);
-
-    private static bool AreKnown(RepeatedField<WriteMessage> writes, uint format) => format < StoreFormat.AtomicAdd
-        ? All(writes, static write => (uint)write.Kind <= (uint)WriteKind.Append)
-        : All(writes, static write => (uint)write.Kind is <= (uint)WriteKind.Append or (uint)WriteKind.Add);
-
-    // LINQ would allocate an iterator for each field of each command on each node.
-    private static bool All<T>(RepeatedField<T> items, Func<T, bool> holds)
-    {
-        for (var i = 0; i < items.Count; i++)
-        {
-            if (!holds(items[i]))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static DoozerTransaction ToTransaction(CommandMessage message)
-    {
-        var first = message.Then.Count > 0 ? message.Then[0].Path : "";
-        var compares = new DoozerCompare[message.Compares.Count];
-        for (var i = 0; i < compares.Length; i++)
-        {
-            var compare = message.Compares[i];
-            compares[i] = new(
-                compare.Path.Length == 0 ? first : compare.Path,
-                (CompareKind)compare.Kind, new(compare.Revision), compare.Value.Memory, new(compare.Lease));
-        }
-
-        return new(compares, ToWrites(message.Then), ToWrites(message.Otherwise));
-    }
-
-    private static DoozerWrite[] ToWrites(RepeatedField<WriteMessage> messages)
-    {
-        var writes = messages.Count == 0 ? [] : new DoozerWrite[messages.Count];
-        for (var i = 0; i < writes.Length; i++)
-        {
-            var write = messages[i];
-            writes[i] = new((WriteKind)write.Kind, write.Path, write.Value.Memory, new(write.Lease));
-        }
-
-        return writes;
     }
 
     internal static (ulong Low, ulong High) ToHalves(Guid client)

@@ -30,7 +30,7 @@ internal sealed class DecodedBatchCache(int format, long maxBytes)
         var commands = new Command[encoded.Length];
         for (var i = 0; i < commands.Length; i++)
         {
-            if (!CommandCodec.TryDecode(encoded[i].Span, out var command, format))
+            if (!CommandCodec.TryDecode(encoded[i], out var command, format))
             {
                 return false;
             }

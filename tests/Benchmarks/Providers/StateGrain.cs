@@ -43,7 +43,7 @@ internal sealed class StateGrain : Grain<Payload>, IStateGrain, IRemindable
     public Task ReceiveReminder(string reminderName, TickStatus status) => Task.CompletedTask;
 }
 
-[GenerateSerializer, Alias("Payload")]
+[GenerateSerializer]
 internal sealed class Payload
 {
     [Id(0)]

@@ -1,5 +1,7 @@
 using CsCheck;
+using Google.Protobuf;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore.Protocol;
 
 namespace Orleans.Doozer.KeyStore.Tests;
 
@@ -69,6 +71,22 @@ public sealed class AnyCommandTests
             Assert.Equal(machine.Current.Show(), Commands.Reload(machine, machine.Applied).Current.Show());
         },
         iter: 1_000);
+
+    [Fact]
+    public void Decode_AnyEncodedCommand_KeepsEveryField() => All.Select(CommandCodec.Encode).Seeded().Sample(
+        bytes => Assert.Equal(bytes, CommandCodec.Encode(CommandCodec.Decode(bytes))), iter: 2_000);
+
+    // Released nodes use the generated parser, and must be able to apply whatever a new leader admits.
+    [Fact]
+    public void TryDecode_MangledCommand_AcceptsOnlyWhatTheGeneratedParserReadsWhole() => Mangled.Seeded().Sample(
+        bytes =>
+        {
+            if (CommandCodec.TryDecode(bytes, out var decoded) && !decoded.IsLegacy)
+            {
+                Assert.Equal(bytes, CommandMessage.Parser.WithDiscardUnknownFields(true).ParseFrom(bytes).ToByteArray());
+            }
+        },
+        iter: 10_000);
 
     private static StateMachine NewMachine() => Commands.NewMachine(history: 50, requests: 5);
 
