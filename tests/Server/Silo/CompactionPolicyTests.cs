@@ -4,6 +4,12 @@ namespace Doozer.Silo.Tests;
 
 public sealed class CompactionPolicyTests
 {
+    private const int QuietChecks = 4;
+    private const double IdleMiB = 0.15;
+
+    private readonly CompactionPolicy _policy = new(QuietChecks);
+    private long _allocated;
+
     [Theory]
     [InlineData(800, 400, GCLatencyMode.SustainedLowLatency)]
     [InlineData(1000, 700, GCLatencyMode.SustainedLowLatency)]
@@ -19,4 +25,59 @@ public sealed class CompactionPolicyTests
     [InlineData(256, 0, GCLatencyMode.Interactive)]
     public void Choose_SmallHeap_TurnsOffBackgroundCollections(long limitMiB, long sizeMiB, GCLatencyMode expected) =>
         Assert.Equal(expected, CompactionPolicy.Choose(limitMiB << 20, sizeMiB << 20, fragmentedBytes: 0));
+
+    [Theory]
+    [InlineData(100, 35, 300, true)]
+    [InlineData(100, 80, 300, false)]
+    [InlineData(100, 35, 100, false)]
+    [InlineData(700, 10, 300, false)]
+    public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(long sizeMiB, int tookMs, int timeoutMs, bool may) =>
+        Assert.Equal(
+            may, CompactionPolicy.MayCompact(sizeMiB << 20, TimeSpan.FromMilliseconds(tookMs), TimeSpan.FromMilliseconds(timeoutMs)));
+
+    [Fact]
+    public void Check_IdleAfterEachBurst_ReleasesOnce()
+    {
+        for (var burst = 0; burst < 2; burst++)
+        {
+            Assert.DoesNotContain(HeapAction.Release, Run(checks: 40, allocatedMiB: 20, oldMiB: 50));
+            Assert.Empty(Run(QuietChecks - 1, IdleMiB, oldMiB: 50));
+            Assert.Equal([HeapAction.Release], Run(checks: 100_000, IdleMiB, oldMiB: 50));
+        }
+    }
+
+    [Fact]
+    public void Check_SmallBurstInALargeHeap_DoesNotRelease()
+    {
+        Run(checks: 1, allocatedMiB: 5, oldMiB: 300);
+
+        Assert.Empty(Run(checks: 100, IdleMiB, oldMiB: 300));
+    }
+
+    [Theory]
+    [InlineData(50, 58)]
+    [InlineData(192, 288)]
+    [InlineData(384, 768)]
+    public void Check_UnderLoad_CollectsWhenTheOldGenerationExceedsItsBound(long liveMiB, long boundMiB)
+    {
+        Run(checks: 1, allocatedMiB: 20, liveMiB);
+        for (var cycle = 0; cycle < 2; cycle++)
+        {
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, liveMiB));
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, boundMiB));
+            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, boundMiB + 1));
+        }
+    }
+
+    private List<HeapAction> Run(int checks, double allocatedMiB, long oldMiB)
+    {
+        var actions = new List<HeapAction>();
+        for (var i = 0; i < checks; i++)
+        {
+            _allocated += (long)(allocatedMiB * (1 << 20));
+            actions.Add(_policy.Check(_allocated, oldMiB << 20));
+        }
+
+        return actions.FindAll(action => action != HeapAction.None);
+    }
 }

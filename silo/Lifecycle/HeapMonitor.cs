@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using System.Runtime;
+using Orleans.Doozer;
+
+namespace Doozer.Silo;
+
+/// <summary>Applies the <see cref="CompactionPolicy"/> to this process until it is disposed.</summary>
+internal sealed class HeapMonitor : IAsyncDisposable
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
+
+    // The nodes become idle together. Different delays, of 2 to 7 s, keep them from pausing together.
+    private readonly CompactionPolicy _policy = new(quietChecks: Random.Shared.Next(4, 15));
+    private readonly PeriodicTimer _timer = new(CompactionPolicy.CheckInterval);
+    private readonly TimeSpan _electionTimeout;
+    private readonly Task _running;
+
+    public HeapMonitor(TimeSpan electionTimeout)
+    {
+        _electionTimeout = electionTimeout;
+        _running = RunAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _timer.Dispose();
+        await _running;
+    }
+
+    private static void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    private static long LastFullCollection() =>
+        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+
+    private async Task RunAsync()
+    {
+        // Background collections stay off, whether the policy or the operator turned them off.
+        while (GCSettings.LatencyMode != GCLatencyMode.Batch && await _timer.WaitForNextTickAsync())
+        {
+            var action = Check();
+            if (action == HeapAction.Collect)
+            {
+                CollectInBackground();
+            }
+            else if (action == HeapAction.Release)
+            {
+                await ReleaseAsync();
+            }
+        }
+    }
+
+    private HeapAction Check()
+    {
+        var heap = GC.GetGCMemoryInfo();
+        var old = heap.GenerationInfo[GC.MaxGeneration];
+        GCSettings.LatencyMode = CompactionPolicy.Choose(ProcessLimits.Memory, old.SizeAfterBytes, old.FragmentationAfterBytes);
+
+        // In both cases, the runtime would turn a background collection into a blocking one.
+        if (GCSettings.LatencyMode == GCLatencyMode.Batch || heap.MemoryLoadBytes >= heap.HighMemoryLoadThresholdBytes)
+        {
+            return HeapAction.None;
+        }
+
+        return _policy.Check(GC.GetTotalAllocatedBytes(), old.SizeAfterBytes - old.FragmentationAfterBytes);
+    }
+
+    private async Task ReleaseAsync()
+    {
+        var previous = LastFullCollection();
+        var collection = Stopwatch.StartNew();
+        CollectInBackground();
+        while (LastFullCollection() == previous && collection.Elapsed < _electionTimeout)
+        {
+            await Task.Delay(PollInterval);
+        }
+
+        if (CompactionPolicy.MayCompact(GC.GetGCMemoryInfo().TotalCommittedBytes, collection.Elapsed, _electionTimeout))
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
+}
