@@ -49,7 +49,7 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
         if (state.IsStoreFull)
         {
             var full = Stopped(
-                "the store is full and accepts only deletes",
+                "the store is full and rejects whatever enlarges it",
                 state.Capacity?.Remedy ?? "Delete files, or give the nodes more memory.");
             return full with { AcceptsDeletes = true };
         }

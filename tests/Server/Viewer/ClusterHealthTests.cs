@@ -24,7 +24,7 @@ public sealed class ClusterHealthTests : IDisposable
     [InlineData("other disks full", HttpStatusCode.ServiceUnavailable,
         "[-]writes failed: Writes are unavailable: the disks of db2:8046 and db3:8046 are full. Free space on db2:8046")]
     [InlineData("store full", HttpStatusCode.OK,
-        "[!]writes warns: Writes are unavailable: the store is full and accepts only deletes. Delete files")]
+        "[!]writes warns: Writes are unavailable: the store is full and rejects whatever enlarges it. Delete files")]
     [InlineData("own disk full", HttpStatusCode.ServiceUnavailable,
         "[-]disk failed: the disk of this node is full. Free space on this node;")]
     [InlineData("own disk failing", HttpStatusCode.ServiceUnavailable,

@@ -31,7 +31,7 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
         {
             try
             {
-                await WriteAsync(item, item.Length);
+                await AddAsync(item);
                 _written.Enqueue(item);
             }
             catch (Exception exception)
@@ -74,6 +74,19 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
     }
 
     private GrainId IdOf(Item item) => GrainId.Create(kind, item.Key);
+
+    private async Task AddAsync(Item item)
+    {
+        try
+        {
+            await WriteAsync(item, item.Length);
+        }
+        catch (DoozerOutcomeUnknownException exception) when (exception.Message.Contains("store is full", StringComparison.Ordinal))
+        {
+            // A rejection cannot settle a write whose earlier attempt was lost in a leader change. It must settle a new write.
+            await WriteAsync(item, item.Length);
+        }
+    }
 
     private async Task WriteAsync(Item item, int length)
     {

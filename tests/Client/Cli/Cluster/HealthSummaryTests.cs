@@ -21,9 +21,9 @@ public sealed class HealthSummaryTests
     [InlineData("leaderless", "stopped", "Writes are unavailable: there is no leader.", "The nodes elect a leader")]
     [InlineData("crowded 3", "warning", "The cluster can write, and one more node may fail.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node takes 2000 (")]
     [InlineData("crowded 2 3", "warning", "The cluster can write, but 10.0.0.1:8046 must not fail: no other voter has enough memory for the store.", "Give the others more memory")]
-    [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
-    [InlineData("crowded 1", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
-    [InlineData("crowded 1 2 3", "stopped", "Writes are unavailable: the store is full and accepts only deletes.", "Delete files")]
+    [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and rejects whatever enlarges it.", "Delete files")]
+    [InlineData("crowded 1", "stopped", "Writes are unavailable: the store is full and rejects whatever enlarges it.", "Delete files")]
+    [InlineData("crowded 1 2 3", "stopped", "Writes are unavailable: the store is full and rejects whatever enlarges it.", "Delete files")]
     [InlineData("certificate 3", "warning", "The cluster can write, and one more node may fail.", "the certificate of 10.0.0.3:8046 ends tomorrow")]
     public void Summary_ByProblem_ReportsWriteAvailabilityAndRemedy(string trouble, string standing, string sentence, string next)
     {
