@@ -197,11 +197,6 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
         builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
         BoundedGateway.AddTo(builder.Services, TransferBudget.Process);
-        if (!MemoryBudget.CoversPooledBuffers)
-        {
-            UnpinnedBuffers.AddTo(builder.Services);
-        }
-
         if (!RuntimeFeature.IsDynamicCodeSupported)
         {
             CodecServices.Add(builder.Services);

@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// Rejects calls from external clients to the store's internal grains. An Orleans gateway lets any client call any grain, and a
 /// forged vote would corrupt the store. The application's own grains are not restricted, unless the silo hosts only the store.
 /// </summary>
-internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : IIncomingGrainCallFilter
+/// <remarks>It also runs the drain, because each filter adds allocations to every grain call of the application.</remarks>
+internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options, ShutdownDrain drain) : IIncomingGrainCallFilter
 {
     private readonly bool _storeOnly = options.Value.RefuseOtherGrains;
 
@@ -21,7 +22,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options) : 
                     + $"call {nameof(IStoreGrain)}, {nameof(IWatchGrain)} or {nameof(IDirectoryGrain)}");
         }
 
-        return context.Invoke();
+        return drain.Invoke(context);
     }
 
     /// <summary>Determines whether a call comes from an external client. Silo code outside grains, such as a replica's step,

@@ -11,8 +11,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// </summary>
 [SuppressMessage("Design", "CA1001",
     Justification = "Calls may hold the tokens after the silo has stopped, and a canceled source holds only memory.")]
-internal sealed class ShutdownDrain(ApplicationGrains application)
-    : IIncomingGrainCallFilter, ILifecycleParticipant<ISiloLifecycle>
+internal sealed class ShutdownDrain(ApplicationGrains application) : ILifecycleParticipant<ISiloLifecycle>
 {
     private readonly CancellationTokenSource _leaving = new();
     private readonly CancellationTokenSource _deadline = new();
@@ -20,6 +19,7 @@ internal sealed class ShutdownDrain(ApplicationGrains application)
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(ShutdownDrain), NodeStages.Membership, _ => Task.CompletedTask, BeginAsync);
 
+    /// <summary>Continues a call, and fails it if the silo must not wait for it.</summary>
     public Task Invoke(IIncomingGrainCallContext context)
     {
         var call = context.Invoke();

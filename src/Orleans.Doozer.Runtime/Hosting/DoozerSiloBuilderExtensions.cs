@@ -53,6 +53,7 @@ public static class DoozerSiloBuilderExtensions
         if (!MemoryBudget.CoversPooledBuffers)
         {
             services.PostConfigure<SiloConnectionOptions>(SmallBlockPipe.Use);
+            UnpinnedBuffers.AddTo(services);
         }
 
         // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
@@ -79,7 +80,6 @@ public static class DoozerSiloBuilderExtensions
         FilteredLifecycle.Add(
             services, provider => new StopHookFilter(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
         services.AddSingleton<ShutdownDrain>();
-        services.AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<ShutdownDrain>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ShutdownDrain>());
 
         // Votes are counted by node id; the directory finds a node's silo by the same name.

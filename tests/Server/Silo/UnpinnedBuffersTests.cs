@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Runtime;
 
 namespace Doozer.Silo.Tests;
 
@@ -12,8 +13,7 @@ public sealed class UnpinnedBuffersTests
     public async Task AddTo_SiloConnection_ReplacesThePoolAtBothEnds()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleans(silo => silo.UseLocalhostClustering());
-        UnpinnedBuffers.AddTo(builder.Services);
+        builder.UseOrleans(silo => silo.UseLocalhostClustering().ConfigureServices(UnpinnedBuffers.AddTo));
         using var host = builder.Build();
         var listeners = host.Services.GetKeyedServices<IConnectionListenerFactory>(KeyedService.AnyKey).First();
         var connector = host.Services.GetKeyedServices<IConnectionFactory>(KeyedService.AnyKey).Single();
