@@ -13,7 +13,8 @@ namespace Doozer.Silo;
 /// because the defragmenter does not move large files. The runtime also compacts when memory is short.
 /// </remarks>
 /// <param name="quietChecks">How many consecutive checks must find the node idle before it releases its garbage.</param>
-internal sealed class CompactionPolicy(int quietChecks)
+/// <param name="electionTimeoutMs">The minimum election timeout, which no forced collection may reach.</param>
+internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
 {
     /// <summary>The time between two calls of <see cref="Check"/>.</summary>
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
@@ -21,23 +22,28 @@ internal sealed class CompactionPolicy(int quietChecks)
     private const long MinBackgroundHeapBytes = 256 << 20;
 
     // A compaction takes about 4 ms per MiB of live objects on a busy machine.
+    private const long CompactedBytesPerMs = 256 << 10;
     private const long MinLiveBytes = 48 << 20;
     private const double MaxFragmentation = 0.75;
 
     // An idle node allocates about a tenth of this between two checks.
     private const long BusyBytes = 1 << 20;
 
-    // The runtime lets the old generation double. A smaller one is cheaper to collect, so it may grow by a smaller fraction.
-    private const double DoublingBytes = 384 << 20;
-    private const long MinGrowthBytes = 8 << 20;
+    // Without this limit, the runtime lets the old generation double.
+    private const long MaxGrowthBytes = 8 << 20;
 
-    // Large values are quick to mark but slow to move, so the time of a background collection says too little about them.
-    private const long MaxCompactedBytesPerMs = 512 << 10;
+    // This is twice the youngest generation, which even an idle node fills again.
+    private const long MinReleasedBytes = 12 << 20;
+
+    // A longer election timeout is no reason to make clients wait longer.
+    private const long MaxTimeoutMs = 300;
 
     // A compaction takes about twice as long as a background collection, and may use a third of the election timeout.
     private const int CollectionsPerTimeout = 6;
 
+    private readonly long _timeoutMs = Math.Min(electionTimeoutMs, MaxTimeoutMs);
     private long _allocatedBytes;
+    private long _releaseAtBytes;
     private long _burstBytes;
     private long _liveBytes;
     private int _quiet;
@@ -56,16 +62,18 @@ internal sealed class CompactionPolicy(int quietChecks)
     }
 
     /// <summary>Determines whether compacting a heap is safe for a leader, given how long its background collection took.</summary>
-    public static bool MayCompact(long committedBytes, TimeSpan collection, TimeSpan electionTimeout) =>
-        committedBytes <= MaxCompactedBytesPerMs * electionTimeout.TotalMilliseconds
-        && collection * CollectionsPerTimeout <= electionTimeout;
+    public bool MayCompact(TimeSpan collection) => collection.TotalMilliseconds * CollectionsPerTimeout <= _timeoutMs;
 
-    /// <summary>Chooses a collection, given all allocations so far and the old generation's size without its holes.</summary>
-    public HeapAction Check(long allocatedBytes, long oldBytes)
+    /// <summary>Chooses a collection.</summary>
+    /// <param name="allocatedBytes">All allocations so far.</param>
+    /// <param name="oldBytes">The size of the old generation without its holes.</param>
+    /// <param name="committedBytes">The memory that the heap holds.</param>
+    public HeapAction Check(long allocatedBytes, long oldBytes, long committedBytes)
     {
         var recentBytes = allocatedBytes - _allocatedBytes;
         _allocatedBytes = allocatedBytes;
         _liveBytes = Math.Min(_liveBytes, oldBytes);
+        _releaseAtBytes = Math.Min(_releaseAtBytes, committedBytes + MinReleasedBytes);
         _quiet = Math.Min(_quiet + 1, quietChecks);
         if (recentBytes >= BusyBytes)
         {
@@ -73,15 +81,23 @@ internal sealed class CompactionPolicy(int quietChecks)
             _quiet = 0;
         }
 
-        // Each release needs new work in proportion to its cost, so an idle node does not repeat it.
-        if (_quiet == quietChecks && _burstBytes > oldBytes)
+        // The runtime can turn a requested background collection into a compaction: if the heap is fragmented, or in a race
+        // with the start of its thread (https://github.com/dotnet/runtime/pull/119383).
+        if (oldBytes > CompactedBytesPerMs * _timeoutMs)
+        {
+            return HeapAction.None;
+        }
+
+        // Each release needs new work and a heap that has grown, so an idle or lightly loaded node does not repeat it.
+        if (_quiet == quietChecks && _burstBytes > oldBytes && committedBytes >= _releaseAtBytes)
         {
             _burstBytes = 0;
+            _releaseAtBytes = committedBytes + MinReleasedBytes;
             _liveBytes = oldBytes;
             return HeapAction.Release;
         }
 
-        if (oldBytes - _liveBytes > Math.Max(MinGrowthBytes, _liveBytes / DoublingBytes * _liveBytes))
+        if (oldBytes - _liveBytes > MaxGrowthBytes)
         {
             _liveBytes = oldBytes;
             return HeapAction.Collect;

@@ -9,15 +9,14 @@ internal sealed class HeapMonitor : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
-    // The nodes become idle together. Different delays, of 2 to 7 s, keep them from pausing together.
-    private readonly CompactionPolicy _policy = new(quietChecks: Random.Shared.Next(4, 15));
     private readonly PeriodicTimer _timer = new(CompactionPolicy.CheckInterval);
-    private readonly TimeSpan _electionTimeout;
+    private readonly CompactionPolicy _policy;
     private readonly Task _running;
 
-    public HeapMonitor(TimeSpan electionTimeout)
+    public HeapMonitor(long electionTimeoutMs)
     {
-        _electionTimeout = electionTimeout;
+        // The nodes become idle together. Different delays, of 2 to 7 s, keep them from pausing together.
+        _policy = new(quietChecks: Random.Shared.Next(4, 15), electionTimeoutMs);
         _running = RunAsync();
     }
 
@@ -55,13 +54,13 @@ internal sealed class HeapMonitor : IAsyncDisposable
         var old = heap.GenerationInfo[GC.MaxGeneration];
         GCSettings.LatencyMode = CompactionPolicy.Choose(ProcessLimits.Memory, old.SizeAfterBytes, old.FragmentationAfterBytes);
 
-        // In both cases, the runtime would turn a background collection into a blocking one.
+        // In both cases, every full collection blocks.
         if (GCSettings.LatencyMode == GCLatencyMode.Batch || heap.MemoryLoadBytes >= heap.HighMemoryLoadThresholdBytes)
         {
             return HeapAction.None;
         }
 
-        return _policy.Check(GC.GetTotalAllocatedBytes(), old.SizeAfterBytes - old.FragmentationAfterBytes);
+        return _policy.Check(GC.GetTotalAllocatedBytes(), old.SizeAfterBytes - old.FragmentationAfterBytes, heap.TotalCommittedBytes);
     }
 
     private async Task ReleaseAsync()
@@ -69,12 +68,12 @@ internal sealed class HeapMonitor : IAsyncDisposable
         var previous = LastFullCollection();
         var collection = Stopwatch.StartNew();
         CollectInBackground();
-        while (LastFullCollection() == previous && collection.Elapsed < _electionTimeout)
+        while (LastFullCollection() == previous && _policy.MayCompact(collection.Elapsed))
         {
             await Task.Delay(PollInterval);
         }
 
-        if (CompactionPolicy.MayCompact(GC.GetGCMemoryInfo().TotalCommittedBytes, collection.Elapsed, _electionTimeout))
+        if (_policy.MayCompact(collection.Elapsed))
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }

@@ -33,7 +33,7 @@ internal static class SiloProcess
         FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
         settings.CheckWarnings();
         var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
-        await using var heap = new HeapMonitor(TimeSpan.FromMilliseconds(settings.Times.ElectionMinMs));
+        await using var heap = new HeapMonitor(settings.Times.ElectionMinMs);
         await RequirePortsAsync(settings, stop);
 
         // The warnings are printed first, because one of them may explain why the node never finds its peers.

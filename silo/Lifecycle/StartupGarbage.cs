@@ -5,7 +5,7 @@ namespace Doozer.Silo;
 /// </summary>
 internal static class StartupGarbage
 {
-    // The collection stops the process for about a millisecond per megabyte, and a larger store gains little from it.
+    // The collection stops the process, so a larger heap is left to the HeapMonitor.
     private const long MaxHeapBytes = 24 << 20;
 
     public static void Release()

@@ -73,8 +73,15 @@ public sealed class AnyCommandTests
         iter: 1_000);
 
     [Fact]
-    public void Decode_AnyEncodedCommand_KeepsEveryField() => All.Select(CommandCodec.Encode).Seeded().Sample(
-        bytes => Assert.Equal(bytes, CommandCodec.Encode(CommandCodec.Decode(bytes))), iter: 2_000);
+    public void Decode_AnyEncodedCommand_KeepsEveryField() => All.Seeded().Sample(
+        command =>
+        {
+            var adds = command.Transaction with { Else = [new(WriteKind.Add, "/count", "1"u8.ToArray())] };
+            Command[] formats = [command, command with { Author = "ann" }, command with { Transaction = adds }];
+            Assert.All(
+                formats.Select(CommandCodec.Encode), bytes => Assert.Equal(bytes, CommandCodec.Encode(CommandCodec.Decode(bytes))));
+        },
+        iter: 1_000);
 
     // Released nodes use the generated parser, and must be able to apply whatever a new leader admits.
     [Fact]

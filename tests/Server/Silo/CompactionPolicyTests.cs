@@ -7,7 +7,7 @@ public sealed class CompactionPolicyTests
     private const int QuietChecks = 4;
     private const double IdleMiB = 0.15;
 
-    private readonly CompactionPolicy _policy = new(QuietChecks);
+    private readonly CompactionPolicy _policy = new(QuietChecks, electionTimeoutMs: 300);
     private long _allocated;
 
     [Theory]
@@ -27,13 +27,12 @@ public sealed class CompactionPolicyTests
         Assert.Equal(expected, CompactionPolicy.Choose(limitMiB << 20, sizeMiB << 20, fragmentedBytes: 0));
 
     [Theory]
-    [InlineData(100, 35, 300, true)]
-    [InlineData(100, 80, 300, false)]
-    [InlineData(100, 35, 100, false)]
-    [InlineData(700, 10, 300, false)]
-    public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(long sizeMiB, int tookMs, int timeoutMs, bool may) =>
-        Assert.Equal(
-            may, CompactionPolicy.MayCompact(sizeMiB << 20, TimeSpan.FromMilliseconds(tookMs), TimeSpan.FromMilliseconds(timeoutMs)));
+    [InlineData(35, 300, true)]
+    [InlineData(80, 300, false)]
+    [InlineData(35, 100, false)]
+    [InlineData(80, 5000, false)]
+    public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(int tookMs, int timeoutMs, bool may) =>
+        Assert.Equal(may, new CompactionPolicy(QuietChecks, timeoutMs).MayCompact(TimeSpan.FromMilliseconds(tookMs)));
 
     [Fact]
     public void Check_IdleAfterEachBurst_ReleasesOnce()
@@ -43,39 +42,51 @@ public sealed class CompactionPolicyTests
             Assert.DoesNotContain(HeapAction.Release, Run(checks: 40, allocatedMiB: 20, oldMiB: 50));
             Assert.Empty(Run(QuietChecks - 1, IdleMiB, oldMiB: 50));
             Assert.Equal([HeapAction.Release], Run(checks: 100_000, IdleMiB, oldMiB: 50));
+            Assert.Empty(Run(checks: 100_000, IdleMiB, oldMiB: 50, freeMiB: 0));
         }
     }
 
     [Fact]
-    public void Check_SmallBurstInALargeHeap_DoesNotRelease()
+    public void Check_PeriodicReadsThatDoNotGrowTheHeap_ReleaseOnce()
     {
-        Run(checks: 1, allocatedMiB: 5, oldMiB: 300);
+        var actions = new List<HeapAction>();
+        for (var period = 0; period < 100; period++)
+        {
+            actions.AddRange(Run(checks: 1, allocatedMiB: 10, oldMiB: 8, freeMiB: 8));
+            actions.AddRange(Run(checks: 30, IdleMiB, oldMiB: 8, freeMiB: 6));
+        }
 
-        Assert.Empty(Run(checks: 100, IdleMiB, oldMiB: 300));
+        Assert.Equal([HeapAction.Release], actions);
     }
 
     [Theory]
-    [InlineData(50, 58)]
-    [InlineData(192, 288)]
-    [InlineData(384, 768)]
-    public void Check_UnderLoad_CollectsWhenTheOldGenerationExceedsItsBound(long liveMiB, long boundMiB)
+    [InlineData(76)]
+    [InlineData(350)]
+    public void Check_CompactionCouldCauseAnElection_ForcesNothing(long oldMiB)
     {
-        Run(checks: 1, allocatedMiB: 20, liveMiB);
+        Assert.Empty(Run(checks: 100, allocatedMiB: 20, oldMiB));
+        Assert.Empty(Run(checks: 100, IdleMiB, oldMiB));
+    }
+
+    [Fact]
+    public void Check_UnderLoad_CollectsWhenTheOldGenerationExceedsItsBound()
+    {
+        Run(checks: 1, allocatedMiB: 20, oldMiB: 50);
         for (var cycle = 0; cycle < 2; cycle++)
         {
-            Assert.Empty(Run(checks: 1, allocatedMiB: 20, liveMiB));
-            Assert.Empty(Run(checks: 1, allocatedMiB: 20, boundMiB));
-            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, boundMiB + 1));
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 50));
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 58));
+            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, oldMiB: 59));
         }
     }
 
-    private List<HeapAction> Run(int checks, double allocatedMiB, long oldMiB)
+    private List<HeapAction> Run(int checks, double allocatedMiB, long oldMiB, long freeMiB = 40)
     {
         var actions = new List<HeapAction>();
         for (var i = 0; i < checks; i++)
         {
             _allocated += (long)(allocatedMiB * (1 << 20));
-            actions.Add(_policy.Check(_allocated, oldMiB << 20));
+            actions.Add(_policy.Check(_allocated, oldMiB << 20, (oldMiB + freeMiB) << 20));
         }
 
         return actions.FindAll(action => action != HeapAction.None);

@@ -84,6 +84,7 @@ internal sealed class GrowingData(string kind, IReadOnlyList<StoreAccess> stores
         catch (DoozerOutcomeUnknownException exception) when (exception.Message.Contains("store is full", StringComparison.Ordinal))
         {
             // A rejection cannot settle a write whose earlier attempt was lost in a leader change. It must settle a new write.
+            Console.WriteLine($"the outcome of writing {item.Key} to the full store is unknown; writing it once more");
             await WriteAsync(item, item.Length);
         }
     }
