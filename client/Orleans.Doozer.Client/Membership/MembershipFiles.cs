@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class MembershipFiles(string clusterId)
 {
-    public string Root { get; } = DoozerPath.Combine("/orleans", DoozerPath.Escape(clusterId));
+    public string Root { get; } = DoozerPath.Combine(OrleansFiles.Membership, DoozerPath.Escape(clusterId));
 
     public string Version => Root + "/version";
 

@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 internal readonly record struct HashRange(uint Begin, uint End)
 {
     /// <summary>The number of hexadecimal digits in a hash.</summary>
-    public const int Digits = 8;
+    public const int Digits = OrleansFiles.HashDigits;
 
     private const int BitsPerDigit = 4;
 

@@ -1,20 +1,17 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Defines the layout of reminders under <c>/reminder/SERVICE</c>: a directory for each grain, with a file for each reminder. The
+/// Locates, formats and parses the reminders of one service: a directory for each grain, with a file for each reminder. The
 /// directory's name starts with the grain's hash, by which silos partition the reminders. The revision of a reminder's file is
 /// its ETag.
 /// </summary>
 internal sealed class ReminderFiles(string serviceId)
 {
-    private const int HashLength = HashRange.Digits;
-
-    public string Root { get; } = $"/reminder/{DoozerPath.Escape(serviceId, OrleansNames.MaxLength)}";
+    public string Root { get; } = OrleansFiles.ServiceReminders(serviceId);
 
     /// <summary>
     /// Gets the marker file that each transaction also writes. Released silos cache all reminders, and learn from its revision
@@ -22,18 +19,12 @@ internal sealed class ReminderFiles(string serviceId)
     /// </summary>
     public string Changed => Root + "/changed";
 
-    public string Of(GrainId grain) => $"{Root}/{grain.GetUniformHashCode():x8}-{OrleansNames.Of(grain)}";
+    public string Of(GrainId grain) => OrleansFiles.GrainReminders(Root, grain.GetUniformHashCode(), grain.ToString());
 
-    public string Of(GrainId grain, string name) => $"{Of(grain)}/{DoozerPath.Escape(name, OrleansNames.MaxLength)}";
+    public string Of(GrainId grain, string name) => OrleansFiles.ReminderFile(Of(grain), name);
 
     /// <summary>Parses the grain hash from a path. Returns false if the file is not a reminder.</summary>
-    public bool TryReadHash(string path, out uint hash)
-    {
-        var name = path.AsSpan(Root.Length + 1);
-        hash = 0;
-        return name.Length > HashLength && name[HashLength] == '-'
-            && uint.TryParse(name[..HashLength], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
-    }
+    public bool TryReadHash(string path, out uint hash) => OrleansFiles.TryReadHash(path.AsSpan(Root.Length + 1), out hash);
 
     public static byte[] Format(ReminderEntry reminder) => JsonSerializer.SerializeToUtf8Bytes(
         new ReminderRecord(reminder.GrainId.ToString(), reminder.ReminderName, reminder.StartAt, reminder.Period),

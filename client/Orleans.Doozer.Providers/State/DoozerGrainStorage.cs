@@ -27,8 +27,8 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
-        var isCleared = file is not null && file.Value.Span.SequenceEqual(StateTombstones.Content);
-        var state = file is null || isCleared ? default : serializer.Deserialize<T>(file.Value);
+        var isCleared = file is not null && OrleansFiles.IsCleared(file.Path, file.Value.Span);
+        var state = file is null || isCleared ? default : Deserialize<T>(stateName, grainId, file);
         grainState.State = state ?? New<T>();
         grainState.ETag = file is null ? null : new StateEtag(file.Revision, isCleared).ToString();
         grainState.RecordExists = file is not null && !isCleared;
@@ -38,7 +38,7 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        var value = serializer.Serialize(grainState.State).ToMemory();
+        var value = Serialize(stateName, grainId, grainState.State);
         try
         {
             var revision = await WriteAsync(
@@ -85,13 +85,47 @@ internal sealed class DoozerGrainStorage(
         }
 
         throw new InconsistentStateException(
-            $"The state '{stateName}' of grain {Shorten(grainId)} was not written: its ETag does not match. "
+            $"The state '{stateName}' of grain {grainId} was not written: its ETag does not match. "
                 + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
                 + "Orleans deactivates the grain, and the next call reloads the state.",
             storedEtag: null, currentEtag: etag);
     }
 
-    private static string Shorten(GrainId grain) => DoozerPath.Shorten(grain.ToString());
+    private T? Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file)
+    {
+        try
+        {
+            return serializer.Deserialize<T>(file.Value);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            throw new OrleansException(
+                $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}: "
+                + $"{DescribeCause(exception)}. Correct the file or roll it back. If its value is right, check that the "
+                + "state's classes still match it and have [GenerateSerializer].");
+        }
+    }
+
+    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
+    {
+        try
+        {
+            return serializer.Serialize(state).ToMemory();
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            throw new OrleansException(
+                $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized: "
+                + $"{DescribeCause(exception)}. Change the state's classes or the storage's serializer.");
+        }
+    }
+
+    // Orleans cannot send a serializer's own exception types to the caller, not even as inner exceptions.
+    private static string DescribeCause(Exception exception)
+    {
+        var text = $"{exception.GetType().Name}: {exception.Message.TrimEnd('.')}";
+        return exception.InnerException is { } inner ? $"{text} ---> {DescribeCause(inner)}" : text;
+    }
 
     private T New<T>() => activators.GetActivator<T>().Create();
 }

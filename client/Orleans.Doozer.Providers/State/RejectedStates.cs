@@ -19,7 +19,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     /// <summary>Creates the error, and logs it at most once a minute for each grain.</summary>
     public OrleansException Report(string stateName, GrainId grain, DoozerException rejection)
     {
-        var message = $"The state '{stateName}' of grain {DoozerPath.Shorten(grain.ToString())} was not written: "
+        var message = $"The state '{stateName}' of grain {grain} was not written: "
             + $"{rejection.Message}. {DescribeRemedy(grain, rejection)}";
         if (IsNew(grain))
         {

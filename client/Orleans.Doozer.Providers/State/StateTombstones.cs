@@ -10,9 +10,6 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
     private volatile LeaseGroup? _last;
 
-    /// <summary>Gets the content of a tombstone, which no serializer produces.</summary>
-    public static ReadOnlySpan<byte> Content => OrleansFiles.Tombstone;
-
     /// <summary>Clears the state at a path if its file is at the expected revision.</summary>
     public async Task<TransactionResult> ClearAsync(string path, Revision expected, CancellationToken cancellationToken)
     {
@@ -34,7 +31,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
             try
             {
                 return await doozer.If(path).IsAt(expected)
-                    .Set(path, Content.ToArray(), last.Lease)
+                    .Set(path, OrleansFiles.Tombstone.ToArray(), last.Lease)
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)
@@ -46,7 +43,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
         var next = new LeaseGroup(LeaseId.Create(), time.GetTimestamp());
         var cleared = await doozer.If(path).IsAt(expected)
             .Set(next.Lease.Path, LeaseFile.Format(2 * Retention, owner))
-            .Set(path, Content.ToArray(), next.Lease)
+            .Set(path, OrleansFiles.Tombstone.ToArray(), next.Lease)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
         if (cleared.Succeeded)
         {

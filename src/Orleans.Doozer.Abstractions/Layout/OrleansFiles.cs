@@ -1,7 +1,9 @@
+using System.Globalization;
+
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Recognizes the files of the Orleans providers: <c>/grain/SERVICE/STORAGE/GRAIN/STATE</c>,
+/// Defines the paths of the Orleans providers: <c>/grain/SERVICE/STORAGE/GRAIN/STATE</c>,
 /// <c>/reminder/SERVICE/HASH-GRAIN/NAME</c> and <c>/orleans/CLUSTER</c>. A grain's name is its escaped ID, <c>TYPE%2FKEY</c>.
 /// </summary>
 internal static class OrleansFiles
@@ -10,15 +12,49 @@ internal static class OrleansFiles
     public const string Reminders = "/reminder";
     public const string Membership = "/orleans";
 
+    /// <summary>The number of hexadecimal digits of the grain's hash in a reminder's path.</summary>
+    public const int HashDigits = 8;
+
+    // A name in Orleans can have any length. Five names of this length fit in a path.
+    private const int MaxNameLength = 200;
     private const string KeySeparator = "%2F";
     private const string AnyHash = "????????-";
 
     /// <summary>Gets the value that marks cleared state. No serializer produces it.</summary>
     public static ReadOnlySpan<byte> Tombstone => "(cleared)"u8;
 
+    public static string StorageDirectory(string serviceId, string storage) => $"{States}/{Escape(serviceId)}/{Escape(storage)}";
+
+    public static string StateFile(string storageDirectory, string grain, string state) =>
+        $"{storageDirectory}/{Escape(grain)}/{Escape(state)}";
+
+    public static string ServiceReminders(string serviceId) => $"{Reminders}/{Escape(serviceId)}";
+
+    public static string GrainReminders(string serviceReminders, uint hash, string grain) =>
+        $"{serviceReminders}/{hash:x8}-{Escape(grain)}";
+
+    public static string ReminderFile(string grainReminders, string name) => $"{grainReminders}/{Escape(name)}";
+
+    /// <summary>Parses the hash at the start of the name of a grain's reminder directory.</summary>
+    public static bool TryReadHash(ReadOnlySpan<char> name, out uint hash)
+    {
+        hash = 0;
+        return name.Length > HashDigits && name[HashDigits] == '-'
+            && uint.TryParse(name[..HashDigits], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out hash);
+    }
+
+    /// <summary>Returns the glob of a grain's states in all services and storages.</summary>
+    public static string StateGlob(string grain) => $"{States}/*/*/{Escape(grain)}/*";
+
+    /// <summary>Returns the glob of a grain's reminders in all services.</summary>
+    public static string ReminderGlob(string grain) => $"{Reminders}/*/{AnyHash}{Escape(grain)}/*";
+
     /// <summary>Determines whether a write marks a grain's state as cleared.</summary>
-    public static bool IsTombstone(DoozerWrite write) =>
-        !write.Lease.IsNone && write.Value.Span.SequenceEqual(Tombstone) && DoozerPath.IsAtOrBelow(write.Path, States);
+    public static bool IsTombstone(DoozerWrite write) => !write.Lease.IsNone && IsCleared(write.Path, write.Value.Span);
+
+    /// <summary>Determines whether a file stands for a cleared state.</summary>
+    public static bool IsCleared(string path, ReadOnlySpan<byte> value) =>
+        value.SequenceEqual(Tombstone) && DoozerPath.IsAtOrBelow(path, States);
 
     /// <summary>Determines whether Orleans keeps using a file without rewriting it, so that its age means nothing.</summary>
     public static bool IsLongLived(string path)
@@ -66,4 +102,6 @@ internal static class OrleansFiles
         var name = glob.Split('/')[^2].Replace(AnyHash, "", StringComparison.Ordinal);
         return DoozerPath.Unescape(name[..name.IndexOf(KeySeparator, StringComparison.Ordinal)]);
     }
+
+    private static string Escape(string name) => DoozerPath.Escape(name, MaxNameLength);
 }

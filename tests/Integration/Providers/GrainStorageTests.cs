@@ -132,6 +132,23 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
     }
 
     [Fact]
+    public async Task State_SerializerFails_ReportsTheGrainAndTheCauseAsText()
+    {
+        var grain = GrainId.Parse($"cart/{new string('k', 300)}");
+        var path = new StateFiles(_service, "carts").Of(grain, Name);
+        await shared.Client.CreateAsync(path, "one item");
+
+        var read = await Assert.ThrowsAsync<OrleansException>(() => ReadAsync(Storage(), Name, grain));
+        var write = await Assert.ThrowsAsync<OrleansException>(
+            () => Storage().WriteStateAsync(Name, grain, new GrainState<string>("text")));
+
+        Assert.Contains($"{grain} cannot be read from {path}", read.Message, StringComparison.Ordinal);
+        Assert.Contains("FormatException: ", read.Message, StringComparison.Ordinal);
+        Assert.Contains("String is not a cart", write.Message, StringComparison.Ordinal);
+        Assert.Null(read.InnerException ?? write.InnerException);
+    }
+
+    [Fact]
     public async Task States_OfAnyNames_AreIndependent()
     {
         var storage = Storage();
