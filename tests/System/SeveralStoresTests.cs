@@ -51,6 +51,20 @@ public sealed class SeveralStoresTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
+    public async Task Grain_StateIsInAnotherStore_IsFoundAndNamesThatStore()
+    {
+        const string State = "/grain/shop/Default/cart%2Fk7/state";
+        var plan = ClusterPlan.OnLoopback(1) with { Options = ["--stores", "default,a"] };
+        await using var cluster = await DoozerdCluster.StartAsync(plan);
+        await SucceedAsync(cluster.Uri, "--store", "a", "put", State, "9");
+
+        var found = await SucceedAsync(cluster.Uri, "grain", "cart/k7");
+
+        Assert.StartsWith($"state {State} (--store a)\n", found, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Restore_BackupLacksAStore_StartsItAboveItsOldRevisions()
     {
         await using var cluster = await DoozerdCluster.StartAsync(ClusterPlan.OnLoopback(1) with { Options = ["--stores", "default,a"] });

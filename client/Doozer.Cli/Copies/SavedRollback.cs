@@ -19,7 +19,7 @@ internal sealed class SavedRollback(CliConsole console, StatusReport? node, stri
     /// <summary>Saves a plan, or warns if that is impossible.</summary>
     internal async Task SaveAsync(RollbackPlan plan, long revision, CancellationToken cancellationToken)
     {
-        var writes = new DoozerTransaction([], [.. plan.Changes.Select(change => change.Write)], []);
+        var writes = new DoozerTransaction([], [.. plan.Changes.Concat(plan.Blocked).Select(change => change.Write)], []);
         try
         {
             string name = FileOf(revision) ?? throw new IOException("there is no home directory; set XDG_STATE_HOME");

@@ -38,6 +38,8 @@ internal sealed class BackupCommand : Verb
 
           doozer -a 'doozer:?ca=10.0.0.2' -r 48213 backup /backups/rescued
 
+        To take single files from a backup, use 'doozerd dump' and 'doozer load'.
+
         A restore bootstraps a new cluster. Writes made after the backup are lost, and locks,
         access tokens and other files below /ctl are not restored. To restore:
 

@@ -27,6 +27,7 @@ internal sealed class RollbackCommand : Verb
     internal override string Details => """
         Makes <path> and the files below it exactly what they were, and prints each change.
         Files that were created since are deleted. Ephemeral files and /ctl are left alone.
+        A grain's state that was cleared is restored.
 
           doozer rollback /config/shop --to 15m
 
@@ -37,6 +38,7 @@ internal sealed class RollbackCommand : Verb
 
         Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
         is modified concurrently, it is kept, the command stops, and the exit code is 1.
+        It is also 1 if a file is skipped, because an ephemeral file is in its place.
 
         The target must be in the history, or <path> in a directory of 'doozer versions'.
 
@@ -56,12 +58,12 @@ internal sealed class RollbackCommand : Verb
         var saved = new SavedRollback(context.Console, await session.TryGetReportAsync(cancellationToken), path);
         var reader = new RollbackReader(session, path, saved);
         (RollbackPlan plan, long from, long to) = await reader.PlanAsync(target, cancellationToken);
-        foreach (string blocked in plan.Blocked)
+        foreach (RollbackChange blocked in plan.Blocked)
         {
-            context.Console.WriteError($"{blocked} is not restored, because an ephemeral file is in its place");
+            context.Console.WriteError($"{blocked.Path} is not restored, because an ephemeral file is in its place");
         }
 
-        if (plan.Changes.Count == 0)
+        if (plan.Changes.Count == 0 && plan.Blocked.Count == 0)
         {
             context.Console.WriteError($"{path} needs no change to match revision {to}");
             if (!context.Get(DryRun))
@@ -102,8 +104,16 @@ internal sealed class RollbackCommand : Verb
         }
 
         await CommitAsync(context, session, plan, transactions, to, cancellationToken);
-        saved.Delete(to);
         await context.Output.FlushAsync(cancellationToken);
+        if (plan.Blocked.Count > 0)
+        {
+            throw new ExitException(
+                $"the rollback is incomplete: {plan.Blocked.Count} of {plan.Changes.Count + plan.Blocked.Count} files were "
+                + $"skipped; run it again with --to {to} when the ephemeral files are gone, or undo it with --to {from}",
+                ExitCode.RevisionMismatch);
+        }
+
+        saved.Delete(to);
         context.Console.WriteError($"rolled {path} back to revision {to}; to undo that, run the command with --to {from}");
         return ExitCode.Success;
     }

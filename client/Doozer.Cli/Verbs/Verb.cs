@@ -11,11 +11,11 @@ internal abstract class Verb
     [
         new AccessCommand(), new AddCommand(), new BackupCommand(), new BenchCommand(), new CompletionCommand(),
         new DelCommand(), new DelAllCommand(), new DuCommand(), new DumpCommand(), new ElectCommand(), new ExportCommand(),
-        new FindCommand(), new GetCommand(), new HelpCommand(), new ImportCommand(), new JobCommand(), new JobsCommand(),
-        new LeaderCommand(), new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(), new LogCommand(),
-        new LsCommand(), new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(), new RmCommand(),
-        new RollbackCommand(), new SecretCommand(), new SelfCommand(), new SetCommand(), new StatCommand(), new StatusCommand(),
-        new TouchCommand(), new TxnCommand(), new VersionsCommand(), new WaitCommand(), new WatchCommand(),
+        new FindCommand(), new GetCommand(), new GrainCommand(), new HelpCommand(), new ImportCommand(), new JobCommand(),
+        new JobsCommand(), new LeaderCommand(), new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(),
+        new LogCommand(), new LsCommand(), new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(),
+        new RmCommand(), new RollbackCommand(), new SecretCommand(), new SelfCommand(), new SetCommand(), new StatCommand(),
+        new StatusCommand(), new TouchCommand(), new TxnCommand(), new VersionsCommand(), new WaitCommand(), new WatchCommand(),
     ];
 
     internal abstract string Name { get; }

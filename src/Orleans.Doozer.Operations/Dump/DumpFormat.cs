@@ -14,6 +14,12 @@ internal static class DumpFormat
     {
         output.Write(path);
         output.Write(value.IsEmpty ? "" : " ");
+        WriteValue(output, value);
+    }
+
+    /// <summary>Writes an escaped value, and ends the line.</summary>
+    internal static void WriteValue(OutputWriter output, ReadOnlySpan<byte> value)
+    {
         while (!value.IsEmpty)
         {
             bool isText = Rune.DecodeFromUtf8(value, out Rune rune, out int length) == OperationStatus.Done;

@@ -1,7 +1,11 @@
 namespace Orleans.Doozer.Operations.Rollback;
 
 /// <summary>A file in the current state or in the state to return to.</summary>
-internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, bool IsEphemeral = false);
+internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, bool IsEphemeral = false)
+{
+    /// <summary>Gets whether the file belongs to a lease's holder. A tombstone has a lease only so that it expires.</summary>
+    public bool IsHeld => IsEphemeral && !OrleansFiles.IsCleared(Path, Value.Span);
+}
 
 /// <summary>One write of a rollback.</summary>
 /// <param name="Path">The file's path.</param>
@@ -22,8 +26,8 @@ internal sealed record RollbackChange(string Path, RollbackFile? Current, Rollba
 
 /// <summary>The writes that return some files to an earlier state, for the CLI, the web UI and the HTTP API alike.</summary>
 /// <param name="Changes">The writes. Deletions come first, so that a file can replace a directory, and the reverse.</param>
-/// <param name="Blocked">The files that are not restored, because an ephemeral file is in their place.</param>
-internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IReadOnlyList<string> Blocked)
+/// <param name="Blocked">The writes that are omitted, because an ephemeral file is in their place.</param>
+internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IReadOnlyList<RollbackChange> Blocked)
 {
     /// <summary>The most files in one transaction. Each needs a condition and a write.</summary>
     public const int FilesPerTransaction = DoozerTransaction.MaxParts / 2;
@@ -34,25 +38,25 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
 
     /// <summary>
     /// Compares two states of the same paths. Control files and current ephemeral files are left alone. A file that was ephemeral
-    /// counts as missing, because a restored copy would never expire.
+    /// counts as missing, because a restored copy would never expire. The tombstone of a grain's state can be replaced.
     /// </summary>
     public static RollbackPlan Create(IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
     {
         var now = ByPath(current);
         var then = ByPath(target.Where(file => !file.IsEphemeral));
-        var ephemeral = now.Values.Where(file => file.IsEphemeral).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        var ephemeral = now.Values.Where(file => file.IsHeld).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
         var occupied = ephemeral.SelectMany(SelfAndAncestors).ToHashSet(StringComparer.Ordinal);
         var changes = now.Values
             .Where(file => !file.IsEphemeral && !then.ContainsKey(file.Path))
             .Select(file => new RollbackChange(file.Path, file, null))
             .ToList();
-        var blocked = new List<string>();
+        var blocked = new List<RollbackChange>();
         foreach (var file in then.Values)
         {
             var existing = now.GetValueOrDefault(file.Path);
             if (occupied.Contains(file.Path) || SelfAndAncestors(file.Path).Any(ephemeral.Contains))
             {
-                blocked.Add(file.Path);
+                blocked.Add(new(file.Path, existing, file));
             }
             else if (existing is null || !existing.Value.Span.SequenceEqual(file.Value.Span))
             {

@@ -48,7 +48,8 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             && new StoreVersions(view).WouldEvict(directory, from, plan.Changes.Take(FilesMax).Select(change => change.Path));
         var reply = new CompareReply(
             view.Revision.Value, directory, from.Value, plan.Changes.Count, isShort ? true : null, [.. listed],
-            plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax)] : null, evicts ? true : null);
+            plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax).Select(static change => change.Path)] : null,
+            evicts ? true : null);
         return TypedResults.Json(reply, ViewerJson.Shapes.CompareReply);
     }
 

@@ -143,14 +143,19 @@ internal sealed class WriteRoutes(ViewerNode node)
             RequireValidRevision(file!.Revision);
             context.RequireRead(path);
             var (previous, lease) = await StoreReader.FindStateAsync(serving, path, body.Revision, context.RequestAborted);
-            if (ControlFiles.Contains(path) || !lease.IsNone)
+            if (!lease.IsNone && IsCleared(previous))
+            {
+                // As in a rollback, a state that was cleared counts as missing.
+                previous = null;
+            }
+            else if (ControlFiles.Contains(path) || !lease.IsNone)
             {
                 var reason = lease.IsNone ? "it is a cluster control file" : "it was ephemeral and would never expire";
                 throw ViewerException.BadRequest($"cannot restore {path}: {reason}");
             }
 
             // With any other revision, the transaction's condition reports a conflict.
-            if (view.Stat(path).Revision.Value == file.Revision && !view.LeaseOf(path).IsNone)
+            if (view.Stat(path).Revision.Value == file.Revision && !view.LeaseOf(path).IsNone && !IsCleared(view.GetEntry(path)))
             {
                 throw ViewerException.BadRequest($"cannot restore {path}: it is ephemeral now; leave it out");
             }
@@ -169,6 +174,8 @@ internal sealed class WriteRoutes(ViewerNode node)
         await WriteAllAsync(
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
     }
+
+    private static bool IsCleared(DoozerEntry? file) => file is not null && OrleansFiles.IsCleared(file.Path, file.Value.Span);
 
     private static async Task WriteAllAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {

@@ -157,8 +157,9 @@ public sealed class CommandLineTests
         Assert.Equal(
             [
                 "access", "add", "backup", "bench", "completion", "del", "delall", "du", "dump", "elect", "export", "find", "get",
-                "help", "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls", "members", "nop", "put",
-                "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn", "versions", "wait", "watch",
+                "grain", "help", "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls", "members",
+                "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn", "versions",
+                "wait", "watch",
             ],
             Verb.All.Select(verb => verb.Name));
 

@@ -1,4 +1,5 @@
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Operations.Rollback;
@@ -203,9 +204,53 @@ public sealed class RollbackTests : IAsyncLifetime
             [At("/a/x"), At("/b"), At("/c", isEphemeral: true), At("/ctl/old"), At("/d")]);
 
         Assert.Equal("/d", Assert.Single(plan.Changes).Path);
-        Assert.Equal(["/a/x", "/b"], plan.Blocked);
+        Assert.Equal(["/a/x", "/b"], plan.Blocked.Select(change => change.Path));
 
         static RollbackFile At(string path, bool isEphemeral = false) => new(path, default, new(1), isEphemeral);
+    }
+
+    [Fact]
+    public async Task Rollback_GrainStateWasCleared_RestoresItBeyondTheTombstonesLease()
+    {
+        const string State = "/grain/shop/Default/cart%2Fk7/state";
+        long target = Store.Set(State, "9");
+        LeaseId lease = await SetEphemeralAsync(State);
+
+        CommandResult result = await RunAsync("rollback", DoozerPath.Parent(State), "--to", $"{target}");
+        Store.Delete(lease.Path);
+
+        Assert.Equal((0, $"change {State}\n"), (result.ExitCode, result.Output));
+        Assert.Equal("9", Store.Current.GetEntry(State)?.Text);
+    }
+
+    [Fact]
+    public async Task Rollback_EphemeralFileIsInThePlaceOfAFile_RestoresTheOthersAndFailsUntilItIsGone()
+    {
+        Store.Set("/app/a", "1");
+        string[] command = ["rollback", "/app", "--to", $"{Store.Set("/app/b", "1")}"];
+        Store.Set("/app/a", "2");
+        LeaseId lease = await SetEphemeralAsync("/app/b");
+
+        CommandResult first = await RunAsync(command);
+        CommandResult second = await RunAsync(command);
+        Store.Delete(lease.Path);
+        CommandResult third = await RunAsync(command);
+
+        Assert.Equal((1, "change /app/a\n"), (first.ExitCode, first.Output));
+        Assert.Equal((1, ""), (second.ExitCode, second.Output));
+        Assert.DoesNotContain("needs no change", second.Error, StringComparison.Ordinal);
+        Assert.Equal((0, "create /app/b\n"), (third.ExitCode, third.Output));
+    }
+
+    /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>
+    private async Task<LeaseId> SetEphemeralAsync(string path)
+    {
+        LeaseId lease = LeaseId.Create();
+        Store.Set(lease.Path, "7200000 test");
+        DoozerWrite write = new(WriteKind.Set, path, OrleansFiles.Tombstone.ToArray(), lease);
+        await Store.WriteAsync(new(Store.NewRequestId(), new DoozerTransaction([], [write], [])), default);
+        Assert.Equal(lease, Store.Current.LeaseOf(path));
+        return lease;
     }
 
     private Task<CommandResult> RunAsync(params string[] arguments) =>

@@ -1,0 +1,70 @@
+using Doozer.Cli.Calls;
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>
+/// Reads the files that match some globs. A node denies a glob that exceeds an access token's permissions, so the search then
+/// replaces the glob's first <c>/*/</c> with each name that the token may list there.
+/// </summary>
+internal sealed class PermittedSearch(Session session, long revision)
+{
+    private const string AnyDirectory = "/*/";
+    private const int NamesMax = 1000;
+
+    /// <summary>Gets whether a part of a search was denied.</summary>
+    internal bool IsPartial { get; private set; }
+
+    internal async Task<List<SnapshotFile>> FindAsync(IEnumerable<string> globs, CancellationToken cancellationToken)
+    {
+        var files = new List<SnapshotFile>();
+        foreach (string glob in globs)
+        {
+            try
+            {
+                await foreach (SnapshotFile file in new SnapshotReader(session, glob, revision).ReadFilesAsync(cancellationToken))
+                {
+                    files.Add(file);
+                }
+            }
+            catch (ServerErrorException exception) when (IsDenial(exception))
+            {
+                IsPartial = true;
+                files.AddRange(await FindAsync(await NarrowAsync(glob, cancellationToken), cancellationToken));
+            }
+        }
+
+        return files;
+    }
+
+    private static bool IsDenial(ServerErrorException exception) => exception.Reason == (int)DoozerErrorCode.AccessDenied;
+
+    private async Task<List<string>> NarrowAsync(string glob, CancellationToken cancellationToken)
+    {
+        if (glob.Split(AnyDirectory, 2) is not [var directory, var rest])
+        {
+            return [];
+        }
+
+        var globs = new List<string>();
+        try
+        {
+            while (await session.GetDirectoryEntryAsync(directory, revision, globs.Count, cancellationToken) is { } name)
+            {
+                globs.Add($"{directory}/{name}/{rest}");
+                if (globs.Count > NamesMax)
+                {
+                    throw new CommandException($"{directory} has more than {NamesMax} entries to search; use 'doozer dump'");
+                }
+            }
+        }
+        catch (ServerErrorException exception) when (IsDenial(exception) || exception.Code == ServerError.NoEntry)
+        {
+            // The token may read nothing there, which IsPartial reports.
+        }
+
+        return globs;
+    }
+}
