@@ -20,6 +20,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     {
         routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/find", ApiRouting.ReadMethods, FindAsync).WithMetadata(AccessRequirement.ReadFiles);
+        routes.MapMethods("/api/filter", ApiRouting.ReadMethods, TranslateFilter).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/space", ApiRouting.ReadMethods, MeasureAsync).WithMetadata(AccessRequirement.ReadFiles);
         routes.MapMethods("/api/file", ApiRouting.ReadMethods, GetAsync)
             .WithMetadata(AccessRequirement.ReadFiles, ResponseMemory.ReservedByRoute);
@@ -43,6 +44,8 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         var reader = new DirectoryReader(view, TokenAuthorization.CallerOf(context).Token, values == true);
         return TypedResults.Json(reader.List(directory, after, offset ?? 0, count), ViewerJson.Shapes.TreeReply);
     }
+
+    private static IResult TranslateFilter(string? text) => Results.Json(PathFilter.Of(text), ViewerJson.Shapes.PathFilter);
 
     private async Task<IResult> FindAsync(
         HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values)

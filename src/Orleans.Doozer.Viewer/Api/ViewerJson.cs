@@ -18,6 +18,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(SignIn))]
 [JsonSerializable(typeof(TreeReply))]
 [JsonSerializable(typeof(FindReply))]
+[JsonSerializable(typeof(PathFilter))]
 [JsonSerializable(typeof(SpaceDocument))]
 [JsonSerializable(typeof(FileInfoReply))]
 [JsonSerializable(typeof(HistoryReply))]

@@ -200,6 +200,34 @@ public sealed class ProgramTests(OneNode one)
         await CallAsync(site, HttpMethod.Delete, $"/api/lease?lease={lease}", writer);
     }
 
+    [Fact]
+    public async Task Restore_GrainStateWasCleared_ReplacesTheTombstoneAndCanBeUndone()
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        var writer = ("Authorization", $"Bearer {Site.WriteSecret}");
+        var path = $"/grain{one.NewDirectory()}/state";
+        var good = await site.SetAsync(path, "9");
+        var lease = (await CallAsync(site, HttpMethod.Post, "/api/lease?seconds=600", writer)).GetProperty("lease").GetString();
+        var cleared = await CallAsync(
+            site, HttpMethod.Put, $"/api/raw?path={path}&revision={good}&lease={lease}", writer, "(cleared)");
+
+        await RestoreAsync(cleared, good);
+        await CallAsync(site, HttpMethod.Delete, $"/api/lease?lease={lease}", writer);
+        var restored = await CallAsync(site, HttpMethod.Get, $"/api/file?path={path}", writer);
+        await RestoreAsync(restored, cleared.GetProperty("revision").GetInt64());
+
+        Assert.Equal("9", restored.GetProperty("value").GetString());
+        using var undone = await site.SendTextAsync(HttpMethod.Get, $"/api/file?path={path}", null, writer);
+        Assert.Equal(HttpStatusCode.NotFound, undone.StatusCode);
+
+        async Task RestoreAsync(JsonElement current, long revision)
+        {
+            var files = new[] { new { path, revision = current.GetProperty("revision").GetInt64() } };
+            using var response = await site.SendAsync(HttpMethod.Post, "/api/restore", new { revision, files }, writer);
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        }
+    }
+
     private static async Task<JsonElement> CallAsync(Site site, HttpMethod method, string address, (string, string) who, string? value = null)
     {
         using var response = await site.SendTextAsync(method, address, value, who);

@@ -57,6 +57,7 @@ public sealed class TreeTests(OneNode one)
     [InlineData("/api/file?path=/ctl", HttpStatusCode.NotFound, "notFound")]
     [InlineData("/api/raw?path=/no", HttpStatusCode.NotFound, "notFound")]
     [InlineData("/api/find?glob=no", HttpStatusCode.BadRequest, "badPath")]
+    [InlineData("/api/filter", HttpStatusCode.BadRequest, "badRequest")]
     [InlineData("/api/find", HttpStatusCode.BadRequest, "badPath")]
     [InlineData("/api/unknown", HttpStatusCode.NotFound, "notFound")]
     public async Task Read_OfAMissingPath_IsRejectedWithAShortMessage(string address, HttpStatusCode status, string code)

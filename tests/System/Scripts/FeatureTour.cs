@@ -8,6 +8,7 @@ internal static class FeatureTour
     private static readonly string[] Routes =
     [
         "", "livez", "metrics", "api/session", "api/tree?path=/tour", "api/find?glob=/tour/**", "api/file?path=/tour/cli",
+        "api/filter?text=cart/42",
         "api/raw?path=/tour/cli", "api/history?path=/tour/cli", "api/changes", "api/cluster", "api/locks", "api/series",
     ];
 

@@ -1,8 +1,8 @@
 // @ts-check
-// The files that match a glob, as rows: loaded page by page as one scrolls, and kept up to date by a watch.
+// The files that match a filter, as rows: loaded page by page as one scrolls, and kept up to date by a watch.
 
-import { isAborted } from '../api/http.js';
 import { compareWalk } from '../lib/paths.js';
+import { resolveFilter } from './filter-globs.js';
 
 /** @typedef {import('../types.js').FoundFile} FoundFile */
 
@@ -15,7 +15,12 @@ export class FilterModel {
     more = false;
     /** @type {number | null} null: live */
     revision = null;
-    glob = '';
+    text = '';
+    hint = '';
+    /** @type {string[] | null} null until the text is resolved */
+    #globs = null;
+    /** The index of the glob whose pages are being loaded. */
+    #current = 0;
     loading = false;
     #after = '';
     #at = 0;
@@ -34,13 +39,16 @@ export class FilterModel {
     }
 
     /**
-     * @param {string} glob
+     * @param {string} text
      * @param {number | null} revision null: live
      */
-    async start(glob, revision) {
+    async start(text, revision) {
         this.stop();
         this.#abort = new AbortController();
-        this.glob = glob;
+        this.text = text;
+        this.hint = '';
+        this.#globs = null;
+        this.#current = 0;
         this.revision = revision;
         this.#at = 0;
         this.more = true;
@@ -68,11 +76,12 @@ export class FilterModel {
     }
 
     #follow() {
-        this.#unwatch = this.live.watch('filter', { glob: this.glob, from: this.#at + 1, mode: 'latest' }, {
+        const watches = (this.#globs ?? []).map((glob) => this.live.watch('filter', { glob, from: this.#at + 1, mode: 'latest' }, {
             events: (frame) => this.#take(frame.events),
-            tooLate: () => void this.start(this.glob, null),
+            tooLate: () => void this.start(this.text, null),
             error: (message) => this.onProblem(message),
-        });
+        }));
+        this.#unwatch = () => watches.forEach((unwatch) => unwatch());
     }
 
     async #load() {
@@ -80,31 +89,41 @@ export class FilterModel {
         this.loading = true;
         try {
             const length = this.files.length;
-            // A search stops after so many files looked at, also when none of them matched.
-            do {
-                await this.#loadPage(signal);
-            } while (this.more && this.files.length === length);
-        } catch (error) {
-            this.more = false;
-            if (!isAborted(error)) {
-                this.onProblem(error instanceof Error ? error.message : String(error));
+            if (this.#globs === null) {
+                ({ globs: this.#globs, hint: this.hint } = await resolveFilter(this.http, this.text, this.revision, signal));
+                this.more = this.#globs.length > 0;
             }
+            while (this.more && this.files.length < length + PAGE) {
+                await this.#loadPage(this.#globs, signal);
+            }
+        } catch (error) {
+            // After an abort, the fields belong to the next search.
+            if (signal.aborted) {
+                return;
+            }
+            this.more = false;
+            this.onProblem(error instanceof Error ? error.message : String(error));
             return;
         } finally {
-            this.loading = false;
+            if (!signal.aborted) {
+                this.loading = false;
+            }
         }
         this.onChange();
     }
 
-    /** @param {AbortSignal} signal */
-    async #loadPage(signal) {
+    /** @param {string[]} globs @param {AbortSignal} signal */
+    async #loadPage(globs, signal) {
         // Pages of one list belong together: all are of one revision. What changed since then is in the list already, and a page
         // is not taken over it (see #merge).
         const answer = await this.http.get('/api/find', {
-            glob: this.glob, limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
+            glob: globs[this.#current], limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
         }, signal);
         this.#at = answer.at;
-        this.more = answer.more;
+        if (!answer.more) {
+            this.#current++;
+        }
+        this.more = this.#current < globs.length;
         this.#after = answer.next ?? '';
         this.#merge(answer.files);
     }

@@ -103,7 +103,7 @@ export class DirectoryView {
         const canWrite = this.app.session.canWrite;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
             blocked && h('p', { class: 'notice warning' }, 'These files cannot be restored, because an ephemeral file is in their place: ', visible(blocked.join(', '))),
-            h('p', { 'data-testid': 'since-summary' }, count === 0 ? 'No differences.' : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
+            h('p', { 'data-testid': 'since-summary' }, count === 0 ? `No ${blocked ? 'other ' : ''}differences.` : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
             canWrite && count > 0 && (count === files.length
                 ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
                 : h('p', { class: 'quiet' }, `This page restores at most ${integer(files.length)} files. Choose a smaller directory, or use 'doozer rollback'.`)),

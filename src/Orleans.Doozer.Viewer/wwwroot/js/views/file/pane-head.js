@@ -7,6 +7,7 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { link, namesOf } from '../../lib/paths.js';
+import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
 
 const LIT_MS = 700;
@@ -56,7 +57,9 @@ export class PaneHead {
         const shape = JSON.stringify([state.path, state.tab, state.revision, content.kind, state.canWrite, state.editing]);
         if (shape !== this.#shape) {
             this.#shape = shape;
-            fill(this.element, this.#title(state), content.kind === 'file' && this.#facts(state), hasTabs(state) && this.#tabs(state));
+            // The title keeps the path as commands need it.
+            const unescaped = state.path.includes('%') && h('p', { class: 'pane-readable', 'data-testid': 'readable-path' }, readable(state.path));
+            fill(this.element, this.#title(state), unescaped, content.kind === 'file' && this.#facts(state), hasTabs(state) && this.#tabs(state));
         }
         if (content.kind === 'file') {
             const { revision, length, encoding, time, author } = content.file;

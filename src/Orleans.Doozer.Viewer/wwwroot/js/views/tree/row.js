@@ -5,7 +5,8 @@ import { h, set, setText } from '../../lib/dom.js';
 import { bytes, integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { previewText } from '../../lib/preview.js';
-import { visible, visibleText } from '../../lib/visible.js';
+import { readable } from '../../lib/readable.js';
+import { visibleText } from '../../lib/visible.js';
 
 /** How long a changed row stays lit. One that changes all the time is lit steadily: nothing ever blinks faster than this. */
 export const LIT_MS = 700;
@@ -67,7 +68,7 @@ export function renderRow(row, index, content) {
     if (name.getAttribute('data-name') !== content.name) {
         set(name, 'data-name', content.name);
         set(name, 'title', visibleText(content.name));
-        name.replaceChildren(visible(content.name));
+        name.replaceChildren(readable(content.name));
     }
     setText(value, visibleText(previewText(content.key, content.preview, content.selected)));
     setText(revision, content.revision === undefined ? '' : integer(content.revision));

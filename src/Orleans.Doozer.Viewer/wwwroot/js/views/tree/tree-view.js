@@ -5,7 +5,7 @@ import { ApiError, isAborted } from '../../api/http.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
-import { globOf, link, ROOT } from '../../lib/paths.js';
+import { link, ROOT } from '../../lib/paths.js';
 import { visible } from '../../lib/visible.js';
 import { FilterModel } from '../../model/filter-model.js';
 import { TreeModel } from '../../model/tree-model.js';
@@ -32,13 +32,13 @@ class TreeView {
     #bannerOf;
     /** @type {number | null} */
     #revision = null;
-    #glob = '';
+    #filterText = '';
     #shownPath = '';
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #typing;
 
     input = h('input', {
-        type: 'search', class: 'filter', placeholder: 'Filter: a part of a path, or a glob like /app/**', 'aria-label': 'Filter files by glob',
+        type: 'search', class: 'filter', placeholder: 'Filter: a grain ID, a part of a path, or a glob like /app/**', 'aria-label': 'Filter files by grain ID, path or glob',
         spellcheck: 'false', autocomplete: 'off', 'data-testid': 'filter', on: { input: () => this.#typed() },
     });
     note = h('p', { class: 'tree-note', hidden: true });
@@ -101,7 +101,7 @@ class TreeView {
     async #follow(route) {
         const wanted = Number(route.query.get('revision') ?? NaN);
         const revision = Number.isInteger(wanted) && wanted > 0 ? wanted : null;
-        const glob = globOf(route.query.get('filter') ?? '');
+        const text = (route.query.get('filter') ?? '').trim();
         const moved = revision !== this.#revision || !this.#loaded;
         if (moved) {
             this.#loaded = false;
@@ -118,27 +118,27 @@ class TreeView {
         if (this.#route !== route) {
             return;
         }
-        await this.#applyFilter(glob, moved);
+        await this.#applyFilter(text, moved);
         await this.#showPath(route);
     }
 
-    /** @param {string} glob @param {boolean} moved */
-    async #applyFilter(glob, moved) {
-        if (glob === this.#glob && !(moved && glob !== '')) {
+    /** @param {string} text @param {boolean} moved */
+    async #applyFilter(text, moved) {
+        if (text === this.#filterText && !(moved && text !== '')) {
             return;
         }
-        this.#glob = glob;
+        this.#filterText = text;
         if (document.activeElement !== this.input) {
             this.input.value = this.#route.query.get('filter') ?? '';
         }
         this.#say('');
-        if (glob === '') {
+        if (text === '') {
             this.filter.stop();
         }
-        this.grid.source = glob === '' ? this.sources.tree : this.sources.filter;
+        this.grid.source = text === '' ? this.sources.tree : this.sources.filter;
         this.grid.active = 0;
-        if (glob !== '') {
-            await this.filter.start(glob, this.#revision);
+        if (text !== '') {
+            await this.filter.start(text, this.#revision);
         }
         this.#changed();
         this.app.announcer.say(this.note.textContent ?? '');
@@ -147,7 +147,7 @@ class TreeView {
     /** @param {Route} route */
     async #showPath({ path }) {
         this.grid.selected = path === ROOT ? '' : path;
-        if (path === this.#shownPath || this.#glob !== '') {
+        if (path === this.#shownPath || this.#filterText !== '') {
             this.grid.refresh();
             return;
         }
@@ -178,9 +178,9 @@ class TreeView {
     }
 
     #changed() {
-        if (this.#glob !== '') {
-            const { files, more, glob } = this.filter;
-            this.#say(`${plural(files.length, 'file')}${more ? ' so far' : ''} ${files.length === 1 ? 'matches' : 'match'} ${glob}`);
+        if (this.#filterText !== '') {
+            const { files, more, text, hint } = this.filter;
+            this.#say(`${plural(files.length, 'file')}${more ? ' so far' : ''} ${files.length === 1 ? 'matches' : 'match'} ${text}${hint && `. ${hint}`}`);
         }
         this.grid.refresh();
     }
