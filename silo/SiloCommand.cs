@@ -57,6 +57,13 @@ internal static class SiloCommand
         try
         {
             var stop = StopSignals.Listen();
+            if (RecoveryCommandLine.FindBackupDump(result) is { } dump)
+            {
+                await OfflineDump.PrintBackupAsync(
+                    dump.File, dump.Selection, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
+                return 0;
+            }
+
             var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
             if (RecoveryCommandLine.WantsDump(result))
             {
@@ -71,7 +78,9 @@ internal static class SiloCommand
                 () => SiloCommandLine.Read(result, external), Console.Error.WriteLine, TimeProvider.System, stop);
             if (settings.IsOffline)
             {
-                await DirectoryPreparation.RunOfflineAsync(settings, stop);
+                var variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
+                var application = new ApplicationSettings(result, variables, Report);
+                await DirectoryPreparation.RunOfflineAsync(application.ApplyTo(settings, external), stop);
                 return 0;
             }
 
@@ -116,9 +125,11 @@ internal static class SiloCommand
          where args.Contains($"{name}={word}") || args.Zip(args.Skip(1)).Contains((name, word))
          select $"{name}: write true or false, not '{word}'.").FirstOrDefault();
 
+    private static void Report(string message) => Console.Error.WriteLine($"doozerd: {ErrorText.Sanitize(message)}");
+
     private static int Fail(string message, int status)
     {
-        Console.Error.WriteLine($"doozerd: {ErrorText.Sanitize(message)}");
+        Report(message);
         return status;
     }
 }

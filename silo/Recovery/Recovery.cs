@@ -105,6 +105,7 @@ internal static class Recovery
         if (isEmbedded && settings is { IsOffline: true, Embedded: null })
         {
             throw new SettingsException("cannot recover: this directory belongs to an embedded silo. "
+                + "If it calls UseEmbeddedDoozer, give its Orleans__Doozer__ variables or --settings. "
                 + "Add --silo and --silos if it calls UseDoozerClustering, and --external-membership otherwise");
         }
 

@@ -8,8 +8,10 @@ internal static class RecoveryCommandLine
 {
     private const string RestoreCommand = "restore";
     private const string RecoverCommand = "recover";
-    private const string Usage = "For doozerd, give the node's usual options. For an embedded silo, give -d, and either --silo "
-        + "and --silos, or --external-membership. Afterward, start the node normally.";
+    private const string DumpCommand = "dump";
+    private const string Usage = "For doozerd, give the node's usual options. For UseEmbeddedDoozer, give the silo's variables, "
+        + "its --settings, or both. For another embedded silo, give -d, and either --silo and --silos, or --external-membership. "
+        + "Afterward, start the node normally.";
 
     private static readonly Option<bool> Recover = new("--recover")
     {
@@ -42,7 +44,7 @@ internal static class RecoveryCommandLine
 
     private static readonly Option<string> Store = new("--store")
     {
-        Description = "The store that --dump prints, if the directory has several. [default: default]",
+        Description = "The store to dump, if the directory or the backup has several. [default: default]",
         HelpName = "name",
     };
 
@@ -52,6 +54,12 @@ internal static class RecoveryCommandLine
     };
 
     private static readonly Argument<string> Backup = new("file") { Description = "The backup." };
+
+    private static readonly Argument<string> Selection = new("glob")
+    {
+        Description = "The files to print: a glob such as '/config/**', or a grain's ID such as cart/k7. [default: all]",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
 
     private static readonly Option<string> Silo = new("--silo")
     {
@@ -88,18 +96,29 @@ internal static class RecoveryCommandLine
     [
         new(RestoreCommand, $"Fill an empty data directory with all stores of a backup ('doozer backup'), and exit. {Usage}")
         {
-            Backup, Silo, Silos, MembershipData, ExternalMembership, AllStopped,
+            Backup, ApplicationSettings.SettingsFile, ApplicationSettings.Section,
+            Silo, Silos, MembershipData, ExternalMembership, AllStopped,
         },
         new(RecoverCommand, "After the permanent loss of a majority, create a new cluster from all stores of a stopped node, "
             + $"and exit. It first shows what is kept and what may be missing, and asks for confirmation. {Usage}")
         {
-            Yes, Survivor, IntactPrefix, Silo, Silos, MembershipData, ExternalMembership,
+            Yes, Survivor, IntactPrefix, ApplicationSettings.SettingsFile, ApplicationSettings.Section,
+            Silo, Silos, MembershipData, ExternalMembership,
+        },
+        new(DumpCommand, "Print the files of a backup in the format that 'doozer load' reads, without /ctl and ephemeral files. "
+            + "It needs no cluster, writes nothing, and uses no option except --store.")
+        {
+            Backup, Selection, Store,
         },
     ];
 
     public static bool IsOffline(ParseResult result) => result.CommandResult.Command is not RootCommand;
 
     public static bool WantsDump(ParseResult result) => result.GetValue(Dump) && !IsOffline(result);
+
+    /// <summary>Returns the arguments of <c>doozerd dump</c>, or null for another command.</summary>
+    public static (string File, string? Selection)? FindBackupDump(ParseResult result) =>
+        result.CommandResult.Command.Name == DumpCommand ? (result.GetValue(Backup)!, result.GetValue(Selection)) : null;
 
     public static string? StoreOf(ParseResult result) => result.GetValue(Store);
 
@@ -115,7 +134,7 @@ internal static class RecoveryCommandLine
         var yes = result.GetValue(Yes);
         if (result.GetValue(Store) is not null)
         {
-            throw new SettingsException("--store works only with --dump");
+            throw new SettingsException("--store works only with --dump and 'doozerd dump'");
         }
 
         if (AcceptsPrefix(result) && command != RecoverCommand)

@@ -1,8 +1,5 @@
 using System.Text;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
@@ -39,7 +36,7 @@ internal static class Restoration
             RequireEmpty(Path.GetFullPath(membership));
         }
 
-        var backup = Read(file);
+        var backup = BackupReader.Read(file);
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
         await RequireConfirmationAsync(settings, input, cancellationToken);
         var successor = new SuccessorCluster(settings, replaced: null, loggers);
@@ -75,14 +72,16 @@ internal static class Restoration
             return;
         }
 
-        var condition = settings.Embedded is null ? "all nodes stopped" : "all silos stopped, and is the membership table empty";
+        var condition = settings.Embedded is { Address: null }
+            ? "all silos stopped, and is the membership table empty"
+            : "all nodes stopped";
         if (input is not null && await DirectoryPreparation.ConfirmAsync($"Are {condition}?", input, cancellationToken))
         {
             return;
         }
 
         throw new SettingsException("nothing has changed: a running cluster would serve beside the restored one, and there is no "
-            + "list of nodes (-a or --silos) to check. Give that list, or stop all nodes and confirm with --all-stopped");
+            + "list of nodes (-a, Peers or --silos) to check. Give that list, or stop all nodes and confirm with --all-stopped");
     }
 
     /// <summary>Finds the path of the backup from which a data directory was restored, or null.</summary>
@@ -106,41 +105,6 @@ internal static class Restoration
             throw new SettingsException(
                 decision.Outcome == IdentityOutcome.Fence
                     ? await FenceMarkers.WriteAsync(settings.DataDirectory!, reason) : reason);
-        }
-    }
-
-    private static Dictionary<string, StoreView> Read(string file)
-    {
-        try
-        {
-            using var stream = File.OpenRead(file);
-            return BackupArchive.Read(stream, store => SnapshotCodec.Decode(ReadChunks(store)).View);
-        }
-        catch (Exception exception) when (exception is InvariantViolationException or InvalidDataException)
-        {
-            throw new SettingsException(
-                $"'{file}' is not a complete backup, and nothing was restored; use another one: "
-                + $"{exception.Message.TrimEnd('.')}. A backup is what 'doozer backup' writes; "
-                + "to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            throw new SettingsException($"the backup cannot be read: {exception.Message}");
-        }
-    }
-
-    private static IEnumerable<byte[]> ReadChunks(Stream stream)
-    {
-        while (true)
-        {
-            var chunk = new byte[Backup.ChunkBytes];
-            var length = stream.ReadAtLeast(chunk, chunk.Length, throwOnEndOfStream: false);
-            if (length == 0)
-            {
-                yield break;
-            }
-
-            yield return chunk[..length];
         }
     }
 }

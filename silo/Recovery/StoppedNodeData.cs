@@ -1,7 +1,5 @@
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Operations.Console;
-using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Runtime.Journal;
 
 namespace Doozer.Silo;
@@ -13,8 +11,7 @@ namespace Doozer.Silo;
 internal sealed record SurvivingStore(string Name, StoreView View, Revision Decided)
 {
     /// <summary>Gets the files that belong to neither the cluster nor a lease.</summary>
-    public IEnumerable<DoozerEntry> Files =>
-        View.Walk(Glob.Everything).Where(file => !ControlFiles.Contains(file.Path) && View.LeaseOf(file.Path).IsNone);
+    public IEnumerable<DoozerEntry> Files => OfflineDump.FilesOf(View, Glob.Everything);
 }
 
 /// <summary>The data of a stopped node. Even after its cluster was superseded, it may hold the only copy of a file.</summary>
@@ -77,13 +74,6 @@ internal static class StoppedNodeData
             await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{chosen.Name}': {choice}");
         }
 
-        var text = new OutputWriter(output);
-        foreach (var file in chosen.Files)
-        {
-            DumpFormat.Write(text, file.Path, file.Value.Span);
-            await text.FlushIfLargeAsync(cancellationToken);
-        }
-
-        await text.FlushAsync(cancellationToken);
+        await OfflineDump.PrintAsync(chosen.Files, output, cancellationToken);
     }
 }

@@ -186,6 +186,50 @@ public sealed class OfflineCommandTests : IDisposable
         Assert.Contains("has the stores default, prices", unknown.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, null, "/grain/shop/Default/cart%2Fa%20b/state 1\\n\n/kept in default\n")]
+    [InlineData("/k*", "prices", "/kept in prices\n")]
+    [InlineData("cart/a b", "prices", "/grain/shop/Default/cart%2Fa%20b/state 1\\n\n")]
+    public async Task Dump_Backup_PrintsTheSelectedFilesAndWritesNothing(string? selection, string? store, string expected)
+    {
+        await WriteBackupAsync(Set("/grain/shop/Default/cart%2Fa%20b/state", "1\n"));
+        using var output = new MemoryStream();
+
+        await OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, default);
+
+        Assert.Equal(expected, Encoding.UTF8.GetString(output.ToArray()));
+        Assert.Equal([BackupFile], Directory.GetFileSystemEntries(_root));
+    }
+
+    [Theory]
+    [InlineData("/ctl/**", "default", 0, "no file")]
+    [InlineData("kept", "default", 0, "neither a glob")]
+    [InlineData("/**", "other", 0, "has the stores default, prices")]
+    [InlineData("/**", "default", 30, "not a complete backup")]
+    public async Task Dump_BackupLacksTheSelection_FailsWithoutOutput(string selection, string store, int cut, string expected)
+    {
+        await File.WriteAllBytesAsync(BackupFile, (await WriteBackupAsync())[..^cut]);
+        using var output = new MemoryStream();
+
+        var failure = await Assert.ThrowsAsync<SettingsException>(
+            () => OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, default));
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+        Assert.Equal(0, output.Length);
+    }
+
+    [Theory]
+    [InlineData("-d dump", null)]
+    [InlineData("restore dump", null)]
+    [InlineData("dump restore --store prices", "restore")]
+    public void Dump_WordIsAValue_IsNoCommand(string arguments, string? file)
+    {
+        var parsed = SiloCommandLine.Create().Parse(arguments);
+
+        Assert.Empty(parsed.Errors);
+        Assert.Equal(file, RecoveryCommandLine.FindBackupDump(parsed)?.File);
+    }
+
     private static StateMachine CreateStore(string store, NodeId self, params Command[] files) => StateMachine.CreateGenesis(
         [
             .. ControlFiles.Genesis("local", self, "first", "host", ""), Set("/kept", $"in {store}"),
@@ -197,12 +241,12 @@ public sealed class OfflineCommandTests : IDisposable
     private static Command Set(string path, string text) =>
         new(null, WriteKind.Set, path, Encoding.UTF8.GetBytes(text), Revision.Clobber);
 
-    private async Task<byte[]> WriteBackupAsync()
+    private async Task<byte[]> WriteBackupAsync(params Command[] files)
     {
         using var output = new MemoryStream();
         await BackupArchive.WriteAsync(
             Stores,
-            store => Backup.Encode(CreateStore(store, NodeId.Parse("FIRST")).Current, Glob.Everything)
+            store => Backup.Encode(CreateStore(store, NodeId.Parse("FIRST"), files).Current, Glob.Everything)
                 .Select(chunk => new ReadOnlyMemory<byte>(chunk)).ToAsyncEnumerable(),
             bytes => output.WriteAsync(bytes).AsTask());
         await File.WriteAllBytesAsync(BackupFile, output.ToArray());

@@ -1,0 +1,46 @@
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Backups;
+
+namespace Doozer.Silo;
+
+/// <summary>Reads a backup file.</summary>
+internal static class BackupReader
+{
+    /// <summary>Reads and verifies all stores.</summary>
+    /// <exception cref="SettingsException">The file is unreadable or incomplete.</exception>
+    public static Dictionary<string, StoreView> Read(string file)
+    {
+        try
+        {
+            using var stream = File.OpenRead(file);
+            return BackupArchive.Read(stream, store => SnapshotCodec.Decode(ReadChunks(store)).View);
+        }
+        catch (Exception exception) when (exception is InvariantViolationException or InvalidDataException)
+        {
+            throw new SettingsException(
+                $"'{file}' is not a complete backup, and nothing has changed; use another one: "
+                + $"{exception.Message.TrimEnd('.')}. A backup is what 'doozer backup' writes; "
+                + "to load the output of 'doozer dump' into a running cluster, use 'doozer load'");
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException || file.Length == 0)
+        {
+            throw new SettingsException($"the backup cannot be read: {exception.Message}");
+        }
+    }
+
+    private static IEnumerable<byte[]> ReadChunks(Stream stream)
+    {
+        while (true)
+        {
+            var chunk = new byte[Backup.ChunkBytes];
+            var length = stream.ReadAtLeast(chunk, chunk.Length, throwOnEndOfStream: false);
+            if (length == 0)
+            {
+                yield break;
+            }
+
+            yield return chunk[..length];
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Console;
+using Orleans.Doozer.Operations.Dump;
+using Orleans.Doozer.Operations.Search;
+
+namespace Doozer.Silo;
+
+/// <summary>Prints files in the format that 'doozer load' reads, without a cluster.</summary>
+internal static class OfflineDump
+{
+    /// <summary>Runs <c>doozerd dump</c>.</summary>
+    /// <param name="selection">A glob or a grain's ID, or null for all files.</param>
+    /// <exception cref="SettingsException">The backup is incomplete, or lacks the store or the selected files.</exception>
+    public static async Task PrintBackupAsync(
+        string file, string? selection, string? store, Stream output, CancellationToken cancellationToken)
+    {
+        var globs = ParseSelection(selection ?? Glob.Everything.Pattern);
+        var stores = BackupReader.Read(file);
+        var name = store ?? (stores.Count == 1 ? stores.Keys.Single() : SiloSettings.DefaultStore);
+        var choice = $"the backup has the stores {string.Join(", ", stores.Keys)}; choose one with --store";
+        if (!stores.TryGetValue(name, out var view))
+        {
+            throw new SettingsException($"there is no store '{name}': {choice}");
+        }
+
+        if (store is null && stores.Count > 1)
+        {
+            await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{name}': {choice}");
+        }
+
+        var files = globs.SelectMany(glob => FilesOf(view, glob));
+        if (await PrintAsync(files, output, cancellationToken) == 0 && selection is not null)
+        {
+            throw new SettingsException($"no file of the store '{name}' matches {selection}; give a grain's ID, a file's path, "
+                + "or DIRECTORY/** for the files below a directory");
+        }
+    }
+
+    /// <summary>Returns the matching files that belong to neither the cluster nor a lease.</summary>
+    public static IEnumerable<DoozerEntry> FilesOf(StoreView view, Glob glob) =>
+        view.Walk(glob).Where(file => !ControlFiles.Contains(file.Path) && view.LeaseOf(file.Path).IsNone);
+
+    /// <summary>Prints files, and returns their number.</summary>
+    public static async Task<int> PrintAsync(IEnumerable<DoozerEntry> files, Stream output, CancellationToken cancellationToken)
+    {
+        var text = new OutputWriter(output);
+        var count = 0;
+        foreach (var file in files)
+        {
+            DumpFormat.Write(text, file.Path, file.Value.Span);
+            count++;
+            await text.FlushIfLargeAsync(cancellationToken);
+        }
+
+        await text.FlushAsync(cancellationToken);
+        return count;
+    }
+
+    private static Glob[] ParseSelection(string text)
+    {
+        if (Glob.TryParse(text, out var glob))
+        {
+            return [glob];
+        }
+
+        var grain = GrainQuery.Parse(text)
+            ?? throw new SettingsException($"'{text}' is neither a glob, such as '/config/**', nor a grain ID, such as cart/k7");
+        return [.. grain.Globs.Select(Glob.Parse)];
+    }
+}
