@@ -5,13 +5,15 @@ using System.Text.RegularExpressions;
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
 /// <summary>The command and the environment of a pod's only container, with folders in place of its volumes.</summary>
-internal sealed partial record Container(string[] Command, Dictionary<string, string> Environment)
+internal sealed partial record Container(
+    string[] Command, Dictionary<string, string> Environment, string WorkingDirectory, List<SecretVolume> Secrets)
 {
     // A container without a command runs the program that has its name.
     private static readonly Dictionary<string, string[]> EntryPoints = new()
     {
         ["doozerd"] = [Programs.Doozerd],
         ["doozer"] = [Programs.Doozer],
+        ["sleep"] = ["sleep"],
         ["orders"] = [Programs.EmbeddedSample, $"--contentRoot={Path.GetDirectoryName(Programs.EmbeddedSample)}"],
     };
 
@@ -23,24 +25,44 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
         var environment = await ReadEnvironmentAsync(api, objects, pod, container);
         var words = ItemsOf(container["command"] ?? new JsonArray($"{container["name"]}")).Concat(ItemsOf(container["args"]))
             .Select(word => Expand($"{word}", environment)).ToList();
+        var directory = $"{container["workingDir"] ?? "."}";
+        var secrets = new List<SecretVolume>();
         foreach (var mount in ItemsOf(container["volumeMounts"]))
         {
             var volume = ItemsOf(pod["spec"]!["volumes"]).Single(volume => $"{volume["name"]}" == $"{mount["name"]}");
-            var claim = await api.GetAsync($"{objects}/persistentvolumeclaims/{volume["persistentVolumeClaim"]!["claimName"]}");
-            if (claim?["metadata"] is not { } metadata || metadata["deletionTimestamp"] is not null)
+            if (await MountAsync(api, objects, volume, secrets) is not { } folder)
             {
                 return null;
             }
 
-            // A claim that is deleted and created again has a new ID, and therefore an empty folder.
-            var folder =
-                Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
             var path = new Regex($"(?<=^|=){mount["mountPath"]}(?=/|$)");
+            directory = path.Replace(directory, folder);
             words = words.ConvertAll(word => path.Replace(word, folder));
             environment = environment.ToDictionary(variable => variable.Key, variable => path.Replace(variable.Value, folder));
         }
 
-        return new([.. EntryPoints[words[0]], .. words.Skip(1)], environment);
+        return new([.. EntryPoints[words[0]], .. words.Skip(1)], environment, directory, secrets);
+    }
+
+    /// <summary>Returns the folder of a volume, or null while its claim is missing.</summary>
+    private static async Task<string?> MountAsync(ControlPlane api, string objects, JsonNode volume, List<SecretVolume> secrets)
+    {
+        if (volume["secret"]?["secretName"] is { } name)
+        {
+            var secret = new SecretVolume($"{objects}/secrets/{name}", Path.Combine(api.Root, "secrets", $"{name}"));
+            await secret.UpdateAsync(api);
+            secrets.Add(secret);
+            return secret.Folder;
+        }
+
+        var claim = await api.GetAsync($"{objects}/persistentvolumeclaims/{volume["persistentVolumeClaim"]!["claimName"]}");
+        if (claim?["metadata"] is not { } metadata || metadata["deletionTimestamp"] is not null)
+        {
+            return null;
+        }
+
+        // A claim that is deleted and created again has a new ID, and therefore an empty folder.
+        return Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
     }
 
     private static async Task<Dictionary<string, string>> ReadEnvironmentAsync(

@@ -13,6 +13,9 @@ internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Contai
     public bool IsReady { get; set; }
 
     public bool IsStopping { get; set; }
+
+    /// <summary>Gets whether the pod is never restarted, like that of a job.</summary>
+    public bool RunsOnce { get; init; }
 }
 
 /// <summary>
@@ -50,6 +53,11 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
                 await SyncAsync(pod!);
             }
 
+            foreach (var secret in Pods.SelectMany(pod => pod.Container.Secrets).Distinct())
+            {
+                await secret.UpdateAsync(api);
+            }
+
             await Task.Delay(Interval, stop).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
@@ -75,7 +83,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         else if (_pods.TryGetValue(id, out var running))
         {
             await ReportAsync(pod, running, path);
-            if (running.Process.HasExited && OnRestart is not null)
+            if (running.Process.HasExited && !running.RunsOnce && OnRestart is not null)
             {
                 OnRestart(running);
                 _pods[id] = Start(pod, name, running.Sandbox, running.Container);
@@ -107,21 +115,22 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
 
     private RunningPod Start(JsonNode pod, string name, Sandbox sandbox, Container container)
     {
-        var fullName = pod["spec"]!["subdomain"] is { } subdomain ? $"{name}.{subdomain}.{space}.svc.cluster.local " : "";
-        sandbox.WriteHosts($"{sandbox.Address} {fullName}{name}");
+        var host = $"{pod["spec"]!["hostname"] ?? name}";
+        var fullName = pod["spec"]!["subdomain"] is { } subdomain ? $"{host}.{subdomain}.{space}.svc.cluster.local " : "";
+        sandbox.WriteHosts($"{sandbox.Address} {fullName}{host}");
         WriteExecScript(name, sandbox, container);
         var process = Programs.Start(
             "/bin/sh",
             ["-c", $"exec \"$@\" >>{api.Root}/{name}.log 2>&1", "sh", .. sandbox.Wrapper, .. container.Command],
             sandbox.Folder,
             environment: container.Environment);
-        return new(name, sandbox, container, process);
+        return new(name, sandbox, container, process) { RunsOnce = $"{pod["spec"]!["restartPolicy"]}" == "Never" };
     }
 
     /// <summary>Writes the script that runs its arguments like <c>kubectl exec</c>.</summary>
     private void WriteExecScript(string name, Sandbox sandbox, Container container)
     {
-        var words = sandbox.Wrapper.Append("env").Concat(
+        var words = sandbox.Wrapper.Append("env").Append($"--chdir={container.WorkingDirectory}").Concat(
             container.Environment.Select(variable => $"{variable.Key}={variable.Value}"));
         File.WriteAllText(
             Path.Combine(api.Root, $"{name}.exec"), $"exec {string.Join(' ', words.Select(word => $"'{word}'"))} \"$@\"\n");
@@ -156,9 +165,9 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     private async Task ReportAsync(JsonNode pod, RunningPod running, string path)
     {
         var phase = "Running";
-        if (running.Process.HasExited && OnRestart is null)
+        if (running.Process.HasExited && (running.RunsOnce || OnRestart is null))
         {
-            var isFinishedJob = $"{pod["spec"]!["restartPolicy"]}" == "Never" && running.Process.ExitCode == 0;
+            var isFinishedJob = running.RunsOnce && running.Process.ExitCode == 0;
             Assert.True(isFinishedJob, $"{running.Name} exited with {running.Process.ExitCode}; logs in {api.Root}");
             phase = "Succeeded";
         }

@@ -51,7 +51,8 @@ internal sealed class Operator(ControlPlane api, string space)
     {
         var environment = new Dictionary<string, string>
         {
-            ["PATH"] = $"{ControlPlane.Tools}:{Path.GetDirectoryName(Programs.Doozer)}:/usr/sbin:/usr/bin:/sbin:/bin",
+            ["PATH"] = $"{ControlPlane.Tools}:{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}"
+                + ":/usr/sbin:/usr/bin:/sbin:/bin",
             ["KUBECONFIG"] = api.Kubeconfig,
             ["KUBECACHEDIR"] = Path.Combine(api.Root, "cache"),
             ["ROOT"] = api.Root,

@@ -13,13 +13,18 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
     private const string Sample = "client/Samples/EmbeddedSilo";
     private const string Uri = "doozer:?ca=storage-0.storage&ca=storage-1.storage&ca=storage-2.storage";
     private const int StorageSilos = 3;
+
+    // This replaces the guide's wait for the kubelets. A silo then reloads the file within a second.
+    private const string WaitForSecret =
+        """until printf '%s\n' "$@" | cmp -s - secrets/orders/secret; do sleep 1; done && sleep 2""";
+
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-sample-").FullName;
     private readonly CancellationTokenSource _stop = new();
 
     public void Dispose() => _stop.Dispose();
 
     [SkippableFact]
-    public async Task Sample_ScaledUpdatedKilledAndDeleted_LosesNoOrder()
+    public async Task Sample_ScaledUpdatedKilledDeletedAndRestored_LosesNoOrder()
     {
         Skip.If(ControlPlane.Tools is null, "DOOZER_TEST_KUBERNETES must name the folder of kube-apiserver; see .ci/scheduled");
         Skip.IfNot(Environment.IsPrivilegedProcess, "network namespaces need root");
@@ -42,8 +47,10 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
-    private static string CommandsOf(string heading) =>
-        Assert.Single(Manual.Blocks(Manual.Section("docs/guides/embedding.md", heading), "sh"));
+    private static string[] BlocksOf(string heading) =>
+        [.. Manual.Blocks(Manual.Section("docs/guides/embedding.md", heading), "sh")];
+
+    private static string CommandsOf(string heading) => Assert.Single(BlocksOf(heading));
 
     private void ReportRestart(RunningPod pod) => output.WriteLine($"{pod.Name} exited with {pod.Process.ExitCode} and restarts");
 
@@ -68,15 +75,44 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
 
         await ReplaceAllAsync("all pods deleted", $"kubectl -n {Namespace} delete pods --all");
         await RequireClientOrderAsync(kubelet, client, 2);
-        await Wait.UntilAsync(
-            async () => (await RunAsync(kubelet, client, Programs.Doozer, "get", "/orders/north")).Output.Trim() == "2",
-            "the reminder has reported the client's orders", TimeSpan.FromMinutes(2), _stop.Token);
+        await WaitForReportAsync(kubelet, client, 2);
+
+        var backedUp = load.Checkpoint();
+        await WithUnreportedOrderAsync(kubelet, client, 3, () => StepAsync("backup", 1, CommandsOf("Back up")));
+        await person.ShellAsync(CommandsOf("Download a backup"));
+        var backup = Path.GetFileName(Assert.Single(Directory.GetFiles(_root, "*.backup")));
+        Assert.Equal("/orders/north 2\n", await person.ShellAsync($"doozerd dump {backup} /orders/north"));
+        await RotateSecretAsync();
+        await RequireClientOrderAsync(kubelet, client, 4);
+
+        var restore = BlocksOf("Restore a backup");
+        await person.ShellAsync($"BACKUP={backup}\n{restore[0]}");
+        Assert.Empty(kubelet.Pods);
+        Assert.Equal("persistentvolumeclaim/backups\n", await person.ShellAsync($"kubectl -n {Namespace} get pvc -o name"));
+        load.RewindTo(backedUp);
+        await StepAsync("restore", 1, $"BACKUP={backup}\n{string.Concat(restore[1..])}");
+
+        // Nothing has called this shop since the restore, so only its restored reminder can report the third order.
+        await WaitForReportAsync(kubelet, client, 3);
+        await RequireClientOrderAsync(kubelet, client, 4);
         var status = await RunAsync(kubelet, client, Programs.Doozer, "status", "--wait");
         Assert.Contains("3 of 3 voters reachable", status.Output, StringComparison.Ordinal);
         foreach (var pod in kubelet.Pods)
         {
             Assert.True(await kubelet.ProbeAsync(pod, "startupProbe"), $"{pod.Name} fails its startup probe");
             Assert.True(await kubelet.ProbeAsync(pod, "livenessProbe"), $"{pod.Name} fails its liveness probe");
+        }
+
+        async Task RotateSecretAsync()
+        {
+            var before = kubelet.Pods.Select(pod => pod.Process.Id).Order().ToList();
+            var old = await File.ReadAllTextAsync(SecretOf(kubelet)["DOOZER_SECRET_FILE"]);
+            var commands = CommandsOf("Rotate the secret").Replace("sleep 180", WaitForSecret, StringComparison.Ordinal);
+            await StepAsync("secret rotation", 1, commands);
+            Assert.Equal(before, kubelet.Pods.Select(pod => pod.Process.Id).Order());
+            var rejected = await RunAsync(
+                kubelet, client, "env", "-u", "DOOZER_SECRET_FILE", $"DOOZER_SECRET={old}", Programs.Doozer, "rev");
+            Assert.True(rejected.ExitCode == 2, $"the old secret was not rejected: {rejected}");
         }
 
         async Task ReplaceAllAsync(string name, string commands)
@@ -98,16 +134,31 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
         }
     }
 
+    private Task WaitForReportAsync(Kubelet kubelet, Sandbox client, int orders) => Wait.UntilAsync(
+        async () => (await RunAsync(kubelet, client, Programs.Doozer, "get", "/orders/north")).Output.Trim() == $"{orders}",
+        $"the reminder has reported the client's {orders} orders", TimeSpan.FromMinutes(2), _stop.Token);
+
+    /// <summary>Places an order and runs a step while the lock of the reports is held, so that the reminder remains.</summary>
+    private async Task WithUnreportedOrderAsync(Kubelet kubelet, Sandbox client, int number, Func<Task> step)
+    {
+        string[] command = [Programs.Doozer, "lock", "reports", "--", "sh", "-c", "echo held; exec cat"];
+        using var auditor = Programs.Start(client.Wrapper[0], [.. client.Wrapper[1..], .. command], _root, Uri, SecretOf(kubelet));
+        Assert.Equal("held", await auditor.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
+        await RequireClientOrderAsync(kubelet, client, number);
+        await step();
+        auditor.StandardInput.Close();
+        await auditor.WaitForExitAsync().WaitAsync(TestTimes.Hang);
+    }
+
     private static async Task RequireClientOrderAsync(Kubelet kubelet, Sandbox client, int number)
     {
         var result = await RunAsync(kubelet, client, Programs.EmbeddedSampleClient);
         Assert.True(result.Output.Contains($"Placed order {number}.", StringComparison.Ordinal), $"the client failed: {result}");
     }
 
-    private static Task<ProgramResult> RunAsync(Kubelet kubelet, Sandbox client, params string[] command)
-    {
-        var secret = kubelet.Pods.First().Container.Environment.Where(variable => variable.Key == "DOOZER_SECRET");
-        return Programs.RunAsync(
-            client.Wrapper[0], [.. client.Wrapper[1..], .. command], uri: Uri, environment: secret.ToDictionary(), seconds: 120);
-    }
+    private static Dictionary<string, string> SecretOf(Kubelet kubelet) =>
+        kubelet.Pods.First().Container.Environment.Where(variable => variable.Key == "DOOZER_SECRET_FILE").ToDictionary();
+
+    private static Task<ProgramResult> RunAsync(Kubelet kubelet, Sandbox client, params string[] command) => Programs.RunAsync(
+        client.Wrapper[0], [.. client.Wrapper[1..], .. command], uri: Uri, environment: SecretOf(kubelet), seconds: 120);
 }

@@ -6,12 +6,21 @@ resources:
   - storage.yaml
   - routing.yaml
   - service.yaml
+  - backup.yaml
+  - restore.yaml
 images:
   - name: orders
     newName: orders
     newTag: local
+  # doozer and doozerd, for backups and restores. Use the version of the application's packages.
+  - name: orleans-doozer
+    newName: orleans-doozer
+    newTag: local
 configMapGenerator:
   - name: orders
+    # If the application has an Orleans:ClusterId, set Orleans__ClusterId here, because the restore needs it too.
     literals:
       - CLUSTER_DOMAIN=cluster.local
       - ASPNETCORE_HTTP_PORTS=8080
+      # Unlike a variable, a mounted secret can change while the pods run.
+      - DOOZER_SECRET_FILE=/etc/orders/secret

@@ -43,9 +43,6 @@ spec:
             - name: Orleans__Doozer__Address
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }
-            - name: DOOZER_SECRET
-              valueFrom:
-                secretKeyRef: { name: orders, key: secret }
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 5
@@ -61,3 +58,8 @@ spec:
             failureThreshold: 6
           ports:
             - { name: http, containerPort: 8080 }
+          volumeMounts:
+            - { name: secret, mountPath: /etc/orders, readOnly: true }
+      volumes:
+        - name: secret
+          secret: { secretName: orders, defaultMode: 0440 }

@@ -71,9 +71,6 @@ spec:
               value: $(NAME).$(DOMAIN)
             - name: Orleans__Doozer__DataDirectory
               value: /data/doozer
-            - name: DOOZER_SECRET
-              valueFrom:
-                secretKeyRef: { name: orders, key: secret }
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 5
@@ -89,6 +86,10 @@ spec:
             - { name: web, containerPort: 13046 }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: secret, mountPath: /etc/orders, readOnly: true }
+      volumes:
+        - name: secret
+          secret: { secretName: orders, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata:
         name: data
