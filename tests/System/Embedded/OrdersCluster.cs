@@ -160,7 +160,7 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
         var environment = new Dictionary<string, string>
         {
             ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin",
-            ["MEMBERSHIP"] = membership switch
+            ["SILO"] = $"-d {DataOf(host)}/doozer " + membership switch
             {
                 Membership.External => "--external-membership",
                 Membership.OwnDirectory => $"{register} --membership-data {DataOf(host)}/membership",
