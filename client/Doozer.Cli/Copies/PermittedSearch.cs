@@ -1,5 +1,4 @@
 using Doozer.Cli.Calls;
-using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -39,7 +38,8 @@ internal sealed class PermittedSearch(Session session, long revision)
         return files;
     }
 
-    private static bool IsDenial(ServerErrorException exception) => exception.Reason == (int)DoozerErrorCode.AccessDenied;
+    // GETDIR has no code for a denial, which is the only final server error.
+    private static bool IsDenial(ServerErrorException exception) => exception.IsFinal;
 
     private async Task<List<string>> NarrowAsync(string glob, CancellationToken cancellationToken)
     {
