@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-public sealed class GrainTests(Browser browser, SharedWritableNode node)
+public sealed class GrainTests(Browser browser)
 {
     private const string States = "/grain/shop/Default/";
     private const string Reminders = "/reminder/shop/0000002a-";
@@ -24,9 +24,9 @@ public sealed class GrainTests(Browser browser, SharedWritableNode node)
             ("cart/<b>*</b>", "cart%2F%3Cb%3E%2A%3C%2Fb%3E", "cart/<b>*</b>"),
             ("cart/eu/zoë lee", "cart%2Feu%2Fzo%C3%AB%20lee", "cart/eu/zoë lee"),
         ];
-        await using var site = await node.VisitAsync(browser);
+        await using var site = await Site.StartAsync(browser);
         await site.Client.SetAsync($"{States}cart%2F2A0/state", "{}");
-        var page = await site.OpenSignedInAsync("/tree", Site.ReadWrite);
+        var page = await site.OpenLiveAsync("/tree");
         var names = page.Locator("[role=treegrid] .name");
 
         foreach (var (typed, stored, shown) in grains)

@@ -32,7 +32,6 @@ public sealed class ApplicationSettingsTests : IDisposable
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
     public void Command_SecretIsInTheSection_UsesItWithoutAWarning()
     {
         var secret = ClusterSecret.Create();
@@ -105,6 +104,7 @@ public sealed class ApplicationSettingsTests : IDisposable
         var keys = _variables.ToDictionary(
             variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), string? (variable) => variable.Value);
         var variables = new ConfigurationBuilder().AddInMemoryCollection(keys).Build();
-        return new ApplicationSettings(parsed, variables, _messages.Add).ApplyTo(SiloCommandLine.Read(parsed, external), external);
+        var application = new ApplicationSettings(parsed, variables, _messages.Add);
+        return application.ApplyTo(SiloCommandLine.Read(parsed, external), external);
     }
 }

@@ -142,7 +142,8 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
     private async Task WithUnreportedOrderAsync(Kubelet kubelet, Sandbox client, int number, Func<Task> step)
     {
         string[] command = [Programs.Doozer, "lock", "reports", "--", "sh", "-c", "echo held; exec cat"];
-        using var auditor = Programs.Start(client.Wrapper[0], [.. client.Wrapper[1..], .. command], _root, Uri, SecretOf(kubelet));
+        using var auditor = Programs.Start(
+            client.Wrapper[0], [.. client.Wrapper[1..], .. command], _root, Uri, SecretOf(kubelet));
         Assert.Equal("held", await auditor.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
         await RequireClientOrderAsync(kubelet, client, number);
         await step();
