@@ -60,7 +60,7 @@ internal static class SiloCommand
             if (RecoveryCommandLine.FindBackupDump(result) is { } dump)
             {
                 await OfflineDump.PrintBackupAsync(
-                    dump.File, dump.Selection, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), stop);
+                    dump.File, dump.Selection, RecoveryCommandLine.StoreOf(result), Console.OpenStandardOutput(), Report, stop);
                 return 0;
             }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Orleans.Doozer;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
 
@@ -51,16 +52,26 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
             return settings;
         }
 
-        // A command that is complete without the variables keeps its meaning, because earlier versions did not read them.
-        var isLoneNode = settings.AreAllStopped && Given("-d") is not null;
-        if (hasNodeOptions || isLoneNode || Array.Exists(NodeKeys, key => external[key] is not null))
+        // A command that describes its node keeps its meaning, because earlier versions did not read them.
+        if (hasNodeOptions || NamesAnotherDirectory() || Array.Exists(NodeKeys, key => external[key] is not null))
         {
-            report("warning: the Orleans__Doozer__ variables are not used, because doozerd's own options describe the node");
+            report("warning: the Orleans__Doozer__ variables are not used, because doozerd's own options describe the node; "
+                + "to use the variables, omit the directory and the addresses");
             return settings;
         }
 
         return Read(settings);
     }
+
+    private static string? FindAbsoluteDirectory(SiloSection section)
+    {
+        var directory = SettingText.Unquote(section.DataDirectory ?? "");
+        return Path.IsPathFullyQualified(directory) ? directory : null;
+    }
+
+    private bool NamesAnotherDirectory() => Given("-d") is { } given
+        && FindAbsoluteDirectory(new(variables, DefaultSection)) is { } own
+        && Path.GetRelativePath(own, given) != ".";
 
     private SiloSettings Read(SiloSettings settings)
     {
@@ -71,15 +82,7 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
             section.Find(nameof(section.DataDirectory)).Value = Path.GetFullPath(directory);
         }
 
-        var plan = SiloPlan.Create(section, Machine.Read(file?.DirectoryName) with { Credentials = ReadCredentials() });
-
-        // The development default depends on the application's working directory, which is unknown here.
-        if (section.DataDirectory is null)
-        {
-            throw new SettingsException($"{section.PathOf(nameof(section.DataDirectory))} is not set; give this command the "
-                + "variables and the --settings of a storage silo, or name its directory with -d");
-        }
-
+        var plan = CreatePlan(section, file?.DirectoryName);
         settings = settings with
         {
             DataDirectory = plan.DataDirectory,
@@ -96,6 +99,27 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
         }
 
         return settings;
+    }
+
+    // The application's working directory is unknown, and that of this command must not choose the data directory.
+    private SiloPlan CreatePlan(SiloSection section, string? contentRoot)
+    {
+        var machine = Machine.Read(contentRoot) with { Credentials = ReadCredentials() };
+        var plan = SiloPlan.Create(section, machine with { WorkingDirectory = contentRoot ?? machine.WorkingDirectory });
+        var setting = section.PathOf(nameof(section.DataDirectory));
+        if (section.DataDirectory is null)
+        {
+            throw new SettingsException($"{setting} is not set; give this command the variables and the --settings of a "
+                + "storage silo, or name its directory with -d");
+        }
+
+        if (contentRoot is null && FindAbsoluteDirectory(section) is null)
+        {
+            throw new SettingsException($"{setting} is relative to the application's content root, which is unknown; "
+                + "name the appsettings.json there with --settings, or the data directory with -d");
+        }
+
+        return plan;
     }
 
     private FileInfo? FindFile() => result.GetValue(SettingsFile) switch

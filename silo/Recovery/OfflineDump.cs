@@ -13,20 +13,26 @@ internal static class OfflineDump
     /// <param name="selection">A glob or a grain's ID, or null for all files.</param>
     /// <exception cref="SettingsException">The backup is incomplete, or lacks the store or the selected files.</exception>
     public static async Task PrintBackupAsync(
-        string file, string? selection, string? store, Stream output, CancellationToken cancellationToken)
+        string file, string? selection, string? store, Stream output, Action<string> report, CancellationToken cancellationToken)
     {
         var globs = ParseSelection(selection ?? Glob.Everything.Pattern);
         var stores = BackupReader.Read(file);
         var name = store ?? (stores.Count == 1 ? stores.Keys.Single() : SiloSettings.DefaultStore);
-        var choice = $"the backup has the stores {string.Join(", ", stores.Keys)}; choose one with --store";
         if (!stores.TryGetValue(name, out var view))
         {
-            throw new SettingsException($"there is no store '{name}': {choice}");
+            throw new SettingsException(
+                $"there is no store '{name}': the backup has the stores {string.Join(", ", stores.Keys)}; use --store");
         }
 
-        if (store is null && stores.Count > 1)
+        var others = stores.Keys.Where(other => other != name && HasFiles(stores[other], globs)).ToList();
+        if (store is null && others.Count > 0)
         {
-            await Console.Error.WriteLineAsync($"doozerd: warning: printing only the store '{name}': {choice}");
+            report($"warning: printing only the store '{name}'; files also match in {string.Join(", ", others)}; use --store");
+        }
+
+        if (GrainQuery.Parse(selection ?? "") is { AsInteger: { } meant } grain && HasFiles(view, meant.Globs.Select(Glob.Parse)))
+        {
+            report($"warning: {grain.IntegerWarning}");
         }
 
         var files = globs.SelectMany(glob => FilesOf(view, glob));
@@ -56,6 +62,8 @@ internal static class OfflineDump
         await text.FlushAsync(cancellationToken);
         return count;
     }
+
+    private static bool HasFiles(StoreView view, IEnumerable<Glob> globs) => globs.Any(glob => FilesOf(view, glob).Any());
 
     private static Glob[] ParseSelection(string text)
     {

@@ -58,9 +58,10 @@ internal sealed class GrainCommand : Verb
         }
 
         context.Console.WriteError($"No state or reminder of {grain.Id} was found; 'doozer du /grain' lists the grain types.");
+        string option = cluster.Store is null ? "" : $" --store {cluster.Store}";
         foreach (string glob in grain.Globs.Where(IsState))
         {
-            context.Console.WriteError($"To find a deleted state, run: doozer log '{glob}'");
+            context.Console.WriteError($"To find a deleted state, run: doozer{option} log '{glob}'");
         }
 
         return ExitCode.NoFile;
@@ -102,9 +103,9 @@ internal sealed class GrainCommand : Verb
             context.Console.WriteError("doozer: only the files that the access token may read were searched");
         }
 
-        if (grain.FromDecimal is { } other && (await search.FindAsync(other.Globs, cancellationToken)).Count > 0)
+        if (grain.AsInteger is { } other && (await search.FindAsync(other.Globs, cancellationToken)).Count > 0)
         {
-            context.Console.WriteWarning($"IDs are hexadecimal; the grain with the integer key {grain.Key} is {other.Id}");
+            context.Console.WriteWarning(grain.IntegerWarning);
         }
 
         return files.Count;

@@ -38,7 +38,7 @@ internal sealed class RollbackCommand : Verb
 
         Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
         is modified concurrently, it is kept, the command stops, and the exit code is 1.
-        It is also 1 if a file is skipped, because an ephemeral file is in its place.
+        Except in a dry run, it is also 1 if an ephemeral file is in the place of a file.
 
         The target must be in the history, or <path> in a directory of 'doozer versions'.
 
@@ -107,9 +107,10 @@ internal sealed class RollbackCommand : Verb
         await context.Output.FlushAsync(cancellationToken);
         if (plan.Blocked.Count > 0)
         {
+            string undo = plan.Changes.Count > 0 ? $", or undo it with --to {from}" : "";
             throw new ExitException(
                 $"the rollback is incomplete: {plan.Blocked.Count} of {plan.Changes.Count + plan.Blocked.Count} files were "
-                + $"skipped; run it again with --to {to} when the ephemeral files are gone, or undo it with --to {from}",
+                + $"skipped; run it again with --to {to} when the ephemeral files are gone{undo}",
                 ExitCode.RevisionMismatch);
         }
 

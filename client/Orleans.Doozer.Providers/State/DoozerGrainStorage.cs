@@ -11,7 +11,7 @@ internal sealed class DoozerGrainStorage(
 {
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
 
-    /// <summary>Gets the reporter of the writes that exceed a limit.</summary>
+    /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -99,6 +99,7 @@ internal sealed class DoozerGrainStorage(
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
+            Rejections.ReportSerializerFailure(grainId, exception);
             throw new OrleansException(
                 $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}: "
                 + $"{DescribeCause(exception)}. Correct the file or roll it back. If its value is right, check that the "
@@ -114,6 +115,7 @@ internal sealed class DoozerGrainStorage(
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
+            Rejections.ReportSerializerFailure(grainId, exception);
             throw new OrleansException(
                 $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized: "
                 + $"{DescribeCause(exception)}. Change the state's classes or the storage's serializer.");

@@ -29,6 +29,15 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         return new(message, rejection);
     }
 
+    /// <summary>Logs a serializer's exception at the same rate, because the caller receives only its text.</summary>
+    public void ReportSerializerFailure(GrainId grain, Exception failure)
+    {
+        if (IsNew(grain))
+        {
+            LogSerializerFailed(logger, failure, grain);
+        }
+    }
+
     // A full store causes the same error code as a large state, so the advice about size is conditional.
     private string DescribeRemedy(GrainId grain, DoozerException rejection)
     {
@@ -65,4 +74,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
 
     [LoggerMessage(1, LogLevel.Error, "{Rejection}")]
     private static partial void LogRejected(ILogger logger, string rejection);
+
+    [LoggerMessage(2, LogLevel.Error, "The serializer failed on the state of grain {Grain}")]
+    private static partial void LogSerializerFailed(ILogger logger, Exception failure, GrainId grain);
 }

@@ -26,14 +26,15 @@ internal sealed record GrainQuery(string Type, string Key, string Extension)
     }
 
     /// <summary>
-    /// Gets the grain that is meant if the key is a decimal integer, or null. It may only be suggested, because IDs are
-    /// hexadecimal, and the same digits therefore also identify another grain.
+    /// Gets the grain that is meant if the key is an integer in decimal or in lowercase, or null. It may only be suggested,
+    /// because the key as it is written also identifies a grain.
     /// </summary>
-    public GrainQuery? FromDecimal
+    public GrainQuery? AsInteger
     {
         get
         {
-            if (!long.TryParse(Key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
+            if (!long.TryParse(Key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+                && !long.TryParse(Key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number))
             {
                 return null;
             }
@@ -42,6 +43,9 @@ internal sealed record GrainQuery(string Type, string Key, string Extension)
             return hexadecimal == Key ? null : this with { Key = hexadecimal };
         }
     }
+
+    /// <summary>Gets the warning for the case that <see cref="AsInteger"/> has files.</summary>
+    public string IntegerWarning => $"IDs are uppercase hexadecimal; the grain with the integer key {Key} is {AsInteger?.Id}";
 
     /// <summary>Parses <c>TYPE/KEY</c>. Returns null for other text, such as a path.</summary>
     public static GrainQuery? Parse(string text)

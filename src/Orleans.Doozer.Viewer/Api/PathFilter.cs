@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Viewer.Api;
 /// <param name="Literal">The glob of the paths that contain the text, if a path can.</param>
 /// <param name="Escaped">The glob of the paths that contain the escaped text, unless it is too long.</param>
 /// <param name="Grain">The globs of the states and reminders of the grain with this ID.</param>
-/// <param name="IntegerId">The grain's ID if the text has its integer key in decimal.</param>
+/// <param name="IntegerId">The grain's ID if the text has its integer key in another form.</param>
 internal sealed record PathFilter(string? Literal, string? Escaped, IReadOnlyList<string> Grain, string? IntegerId)
 {
     /// <exception cref="ViewerException">The text is empty.</exception>
@@ -21,7 +21,7 @@ internal sealed record PathFilter(string? Literal, string? Escaped, IReadOnlyLis
             .Replace(DoozerPath.Escape("*"), "*", StringComparison.Ordinal)
             .Replace(DoozerPath.Escape("?"), "?", StringComparison.Ordinal);
         var grain = GrainQuery.Parse(text);
-        return new(Containing(text), Containing(escaped), grain?.Globs ?? [], grain?.FromDecimal?.Id);
+        return new(Containing(text), Containing(escaped), grain?.Globs ?? [], grain?.AsInteger?.Id);
     }
 
     private static string? Containing(string part) => Glob.TryParse($"/**{part}**", out var glob) ? glob.Pattern : null;

@@ -69,6 +69,11 @@ public sealed class ApplicationSettingsTests : IDisposable
     [InlineData("--all-stopped", "127.0.0.1:23046")]
     public void Command_ReleasedOptions_KeepTheirMeaning(string options, string? register)
     {
+        if (options == "--all-stopped")
+        {
+            _variables["Orleans__Doozer__DataDirectory"] = Path.Combine(_root, "other");
+        }
+
         Assert.Equal(register, Read(["restore", "backup", "-d", _root, .. options.Split(' ')]).Membership.Address);
         Assert.Contains("are not used", Assert.Single(_messages), StringComparison.Ordinal);
     }
@@ -84,6 +89,27 @@ public sealed class ApplicationSettingsTests : IDisposable
         var refusal = Assert.Throws<SettingsException>(() => Read(command.Split(' ')));
 
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Restore_ConfirmedForTheSilosOwnDirectory_StillUsesTheVariables()
+    {
+        _variables["Orleans__Doozer__DataDirectory"] = _root;
+
+        Assert.NotNull(Read("restore", "backup", "-d", _root + Path.DirectorySeparatorChar, "--all-stopped").Embedded);
+    }
+
+    [Fact]
+    public void Restore_RelativeDirectory_NeverStartsAtTheWorkingDirectory()
+    {
+        var file = Path.Combine(_root, "appsettings.json");
+        File.WriteAllText(file, "{}");
+        _variables["Orleans__Doozer__DataDirectory"] = ".";
+
+        var refusal = Assert.Throws<SettingsException>(() => Read("restore", "backup"));
+
+        Assert.Contains("is relative", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(_root, Read("restore", "backup", "--settings", file).DataDirectory);
     }
 
     [Fact]

@@ -195,7 +195,7 @@ public sealed class OfflineCommandTests : IDisposable
         await WriteBackupAsync(Set("/grain/shop/Default/cart%2Fa%20b/state", "1\n"));
         using var output = new MemoryStream();
 
-        await OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, default);
+        await OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, _ => { }, default);
 
         Assert.Equal(expected, Encoding.UTF8.GetString(output.ToArray()));
         Assert.Equal([BackupFile], Directory.GetFileSystemEntries(_root));
@@ -212,10 +212,22 @@ public sealed class OfflineCommandTests : IDisposable
         using var output = new MemoryStream();
 
         var failure = await Assert.ThrowsAsync<SettingsException>(
-            () => OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, default));
+            () => OfflineDump.PrintBackupAsync(BackupFile, selection, store, output, _ => { }, default));
 
         Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, output.Length);
+    }
+
+    [Fact]
+    public async Task Dump_IdMayMeanAnotherGrainOrStore_Warns()
+    {
+        await WriteBackupAsync(Set("/grain/shop/Default/cart%2F42/state", ""), Set("/grain/shop/Default/cart%2F2A/state", ""));
+        var warnings = new List<string>();
+
+        await OfflineDump.PrintBackupAsync(BackupFile, "cart/42", null, Stream.Null, warnings.Add, default);
+
+        Assert.Contains("also match in prices", warnings[0], StringComparison.Ordinal);
+        Assert.Contains("42 is cart/2A", warnings[1], StringComparison.Ordinal);
     }
 
     [Theory]

@@ -5,7 +5,6 @@ import { h, set } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { createPreview } from '../../lib/preview.js';
-import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
 
 export function createEventRow() {
@@ -26,7 +25,7 @@ export function renderEventRow(row, event) {
     row.replaceChildren(
         h('a', { class: 'event-revision', href: address, title: 'Show the tree at this revision' }, integer(revision)),
         h('span', {}, h('span', { class: `tag tag-${kind}` }, verb)),
-        h('a', { class: 'event-path code', href: kind === 'delete' ? link('history', path) : link('tree', path) }, readable(path)),
+        h('a', { class: 'event-path code', href: kind === 'delete' ? link('history', path) : link('tree', path) }, visible(path)),
         h('span', { class: 'event-stamp' }, event.time === undefined ? '' : `${moment(event.time)} `, visible(event.author ?? '')),
         h('span', { class: 'event-value code' }, excerpt(event)));
 }
