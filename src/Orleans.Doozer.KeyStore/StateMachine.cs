@@ -46,6 +46,7 @@ public sealed class StateMachine
         History = new(view, options);
         SnapshotCandidate = view.Position;
         _slots = new(StateNow, options);
+        Checksums.Add(Applied, Checksum);
         foreach (var (path, file) in leased)
         {
             Leases.Add(path, file);
@@ -70,6 +71,12 @@ public sealed class StateMachine
     /// <summary>A hash over all slots and batches so far. Nodes that applied the same log have the same; a different one at the
     /// same slot means that the log was not the same.</summary>
     public ulong ChainHash { get; private set; }
+
+    /// <summary>Gets the checksum of the files, versions and remembered requests. Only the applying thread may read it.</summary>
+    public ulong Checksum => Current.FileChecksum + Current.Versions.Table.Index.Checksum + _requests.Window.Checksum;
+
+    /// <summary>Gets the values of <see cref="Checksum"/> that nodes compare.</summary>
+    public RecentChecksums Checksums { get; } = new();
 
     /// <summary>The slot of the snapshot that this began with, or of the last <see cref="ForgetBelow"/>.</summary>
     public Slot BaseSlot => _slots.First;
@@ -232,6 +239,9 @@ public sealed class StateMachine
     public bool TryGetOutcome(Grains.RequestId id, out CommandOutcome outcome) =>
         _requests.TryFind(new(id.Client, id.Sequence), out outcome);
 
+    /// <summary>Determines whether a view is a state of this instance, rather than of one that it has replaced.</summary>
+    public bool Owns(StoreView view) => view.Authors == _authors;
+
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
     {
         // All are decoded before the first is applied: a slot is applied as a whole or not at all.
@@ -257,6 +267,7 @@ public sealed class StateMachine
 
         ChainHash = Chain(slot, batch.Span);
         History.Publish(view);
+        Checksums.Add(slot, Checksum);
         return outcomes;
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Connections;
@@ -37,7 +36,7 @@ internal sealed class SnapshotCursor
                 var view = await request.ReadAsync(glob.Scope);
                 _chunks?.Dispose();
                 await work.YieldAsync(cancellationToken);
-                _chunks = Backup.Encode(view, glob, message.Versions).GetEnumerator();
+                _chunks = request.Session.Node.EncodeBackup(view, glob, message.Versions).GetEnumerator();
                 (_pattern, _revision, _withVersions, _next) = (glob.Pattern, view.Revision, message.Versions, 0);
             }
 
@@ -53,6 +52,13 @@ internal sealed class SnapshotCursor
             }
 
             return (_chunks.Current, _revision);
+        }
+        catch
+        {
+            // An encoder that has failed would report the end of the snapshot to a retry.
+            _chunks?.Dispose();
+            _chunks = null;
+            throw;
         }
         finally
         {

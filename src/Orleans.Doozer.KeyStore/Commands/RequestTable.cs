@@ -28,6 +28,9 @@ internal sealed class RequestPage
 /// </summary>
 internal readonly record struct RequestWindow(RequestPage First, int Offset, int Count, Slot Forgotten)
 {
+    /// <summary>Gets the requests' part of the <see cref="StateChecksum"/>.</summary>
+    public ulong Checksum { get; init; }
+
     /// <summary>Gets the entries, oldest first.</summary>
     public IEnumerable<RequestEntry> Entries
     {
@@ -135,7 +138,7 @@ internal sealed class RequestTable
 
         _last.Entries[_lastCount++] = entry;
         AddToIndex(_oldest + Window.Count);
-        Window = Window with { Count = Window.Count + 1 };
+        Window = Window with { Count = Window.Count + 1, Checksum = Window.Checksum + StateChecksum.OfRequest(entry) };
         if (Window.Count > Limit)
         {
             ForgetOldest();
@@ -153,7 +156,8 @@ internal sealed class RequestTable
         }
 
         _oldest++;
-        Window = new(page, offset + 1, count - 1, page.Entries[offset].Slot);
+        ref var oldest = ref page.Entries[offset];
+        Window = new(page, offset + 1, count - 1, oldest.Slot) { Checksum = Window.Checksum - StateChecksum.OfRequest(oldest) };
     }
 
     private static int Hash(RequestKey key)

@@ -137,6 +137,7 @@ public sealed class History
             Path = _paths.Share(record.Path),
             LogBytes = LogBytes,
             IsContinued = isContinued,
+            ChecksumBits = (ushort)view.FileChecksum,
             Whole = keepsState ? view : null,
             Trail = view.Versions.Trail,
         });
@@ -232,6 +233,12 @@ public sealed class History
         // The source state may have been the head, whose position later slots without changes have advanced since.
         view = view.Position == wanted.Position ? view : view.MoveTo(wanted.Position);
         view = view.Versions.Trail == wanted.Trail ? view : view.With(new VersionState(wanted.Trail));
+        if ((ushort)view.FileChecksum != wanted.ChecksumBits)
+        {
+            // The rebuild has hashed a damaged value. With the original bits, a backup of this view detects the damage.
+            view = view.WithChecksum(view.FileChecksum - (ushort)view.FileChecksum + wanted.ChecksumBits);
+        }
+
         Volatile.Write(ref _rebuilt, view);
         return view;
     }

@@ -18,6 +18,9 @@ internal record HistoryRecord(
     /// <summary>Gets whether the next revision belongs to the same transaction.</summary>
     public bool IsContinued { get; init; }
 
+    /// <summary>Gets the low bits of the files' checksum after it. They fit into the record's padding.</summary>
+    public ushort ChecksumBits { get; init; }
+
     /// <summary>The state after it, when it is kept.</summary>
     public StoreView? Whole { get; init; }
 
@@ -42,6 +45,7 @@ internal record HistoryRecord(
         new(DoozerEventKind.Nop, DoozerPath.Root, default, default, view.Revision, view.Position)
         {
             Whole = view,
+            ChecksumBits = (ushort)view.FileChecksum,
             Trail = view.Versions.Trail,
         };
 
@@ -75,6 +79,7 @@ internal record HistoryRecord(
         {
             MemoryBytes = memory,
             Versions = view.Versions,
+            FileChecksum = view.FileChecksum + StateChecksum.OfFile(Path, file) - StateChecksum.OfFile(Path, old),
         };
     }
 

@@ -40,7 +40,9 @@ public static class Backup
     /// <param name="view">The state.</param>
     /// <param name="glob">The pattern of the files.</param>
     /// <param name="withVersions">Whether a backup of all files includes the versions. Other backups never do.</param>
-    public static IEnumerable<byte[]> Encode(StoreView view, Glob glob, bool withVersions = true)
+    /// <param name="onMismatch">Handles a wrong checksum, as in <see cref="SnapshotCodec.Encode"/>.</param>
+    public static IEnumerable<byte[]> Encode(
+        StoreView view, Glob glob, bool withVersions = true, Action<ulong>? onMismatch = null)
     {
         view = withVersions ? view : view.With(default(VersionState));
         var options = new StateMachineOptions();
@@ -53,7 +55,7 @@ public static class Backup
             IsStamped = StoreFormat.Of(view) >= StoreFormat.Stamps,
             Selection = glob,
         };
-        return SnapshotCodec.Encode(state, [], ChunkBytes);
+        return SnapshotCodec.Encode(state, [], ChunkBytes, onMismatch);
     }
 
     /// <summary>

@@ -25,11 +25,18 @@ public static class SnapshotCodec
     /// Lazily encodes a state, with the voter configurations known after its slot, into chunks of at most
     /// <paramref name="chunkBytes"/>. It may run on any thread while the store keeps changing.
     /// </summary>
+    /// <remarks>
+    /// The state's checksum is verified before the last chunk. If it is wrong, <paramref name="onMismatch"/> receives the
+    /// recomputed sum minus the maintained one, and throws unless the snapshot may be completed.
+    /// </remarks>
+    /// <exception cref="InvariantViolationException">The checksum is wrong, and there is no handler.</exception>
     public static IEnumerable<byte[]> Encode(
-        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes = 1 << 20)
+        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes = 1 << 20,
+        Action<ulong>? onMismatch = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(chunkBytes, ChunkBytesMin);
-        return new LazyChunks(EncodeLazily(state, configurations, chunkBytes), EstimateSize(state.View, state.Requests.Count));
+        var records = Records(state, configurations, onMismatch);
+        return new LazyChunks(EncodeLazily(records, chunkBytes), EstimateSize(state.View, state.Requests.Count));
     }
 
     /// <summary>Decodes a snapshot, in the layout that suits a state machine with <paramref name="options"/>, if given.</summary>
@@ -67,11 +74,10 @@ public static class SnapshotCodec
     public static long EstimateSize(StoreView view, long requests) =>
         view.SizeBytes + (view.FileCount * FileBytes) + view.VersionBytes + (requests * RequestBytes);
 
-    private static IEnumerable<byte[]> EncodeLazily(
-        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes)
+    private static IEnumerable<byte[]> EncodeLazily(IEnumerable<IMessage> records, int chunkBytes)
     {
         var writer = new ChunkWriter(chunkBytes);
-        foreach (var record in Records(state, configurations))
+        foreach (var record in records)
         {
             writer.Add(record);
             while (writer.TryTake(out var chunk))
@@ -84,8 +90,11 @@ public static class SnapshotCodec
     }
 
     // One message is reused for all records of a kind, of which there may be millions. Each is written before the next is read.
-    private static IEnumerable<IMessage> Records(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
+    // A value is hashed after it was written, so that damage between the two steps cannot pass.
+    private static IEnumerable<IMessage> Records(
+        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, Action<ulong>? onMismatch)
     {
+        ulong sum = 0;
         var versions = state.View.Versions.Table;
         yield return CreateHeader(state, versions, configurations);
         var row = new SnapshotRequest();
@@ -98,6 +107,7 @@ public static class SnapshotCodec
             row.Revision = request.Outcome.Revision.Value;
             row.TimeMs = request.Outcome.TimeMs;
             yield return row;
+            sum += StateChecksum.OfRequest(request);
         }
 
         var file = new SnapshotFile();
@@ -110,12 +120,23 @@ public static class SnapshotCodec
                 ? (0, state.View.Authors.Names.Find(stored.Stamp, stored.Revision) ?? "")
                 : (stored.Stamp.Author, "");
             yield return file;
+            sum += StateChecksum.OfFile(path, stored);
         }
 
-        foreach (var record in versions.IsActive ? VersionCodec.Encode(versions) : [])
+        foreach (var record in versions.IsActive ? VersionCodec.Encode(versions, AddVersion) : [])
         {
             yield return record;
         }
+
+        // A selection of the files has no checksum of its own.
+        var drift = sum - state.Requests.Checksum - state.View.FileChecksum - versions.Index.Checksum;
+        if (drift != 0 && state.Selection.Pattern == Glob.Everything.Pattern)
+        {
+            Invariant.Require(onMismatch is not null, $"the state at revision {state.Revision} does not match its checksum");
+            onMismatch(drift);
+        }
+
+        void AddVersion(VersionedChange change) => sum += StateChecksum.OfVersion(change.Path, change.Revision, change.Previous);
     }
 
     private static SnapshotHeader CreateHeader(

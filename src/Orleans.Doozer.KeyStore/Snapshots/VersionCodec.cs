@@ -7,7 +7,9 @@ namespace Orleans.Doozer.KeyStore;
 internal static class VersionCodec
 {
     /// <summary>Lazily encodes a table. Equal tables produce equal records.</summary>
-    public static IEnumerable<IMessage> Encode(VersionTable table)
+    /// <param name="table">The table.</param>
+    /// <param name="written">Receives each change after its record has been consumed.</param>
+    public static IEnumerable<IMessage> Encode(VersionTable table, Action<VersionedChange> written)
     {
         yield return new SnapshotVersions
         {
@@ -24,6 +26,7 @@ internal static class VersionCodec
             foreach (var change in child.Changes)
             {
                 yield return ToRecord(change);
+                written(change);
             }
         }
     }

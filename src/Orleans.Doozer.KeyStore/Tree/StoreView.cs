@@ -46,6 +46,9 @@ public sealed class StoreView
 
     internal NameMap? Root { get; }
 
+    /// <summary>Gets the files' part of the <see cref="StateChecksum"/>.</summary>
+    internal ulong FileChecksum { get; init; }
+
     /// <summary>Gets the retained changes of the versioned directories, as of <see cref="Revision"/>.</summary>
     internal VersionState Versions { get; init; }
 
@@ -173,17 +176,23 @@ public sealed class StoreView
         var entry => [(path, entry.File)],
     };
 
-    internal StoreView MoveTo(Slot position) =>
-        new(Root, Revision, position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = Versions };
+    internal StoreView MoveTo(Slot position) => Copy(Root, position, Authors, Versions, FileChecksum);
 
-    internal StoreView With(NameMap equalRoot) =>
-        new(equalRoot, Revision, Position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = Versions };
+    internal StoreView With(NameMap equalRoot) => Copy(equalRoot, Position, Authors, Versions, FileChecksum);
 
-    internal StoreView With(AuthorTable authors) =>
-        new(Root, Revision, Position, FileCount, SizeBytes, authors) { MemoryBytes = MemoryBytes, Versions = Versions };
+    internal StoreView With(AuthorTable authors) => Copy(Root, Position, authors, Versions, FileChecksum);
 
-    internal StoreView With(VersionState versions) =>
-        new(Root, Revision, Position, FileCount, SizeBytes, Authors) { MemoryBytes = MemoryBytes, Versions = versions };
+    internal StoreView With(VersionState versions) => Copy(Root, Position, Authors, versions, FileChecksum);
+
+    internal StoreView WithChecksum(ulong checksum) => Copy(Root, Position, Authors, Versions, checksum);
+
+    private StoreView Copy(NameMap? root, Slot position, AuthorTable authors, VersionState versions, ulong checksum) =>
+        new(root, Revision, position, FileCount, SizeBytes, authors)
+        {
+            MemoryBytes = MemoryBytes,
+            Versions = versions,
+            FileChecksum = checksum,
+        };
 
     private TreeEntry Find(string path) =>
         string.IsNullOrEmpty(path) || path[0] != '/' || (path.Length > 1 && path[^1] == '/')

@@ -59,7 +59,8 @@ internal readonly struct StoredFile
     /// <summary>Gets the file's size in a page, or 0 if it is missing or too large for one.</summary>
     public int PackedBytes => Exists && LengthBytes + Content.Length <= MaxPackedBytes ? LengthBytes + Content.Length : 0;
 
-    private ReadOnlyMemory<byte> Content => _offset == 0
+    /// <summary>Gets the encoded revision, stamp, lease and value, which are equal on all replicas.</summary>
+    public ReadOnlyMemory<byte> Content => _offset == 0
         ? _content
         : _content.AsMemory(_offset, BinaryPrimitives.ReadUInt16LittleEndian(_content.AsSpan(_offset - LengthBytes)));
 

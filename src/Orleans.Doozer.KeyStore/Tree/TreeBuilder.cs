@@ -11,6 +11,7 @@ internal sealed class TreeBuilder(AuthorTable authors, bool packs = false)
     private readonly List<Level> _open = [new(Path: "", packs)];
     private string _last = "";
     private long _memoryBytes;
+    private ulong _checksum;
 
     /// <summary>Files so far.</summary>
     public long FileCount { get; private set; }
@@ -43,13 +44,18 @@ internal sealed class TreeBuilder(AuthorTable authors, bool packs = false)
         FileCount++;
         SizeBytes += path.Length + file.Length;
         _memoryBytes += MemoryCost.OfFile(path, file);
+        _checksum += StateChecksum.OfFile(path, file);
     }
 
     /// <summary>The store with all files that were added.</summary>
     public StoreView Build(Revision revision, Slot position)
     {
         Close(1);
-        return new(_open[0].Entries.Build(), revision, position, FileCount, SizeBytes, authors) { MemoryBytes = _memoryBytes };
+        return new(_open[0].Entries.Build(), revision, position, FileCount, SizeBytes, authors)
+        {
+            MemoryBytes = _memoryBytes,
+            FileChecksum = _checksum,
+        };
     }
 
     private void Close(int depth)

@@ -58,11 +58,18 @@ internal sealed record VersionIndex
     /// <summary>Gets the size of all children and changes.</summary>
     public long Bytes { get; private init; }
 
+    /// <summary>Gets the versions' part of the <see cref="StateChecksum"/>.</summary>
+    public ulong Checksum { get; private init; }
+
     /// <summary>Adds changes to a child, which may be new.</summary>
     public VersionIndex Add(ChildVersions child, IReadOnlyList<VersionedChange> changes)
     {
         var bytes = child.Bytes + changes.Sum(change => change.Bytes);
-        return Put(child with { Changes = child.Changes.Union(changes), Bytes = bytes }) with { ByPath = ByPath.Union(changes) };
+        return Put(child with { Changes = child.Changes.Union(changes), Bytes = bytes }) with
+        {
+            ByPath = ByPath.Union(changes),
+            Checksum = Checksum + ChecksumOf(changes),
+        };
     }
 
     /// <summary>
@@ -74,7 +81,7 @@ internal sealed record VersionIndex
         var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
         var bytes = child.Bytes - changes.Sum(change => change.Bytes);
         var rest = child with { Floor = floor, Changes = child.Changes.Except(changes), Bytes = bytes };
-        return Put(rest) with { ByPath = ByPath.Except(changes) };
+        return Put(rest) with { ByPath = ByPath.Except(changes), Checksum = Checksum - ChecksumOf(changes) };
     }
 
     /// <summary>Removes a child with its changes and its floor.</summary>
@@ -88,6 +95,7 @@ internal sealed record VersionIndex
             BySize = BySize.Remove(child),
             ByPath = ByPath.Except(child.Changes),
             Bytes = Bytes - child.TotalBytes,
+            Checksum = Checksum - ChecksumOf(child.Changes),
         };
     }
 
@@ -104,6 +112,17 @@ internal sealed record VersionIndex
     {
         var index = IndexOf(path, revision.Next) - 1;
         return index >= 0 && ByPath[index].Path == path ? ByPath[index] : null;
+    }
+
+    private static ulong ChecksumOf(IReadOnlyList<VersionedChange> changes)
+    {
+        ulong sum = 0;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            sum += changes[i].Checksum;
+        }
+
+        return sum;
     }
 
     private IEnumerable<VersionedChange> From(string path)

@@ -28,6 +28,9 @@ internal sealed record VersionedChange(string Path, Revision Revision, DoozerEnt
     /// </summary>
     public bool IsDeletion { get; init; }
 
+    /// <summary>Gets the change's term of the <see cref="StateChecksum"/>. Its 32 bits fit into the record's padding.</summary>
+    public uint Checksum { get; } = StateChecksum.OfVersion(Path, Revision, Previous);
+
     /// <summary>Gets the size that counts toward the limits, which approximates the memory.</summary>
     public long Bytes => SizeOf(Path, Previous?.Value.Length ?? 0, (Author?.Length ?? 0) + (Previous?.Author?.Length ?? 0));
 

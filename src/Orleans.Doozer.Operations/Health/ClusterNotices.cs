@@ -40,6 +40,10 @@ internal static class ClusterNotices
     internal static IEnumerable<string> Of(ClusterState state, NodeState node)
     {
         IEnumerable<string> reported = node.Report?.Notice ?? [];
+        if (state.Difference is { } difference && difference.Nodes.Contains(node.Id))
+        {
+            reported = reported.Prepend(difference.Describe(state));
+        }
 
         // In a full store, the leader's limit is the one that rejects writes.
         bool isReported = node.LacksRoom && (!state.IsStoreFull || node.Report!.Node == state.Leader);

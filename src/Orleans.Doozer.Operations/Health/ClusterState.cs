@@ -19,6 +19,7 @@ internal sealed class ClusterState
         RegisterAcceptors = [.. (nodes.FirstOrDefault(node => node.Id == leader)?.Report ?? newest)?.Register ?? []];
         Nodes = nodes;
         Leader = leader;
+        Difference = StateDifference.Find(Reports);
         _prefixes = new IdPrefixes(nodes.Select(node => node.Id).Where(id => id.Length > 0));
     }
 
@@ -116,6 +117,9 @@ internal sealed class ClusterState
 
     /// <summary>Gets the description of two separate copies of the store, or null if there is one copy.</summary>
     internal string? Split => StoreCopies.Describe(this);
+
+    /// <summary>Gets the difference between the nodes' checksums, or null if they agree.</summary>
+    internal StateDifference? Difference { get; }
 
     /// <summary>Gets the procedure that restores a single quorum, or null if none is needed.</summary>
     internal string? Remedy => Split is null ? QuorumRemedy.Of(this) : StoreCopies.Remedy;

@@ -111,6 +111,12 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.disk.damaged", "1 while the node's journal has damage that is not repaired.",
             status => status.IsDiskDamaged || status.IsRepairing ? 1 : 0);
         Gauge("doozer.disk.repairs", "Repairs of damaged data since the silo started.", status => status.Repairs);
+        Gauge("doozer.state.differs", "1 if the checksum of this node's state differs from that of the other nodes.",
+            status => StateDiffers(status.Store) ? 1 : 0);
+        Gauge("doozer.state.mismatches", "Times that the memory contradicted the state's checksum since the silo started.",
+            status => status.ChecksumMismatches);
+        Meter.CreateObservableGauge("doozer.disk.damaged.copy", () => HasDamagedCopy() ? 1L : 0L,
+            description: "1 while the data directory holds the damaged copy from a self-replacement.");
         Meter.CreateObservableGauge(
             DiskFree,
             () => _freeBytes?.Invoke() is { } free ? [new Measurement<long>(free)] : Array.Empty<Measurement<long>>(),
@@ -138,6 +144,12 @@ public sealed class DoozerMetrics : IDisposable
 
     /// <summary>Gets or sets the function that returns whether the cluster's health shows that a store's writes fail.</summary>
     internal Func<string, bool>? AreWritesUnavailable { get; set; }
+
+    /// <summary>Gets or sets the function that returns whether this node's state of a store differs from the others'.</summary>
+    internal Func<string, bool> StateDiffers { get; set; } = _ => false;
+
+    /// <summary>Gets or sets the function that returns whether the node still has the files that it moved aside.</summary>
+    internal Func<bool> HasDamagedCopy { get; set; } = () => false;
 
     /// <summary>Gets or sets the source of the access tokens' gauges.</summary>
     internal Func<IEnumerable<TokenUsage>>? Tokens { get; set; }

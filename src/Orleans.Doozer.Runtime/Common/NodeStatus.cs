@@ -213,6 +213,22 @@ public sealed record NodeStatus
     [Id(41)]
     internal bool RunsStopHooks { get; init; }
 
+    /// <summary>Gets the slots to which <see cref="Checksums"/> belong, or null if the node reports none.</summary>
+    [Id(90)]
+    internal long[]? ChecksumSlots { get; init; }
+
+    /// <summary>Gets the state's checksums after some recent slots.</summary>
+    [Id(91)]
+    internal long[]? Checksums { get; init; }
+
+    /// <summary>Gets how often the memory has contradicted the state's checksum since the silo started.</summary>
+    [Id(92)]
+    internal int ChecksumMismatches { get; init; }
+
+    /// <summary>Gets whether the node continues with a state that contradicted its checksum.</summary>
+    [Id(93)]
+    internal bool HasAdoptedChecksum { get; init; }
+
     /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
     public bool IsStoreFull => IsMemoryFull || Capacity.IsFull;
 

@@ -19,7 +19,8 @@ public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> opt
     /// <param name="destination">The stream, which need not be seekable. It is flushed and left open.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <returns>The revision at which each store was saved.</returns>
-    /// <exception cref="DoozerUnavailableException">A store has no quorum. Nothing has been written.</exception>
+    /// <exception cref="DoozerUnavailableException">A store has no quorum, and nothing has been written; or the silo's memory
+    /// does not match a store's checksum.</exception>
     public async Task<IReadOnlyDictionary<string, Revision>> WriteAsync(
         Stream destination, CancellationToken cancellationToken = default)
     {
@@ -32,16 +33,16 @@ public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> opt
 
         await BackupArchive.WriteAsync(
             views.Keys,
-            store => EncodeAsync(views[store], cancellationToken),
+            store => EncodeAsync(stores.Get(store), views[store], cancellationToken),
             bytes => destination.WriteAsync(bytes, cancellationToken).AsTask());
         await destination.FlushAsync(cancellationToken);
         return views.ToDictionary(view => view.Key, view => view.Value.Revision, StringComparer.Ordinal);
     }
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> EncodeAsync(
-        StoreView view, [EnumeratorCancellation] CancellationToken cancellationToken)
+        IStoreNode store, StoreView view, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var chunks = Backup.Encode(view, Glob.Everything).GetEnumerator();
+        using var chunks = store.EncodeBackup(view, Glob.Everything, withVersions: true).GetEnumerator();
         while (await MoveNextAsync(chunks, cancellationToken))
         {
             yield return chunks.Current;

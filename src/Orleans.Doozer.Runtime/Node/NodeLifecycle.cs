@@ -54,6 +54,7 @@ internal sealed class NodeLifecycle(
         metrics.IsMissing = voter =>
             voter != services.Self && (!services.Peers.IsActive(voter) || hooks?.IsUnresponsive(voter) == true);
         metrics.AreWritesUnavailable = store => stores.GetInspector(store).Health.PollWritesUnavailable();
+        metrics.StateDiffers = store => stores.Find(store)?.Comparison.PollDiffers() == true;
         metrics.ObserveStores(() => stores.All.Select(store => store.Node.Status));
         metrics.Tokens = () =>
             stores.All.SelectMany(store => store.Host.Machine is { } machine ? TokenUsage.List(machine.Current) : []);

@@ -24,6 +24,7 @@ internal sealed class OpenStore : IAsyncDisposable
         Watches = new(Host, services, directories);
         Node = new(Host, Watches, services, audit);
         Inspector = new(Host, Node, services, hooks);
+        Comparison = new(Inspector, services.Time, services.Logger);
         Agent = new(Host, Node, services);
         Activator = new(Host, services, () => directories.AreReachable);
         IsJoining = Host.Machine is null;
@@ -38,6 +39,8 @@ internal sealed class OpenStore : IAsyncDisposable
     public StoreNode Node { get; }
 
     public StoreInspector Inspector { get; }
+
+    public ChecksumMonitor Comparison { get; }
 
     public NodeAgent Agent { get; }
 

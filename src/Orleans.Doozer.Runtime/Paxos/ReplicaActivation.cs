@@ -2,7 +2,8 @@ namespace Orleans.Doozer.Runtime.Paxos;
 
 /// <summary>
 /// The running Paxos instance that one activation of a store's grain owns. Creating it opens the replica, and disposing of it
-/// closes the replica, even if the opening is unfinished.
+/// closes the replica, even if the opening is unfinished. In between, it reloads the replica at the request of the
+/// <see cref="ChecksumGuard"/>.
 /// </summary>
 /// <remarks>It never resumes on the grain's scheduler, because it can outlive an activation that Orleans has timed out.</remarks>
 internal sealed class ReplicaActivation : IAsyncDisposable
@@ -60,11 +61,21 @@ internal sealed class ReplicaActivation : IAsyncDisposable
     {
         try
         {
-            _runner = await holder.OpenAsync(closing).ConfigureAwait(false);
-            _opened.SetResult();
-            await Task.Delay(Timeout.Infinite, closing)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            await holder.CloseAsync().ConfigureAwait(false);
+            do
+            {
+                var reload = _host.Checksum.NextReload;
+                _runner = await holder.OpenAsync(closing).ConfigureAwait(false);
+                var isFirst = _opened.TrySetResult();
+                if (!isFirst)
+                {
+                    StartClock();
+                }
+
+                await reload.WaitAsync(closing)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+                await holder.CloseAsync().ConfigureAwait(false);
+            }
+            while (!closing.IsCancellationRequested);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !closing.IsCancellationRequested)
         {

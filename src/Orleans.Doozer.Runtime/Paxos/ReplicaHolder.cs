@@ -37,8 +37,11 @@ internal sealed class ReplicaHolder(
     /// <summary>Gets a task that completes when no activation owns the replica.</summary>
     public Task Released => _released?.Task ?? Task.CompletedTask;
 
+    /// <summary>Gets whether the journal has no known damage.</summary>
+    public bool HasIntactJournal => services.Journal.Suspension is null && publisher.Repair.Damage is null;
+
     // A full or suspended journal holds back queued writes, and a damaged one has lost data that only the memory still has.
-    private bool CanReload => !services.Journal.IsFull && services.Journal.Suspension is null && publisher.Repair.Damage is null;
+    private bool CanReload => !services.Journal.IsFull && HasIntactJournal;
 
     /// <summary>Restores the replica for the first activation.</summary>
     public void Load(PersistedState persisted, StoreSnapshot? snapshot) => Hold(Restore(persisted, snapshot), isRestart: false);
@@ -128,6 +131,7 @@ internal sealed class ReplicaHolder(
         var restored = replica.IsRebuilding ? replica.Decided : replica.Applied;
         Invariant.Require(
             restored >= before.Applied, $"the journal restored slot {restored}, but the node had applied slot {before.Applied}");
+        host.Checksum.OnLoaded();
         Hold(replica, isRestart: true);
         StoreLogMessages.Reloaded(services.Logger, host.Store, replica.Applied);
     }

@@ -25,6 +25,7 @@ internal sealed class StoreHost : IAsyncDisposable
         Self = services.Self;
         _services = services;
         _publisher = new ReplicaPublisher(this, services);
+        Checksum = new ChecksumGuard(this, services.Logger);
         Holder = new ReplicaHolder(this, services, options, _publisher);
         PeerBacklog = new PeerQueue(services.Memory.PeerQueueBytes);
         LeaseBacklog = new PeerQueue(services.Memory.Leases.Limit);
@@ -58,6 +59,8 @@ internal sealed class StoreHost : IAsyncDisposable
     public PeerQueue LeaseBacklog { get; }
 
     public ReplicaHolder Holder { get; }
+
+    public ChecksumGuard Checksum { get; }
 
     /// <summary>Gets the runner of the open replica, or null between activations and after a fault.</summary>
     public ReplicaRunner? Runner => _fault is null ? Holder.Runner : null;

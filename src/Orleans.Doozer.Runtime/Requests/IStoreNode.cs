@@ -72,6 +72,10 @@ public interface IStoreNode
     /// </summary>
     internal ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
 
+    /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
+    internal IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
+        Backup.Encode(view, glob, withVersions);
+
     /// <summary>Submits an authorized write of an access token, within the token's rate and quota.</summary>
     internal Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request);
 

@@ -24,6 +24,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         var memory = services.Memory.Files;
         var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.UsedBytes - memory.EvictableBytes, memory.MaxDataBytes);
         var disk = host.DiskShare;
+        var checksums = machine?.Checksums.Read();
         return new NodeStatus
         {
             Node = host.Self,
@@ -59,6 +60,10 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Notices = services.Journal.Notice is { } notice ? [$"{services.Options.Address}: {notice}"] : null,
             IsRepairing = repair.Damage is not null,
             Repairs = repair.Count,
+            ChecksumSlots = checksums?.Slots,
+            Checksums = checksums?.Sums,
+            ChecksumMismatches = host.Checksum.Mismatches,
+            HasAdoptedChecksum = host.Checksum.HasAdopted,
             VotersWanted = services.Options.Voters,
             MaxBytes = services.Options.MaxStoreBytes,
             IsMemoryFull = memoryUse.IsFull,

@@ -28,7 +28,7 @@ internal sealed class Checker
         Loyalty = new(world);
         Rebalancing = new(world);
         Assignments = new(world);
-        _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes));
+        _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes, _machine.Checksum));
     }
 
     public Model Model { get; }
@@ -249,6 +249,9 @@ internal sealed class Checker
             machine.Current.VersionBytes == expected.VersionBytes,
             "versions", $"node {node.Index} retains other versions than the log produces after slot {applied}");
         _kept.Require(node, machine);
+        SimFailure.Require(
+            machine.Checksum == expected.Checksum,
+            "state checksum", $"node {node.Index} has a different checksum after slot {applied}");
     }
 
     private void CheckSlot(SimNode node, AcceptedEntry entry)
@@ -286,7 +289,7 @@ internal sealed class Checker
         SimFailure.Require(
             _machine.Current.Revision.Value == Model.Revision,
             "state machine", $"the revision differs from the model after slot {entry.Slot}");
-        _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot, _machine.Current.VersionBytes));
+        _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot, _machine.Current.VersionBytes, _machine.Checksum));
         if (_configurations.FindIndex(change => change.From == entry.Slot) is var replaced and > 0)
         {
             VotersReplaced?.Invoke(_configurations[replaced - 1].Configuration);
@@ -305,5 +308,5 @@ internal sealed class Checker
         }
     }
 
-    private sealed record AppliedSlot(byte[] Batch, ulong ChainHash, long Revision, Slot Slot, long VersionBytes);
+    private sealed record AppliedSlot(byte[] Batch, ulong ChainHash, long Revision, Slot Slot, long VersionBytes, ulong Checksum);
 }

@@ -63,6 +63,22 @@ internal static class StatusReports
 
         report.Notice.AddRange(status.Notices ?? []);
         report.Register.AddRange(status.RegisterKeepers ?? []);
+        AddChecksums(status, report);
         return report;
+    }
+
+    private static void AddChecksums(NodeStatus status, StatusReport report)
+    {
+        foreach (var (slot, sum) in (status.ChecksumSlots ?? []).Zip(status.Checksums ?? []).Where(pair => pair.First > 0))
+        {
+            report.Checksums[slot] = sum;
+        }
+
+        if (status.ChecksumMismatches > 0)
+        {
+            var outcome = status.HasAdoptedChecksum ? "continues with that state" : "did not save that state";
+            report.Notice.Add($"The memory of {status.Address} did not match the checksum of store '{status.Store}', and the "
+                + $"node {outcome} (mismatches since its start: {status.ChecksumMismatches}). Check its memory.");
+        }
     }
 }

@@ -1,0 +1,92 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer.Runtime.Paxos;
+
+/// <summary>Applies the <see cref="MismatchPolicy"/> to the snapshots and backups of one store, on any thread.</summary>
+internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
+{
+    private readonly Lock _gate = new();
+    private readonly MismatchPolicy _policy = new();
+    private volatile TaskCompletionSource _reload = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Gets a task that completes when the replica must next be reloaded.</summary>
+    public Task NextReload => _reload.Task;
+
+    /// <summary>Gets the number of mismatches since the silo started.</summary>
+    public int Mismatches { get; private set; }
+
+    /// <summary>Gets whether the node continues with a state that contradicted its checksum.</summary>
+    public bool HasAdopted => _policy.Stage == MismatchStage.Adopted;
+
+    /// <summary>Handles a wrong checksum, and returns if the view may be saved nevertheless.</summary>
+    /// <exception cref="DoozerUnavailableException">The view must not be saved.</exception>
+    public void OnMismatch(StoreView view, ulong drift)
+    {
+        lock (_gate)
+        {
+            // A slow backup can outlive a reload. Its mismatch says nothing about the new state.
+            if (host.Machine is { } machine && machine.Owns(view) && TryAdopt(machine, view.Position, drift))
+            {
+                return;
+            }
+        }
+
+        throw new DoozerUnavailableException(
+            $"node {host.Self} cannot save store '{host.Store}', because its memory does not match the checksum; "
+            + "it reloads the store, so try again");
+    }
+
+    /// <inheritdoc cref="MismatchPolicy.OnLoaded"/>
+    public void OnLoaded()
+    {
+        lock (_gate)
+        {
+            _policy.OnLoaded();
+        }
+    }
+
+    /// <inheritdoc cref="MismatchPolicy.OnSnapshotSaved"/>
+    public void OnSnapshotSaved(Slot slot)
+    {
+        lock (_gate)
+        {
+            _policy.OnSnapshotSaved(slot);
+        }
+    }
+
+    private bool TryAdopt(StateMachine machine, Slot slot, ulong drift)
+    {
+        var before = _policy.Stage;
+        _policy.OnMismatch(slot, host.Holder.HasIntactJournal);
+        if (HasAdopted)
+        {
+            if (machine.Checksums.Adopt(drift))
+            {
+                Mismatches++;
+                LogAdopted(logger, host.Store, slot);
+            }
+
+            return true;
+        }
+
+        if (before != MismatchStage.ReloadDue)
+        {
+            Mismatches++;
+            LogReloading(logger, host.Store, slot);
+        }
+
+        // The request is repeated, because a full disk may have prevented the reload.
+        Interlocked.Exchange(ref _reload, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        return false;
+    }
+
+    [LoggerMessage(180, LogLevel.Error, "Store {Store}: the state in memory after slot {Slot} does not match its checksum, and "
+        + "was not saved. Reloading it from the journal. Check this machine's memory.")]
+    private static partial void LogReloading(ILogger logger, string store, Slot slot);
+
+    [LoggerMessage(181, LogLevel.Error, "Store {Store}: the state in memory after slot {Slot} does not match its checksum, and "
+        + "the journal cannot correct it. Continuing with that state. Replace this node if 'doozer status' reports that it differs.")]
+    private static partial void LogAdopted(ILogger logger, string store, Slot slot);
+}
