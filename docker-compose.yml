@@ -16,7 +16,7 @@
 # DOOZER_RWSECRET and DOOZER_ROSECRET are also passed on from the shell if they are set.
 #
 # All nodes have the same node list. The first one bootstraps the cluster once all three are running. A node that lost its volume
-# rejoins the others.
+# rejoins the others, and so does one with a damaged journal.
 
 x-doozerd: &doozerd
   image: orleans-doozer:local
@@ -43,6 +43,7 @@ services:
     command: ["-l", "doozer1:8046", "-w", "doozer1:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer1:8046"
+      DOOZER_REPLACE_DAMAGED: "true"
       DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:
@@ -55,6 +56,7 @@ services:
     command: ["-l", "doozer2:8046", "-w", "doozer2:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer2:8046"
+      DOOZER_REPLACE_DAMAGED: "true"
       DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:
@@ -67,6 +69,7 @@ services:
     command: ["-l", "doozer3:8046", "-w", "doozer3:8000", "-d", "/data", "-a", "doozer1:8046", "-a", "doozer2:8046", "-a", "doozer3:8046"]
     environment:
       DOOZER_URI: "doozer:?ca=doozer3:8046"
+      DOOZER_REPLACE_DAMAGED: "true"
       DOOZER_SECRET: "${DOOZER_SECRET:?generate a secret with 'openssl rand -hex 16' and export it}"
       DOOZER_RWSECRET:
       DOOZER_ROSECRET:

@@ -24,7 +24,7 @@ internal static partial class SettingNames
 
     /// <summary>Determines whether a setting is Boolean.</summary>
     public static bool IsSwitch(this Setting setting) =>
-        setting is Setting.Memory or Setting.WebRemote or Setting.Insecure or Setting.DynamicPorts;
+        setting is Setting.Memory or Setting.WebRemote or Setting.Insecure or Setting.DynamicPorts or Setting.ReplaceDamaged;
 
     /// <summary>Determines whether a variable is meant for another program or is a Kubernetes service variable.</summary>
     /// <param name="name">The variable's name, without its prefix.</param>

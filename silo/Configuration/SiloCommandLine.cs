@@ -31,6 +31,12 @@ internal static class SiloCommandLine
         Description = "Keep no data on disk. When the node stops, its data is lost; it starts as a new node. [DOOZER_MEMORY]",
     };
 
+    private static readonly Option<bool> ReplaceDamaged = new("--replace-damaged")
+    {
+        Description = "If the journal is damaged and the other nodes have a quorum, move it aside and join as a new node. "
+            + "[DOOZER_REPLACE_DAMAGED]",
+    };
+
     private static readonly Option<string[]> Stores = new("--stores")
     {
         Description = "Names of the stores, separated by commas. Each has its own log, voters and leader. The list must include "
@@ -122,7 +128,7 @@ internal static class SiloCommandLine
             AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
             AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
             Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort, AddressCommandLine.DynamicPorts,
-            WebCommandLine.Remote, WebCommandLine.Host, Version,
+            WebCommandLine.Remote, WebCommandLine.Host, ReplaceDamaged, Version,
         ];
         foreach (var option in all)
         {
@@ -203,6 +209,7 @@ internal static class SiloCommandLine
         {
             Address = address.Address,
             HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
+            ReplacesDamaged = given.Flag(ReplaceDamaged, Setting.ReplaceDamaged),
             Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [SiloSettings.DefaultStore]),
             Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],

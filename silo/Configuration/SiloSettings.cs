@@ -59,6 +59,28 @@ internal sealed record SiloSettings(
     /// <summary>Gets whether addresses are reassigned among clusters (--dynamic-ports).</summary>
     public bool HasDynamicPorts { get; init; }
 
+    /// <summary>Gets whether a node with a damaged journal replaces itself (--replace-damaged).</summary>
+    public bool ReplacesDamaged { get; init; }
+
+    /// <summary>Gets the settings on which that depends, or null if the option is off.</summary>
+    public ReplacementSettings? Replacement
+    {
+        get
+        {
+            if (!ReplacesDamaged)
+            {
+                return null;
+            }
+
+            return new([.. Membership.Peers.Except([RegisterAddress])], ClusterIdentity)
+            {
+                ClusterName = ClusterName,
+                HasDoubts = Warnings.Count > 0,
+                IsRestoring = Recover || Restore is not null,
+            };
+        }
+    }
+
     /// <summary>Gets the names of the stores, beginning with the default store.</summary>
     public IReadOnlyList<string> Stores { get; init; } = [DefaultStore];
 

@@ -54,15 +54,15 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         settings.Apply(doozer);
 
         using var loggers = LoggerFactory.Create(logging => SiloProcess.AddLogging(logging, builder.Configuration));
-        using var identity = NodeIdentity.Open(doozer);
+        var host = CreateHost(isRestored);
+        using var identity = await OpenIdentityAsync(doozer, host, stop);
         await using var journal = new NodeJournal(identity, fault, metrics, loggers);
         using var names = settings.Boot is not { } boot ? null : new NameService(
             boot with { Identity = settings.ClusterIdentity }, settings.ClusterName, TimeProvider.System,
             loggers.CreateLogger<NameService>());
         var options = CreateRegisterOptions(identity, journal, names);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        await using var node = new NodeAssembly(
-            CreateHost(isRestored), settings.Node, viewer, identity, journal, fault, register);
+        await using var node = new NodeAssembly(host, settings.Node, viewer, identity, journal, fault, register);
         node.ReportStartup(DescribeSearch());
 
         var join = await MustJoinAsync(identity, names, stop);
@@ -80,6 +80,21 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         await using var disposal = (IAsyncDisposable)app;
         await claimed;
         return await ServeAsync(app, register, fault, stop);
+    }
+
+    private async Task<NodeIdentity> OpenIdentityAsync(DoozerOptions options, NodeHost host, CancellationToken stop)
+    {
+        if (host.Replacement is not null)
+        {
+            if (StartupReplacement.TryOpen(options, out var damage) is { } identity)
+            {
+                return identity;
+            }
+
+            await StartupReplacement.RunAsync(damage, host, settings.Node, viewer, stop);
+        }
+
+        return NodeIdentity.Open(options);
     }
 
     private async Task<(bool Restarts, Exception? Fault)> ServeAsync(
@@ -162,6 +177,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         SiloProcess.AddLogging, text => Console.Error.WriteLine($"doozerd: {text}"))
     {
         IsRestored = isRestored,
+        Replacement = settings.Replacement,
         Notices = () => lifecycle.AddressWarnings,
         CreateListenError = failure => new SettingsException($"{failure}; choose another address with -l"),
     };

@@ -205,3 +205,39 @@ tests:
               summary: "db1 has repaired damaged data."
               description: "Nothing was lost. Check the disk, and replace it if repairs recur."
       - { eval_time: 70m, alertname: DoozerDiskRepaired, exp_alerts: [] }
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_disk_damaged_copy{instance="db1"}', values: 1+0x90 }
+      - { series: 'doozer_disk_damaged_copy{instance="db2"}', values: 0+0x90 }
+    alert_rule_test:
+      - eval_time: 80m
+        alertname: DoozerNodeReplaced
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "db1 has replaced itself after disk damage."
+              description: "Check the disk, and delete damaged-copy in the data directory. Until then, the node does not replace itself again."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_state_differs{instance="db1"}', values: 1+0x90 }
+      - { series: 'doozer_state_differs{instance="db2"}', values: 0+0x90 }
+    alert_rule_test:
+      - eval_time: 80m
+        alertname: DoozerStateDiffers
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: db1 }
+            exp_annotations:
+              summary: "The state of db1 differs from that of the other nodes."
+              description: "Run 'doozer status', which names the remedy."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_state_mismatches{instance="db1"}', values: 1+0x90 }
+      - { series: 'doozer_state_mismatches{instance="db2"}', values: 0+0x90 }
+    alert_rule_test:
+      - eval_time: 80m
+        alertname: DoozerMemoryDamaged
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1 }
+            exp_annotations:
+              summary: "The memory of db1 did not match the state's checksum."
+              description: "Check the machine's memory, and restart the node."

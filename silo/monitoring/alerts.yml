@@ -65,6 +65,25 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged data."
           description: "Nothing was lost. Check the disk, and replace it if repairs recur."
+      - alert: DoozerNodeReplaced
+        expr: doozer_disk_damaged_copy == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has replaced itself after disk damage."
+          description: "Check the disk, and delete damaged-copy in the data directory. Until then, the node does not replace itself again."
+      - alert: DoozerStateDiffers
+        expr: doozer_state_differs == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The state of {{ $labels.instance }} differs from that of the other nodes."
+          description: "Run 'doozer status', which names the remedy."
+      - alert: DoozerMemoryDamaged
+        expr: doozer_state_mismatches > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The memory of {{ $labels.instance }} did not match the state's checksum."
+          description: "Check the machine's memory, and restart the node."
       - alert: DoozerDiskAlmostFull
         expr: doozer_disk_free_bytes < 256 * 1024 * 1024
         for: 5m

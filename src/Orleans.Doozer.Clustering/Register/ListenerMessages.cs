@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 
@@ -37,3 +38,11 @@ public sealed record ReadRequest : RegisterRequest;
 
 /// <summary>The decided value.</summary>
 public sealed record ReadReply(RegisterState State) : RegisterReply;
+
+/// <summary>Asks a node where it can vote. A damaged node sends it before it replaces itself. Older versions reject it.</summary>
+internal sealed record VotingRequest : RegisterRequest;
+
+/// <summary>The reply to a <see cref="VotingRequest"/>.</summary>
+/// <param name="Report">Where the node can vote.</param>
+/// <param name="Addresses">The register addresses of the voters that it knows, which may be on no node list.</param>
+internal sealed record VotingReply(VotingReport Report, ImmutableArray<string> Addresses) : RegisterReply;

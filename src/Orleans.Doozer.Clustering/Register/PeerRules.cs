@@ -52,6 +52,8 @@ internal static class PeerRules
         PromiseReply { Accepted: { } state } promise => Validate(state, promise.AcceptedBallot),
         HoldingReply { Accepted: { } state } holding => Validate(state, holding.AcceptedBallot),
         ReadReply read => Validate(read.State),
+        VotingReply voting when voting.Report.Intact.Any(store => store is null) => "it has an empty entry",
+        VotingReply voting when voting.Addresses.Any(address => address is null) => "it has an empty address",
         AliveReply alive when !alive.Alive.All(IsHeartbeat) => "it has an invalid heartbeat",
         WelcomeReply welcome when welcome.ClusterId.Length > MaxNameLength || welcome.ClusterName.Length > MaxNameLength =>
             "its cluster id or name is too long",

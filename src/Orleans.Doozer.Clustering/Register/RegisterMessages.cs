@@ -12,6 +12,7 @@ namespace Orleans.Doozer.Clustering;
 [JsonDerivedType(typeof(HelloRequest), "hello")]
 [JsonDerivedType(typeof(HeartbeatRequest), "heartbeat")]
 [JsonDerivedType(typeof(ReadRequest), "read")]
+[JsonDerivedType(typeof(VotingRequest), "voting")]
 public abstract record RegisterRequest;
 
 /// <summary>Phase 1: asks the acceptor to promise <paramref name="Ballot"/> and to report its accepted value.</summary>
@@ -33,6 +34,7 @@ public sealed record QueryRequest(long Id) : RegisterRequest;
 [JsonDerivedType(typeof(WelcomeReply), "welcome")]
 [JsonDerivedType(typeof(AliveReply), "heartbeat")]
 [JsonDerivedType(typeof(ReadReply), "read")]
+[JsonDerivedType(typeof(VotingReply), "voting")]
 public abstract record RegisterReply;
 
 /// <summary>Confirms a durable promise for <paramref name="Ballot"/>, and reports the accepted value.</summary>

@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Data.Sqlite;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Runtime.Node;
 
 namespace Orleans.Doozer.Runtime.Journal;
 
@@ -17,11 +18,13 @@ public sealed class DataDirectory : IDisposable
     private JournalWriter? _writer;
     private Task<string>? _adoption;
     private bool _disposed;
+    private volatile bool _hasDamagedCopy;
 
     private DataDirectory(string path, DirectoryLock @lock, SqliteConnection connection)
     {
         Path = path;
         _lock = @lock;
+        _hasDamagedCopy = DamagedCopy.Exists(path);
         var reader = new SqliteReader(connection, path);
         Node = ReadNode(reader, path);
         if (reader.Record(JournalRecords.Cluster) is { } cluster)
@@ -46,6 +49,25 @@ public sealed class DataDirectory : IDisposable
     /// <summary>Gets the damage that <see cref="OpenForReading"/> found, or null.</summary>
     internal JournalException? Damage { get; private init; }
 
+    /// <summary>Gets why the journal is barred as an old copy of the disk, or null.</summary>
+    internal string? Fence { get; private init; }
+
+    /// <summary>Gets whether a <see cref="JoinMarker"/> forbids bootstrapping.</summary>
+    internal bool MustJoin => ClusterId is null && JoinMarker.Exists(Path);
+
+    /// <summary>Gets whether the <see cref="DamagedCopy"/> exists. The disk is asked only until the copy is gone.</summary>
+    internal bool HasDamagedCopy
+    {
+        get
+        {
+            _hasDamagedCopy = _hasDamagedCopy && DamagedCopy.Exists(Path);
+            return _hasDamagedCopy;
+        }
+    }
+
+    /// <summary>Gets why the <see cref="IdentityFile"/> could not be updated, or null.</summary>
+    internal string? IdentityFileError { get; private set; }
+
     /// <summary>Opens and verifies a data directory, or creates it with a new identity. Migrates a journal of format 3.</summary>
     /// <exception cref="JournalException">The directory cannot be used. The message gives the cause and the remedy.</exception>
     public static DataDirectory Open(string path) => Open(path, allowsDamage: false);
@@ -67,6 +89,7 @@ public sealed class DataDirectory : IDisposable
         {
             EnsureCreated(path);
             directoryLock = DirectoryLock.Acquire(path);
+            FinishMove(path, isReadOnly: allowsDamage);
             bool isTorn;
             try
             {
@@ -77,7 +100,13 @@ public sealed class DataDirectory : IDisposable
                 return OpenDamaged(path, directoryLock, damage);
             }
 
-            return OpenIntact(path, directoryLock, isTorn);
+            var directory = OpenIntact(path, directoryLock, isTorn);
+            if (!allowsDamage)
+            {
+                directory.RecordIdentity(directory.ClusterId);
+            }
+
+            return directory;
         }
         catch (Exception error)
         {
@@ -190,6 +219,22 @@ public sealed class DataDirectory : IDisposable
             : throw JournalErrors.Damaged(path, $"record(name '{JournalRecords.Node}')");
     }
 
+    private static void FinishMove(string path, bool isReadOnly)
+    {
+        if (!DamagedCopy.IsMoving(path))
+        {
+            return;
+        }
+
+        if (isReadOnly)
+        {
+            throw new JournalException($"The journal in '{path}' is incomplete, because its node stopped while moving it aside. "
+                + $"Start the node once, and then read '{DamagedCopy.PathIn(path)}'.");
+        }
+
+        DamagedCopy.Move(path);
+    }
+
     private static DataDirectory OpenIntact(string path, DirectoryLock directoryLock, bool isTorn)
     {
         var wasMigrated = Format3Migration.Run(path);
@@ -205,7 +250,8 @@ public sealed class DataDirectory : IDisposable
             JournalDatabase.Pragma(connection, "wal_checkpoint(TRUNCATE)");
         }
 
-        return new(path, directoryLock, connection) { WasMigrated = wasMigrated };
+        var fence = FenceMarkers.Read(new SqliteReader(connection, path));
+        return new(path, directoryLock, connection) { WasMigrated = wasMigrated, Fence = fence };
     }
 
     private static DataDirectory OpenDamaged(string path, DirectoryLock directoryLock, JournalException damage)
@@ -227,9 +273,35 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    private static async Task<string> WriteClusterAsync(JournalWriter writer, string clusterId)
+    private async Task<string> WriteClusterAsync(JournalWriter writer, string clusterId)
     {
         await writer.AppendAsync(storage => storage.PutRecord(JournalRecords.Cluster, Encoding.UTF8.GetBytes(clusterId)));
+        await Task.Factory.StartNew(
+            () => RecordIdentity(clusterId), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return clusterId;
+    }
+
+    /// <summary>Brings the files of the self-replacement in line with the journal. The node works without them.</summary>
+    private void RecordIdentity(string? clusterId)
+    {
+        try
+        {
+            if (clusterId is null)
+            {
+                IdentityFile.Delete(Path);
+                return;
+            }
+
+            JoinMarker.Delete(Path);
+            var identity = new IdentityFile(Node, clusterId);
+            if (IdentityFile.Read(Path) != identity)
+            {
+                identity.Write(Path);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            IdentityFileError = error.Message;
+        }
     }
 }

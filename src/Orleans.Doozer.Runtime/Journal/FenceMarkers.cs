@@ -75,6 +75,12 @@ public static class FenceMarkers
         }
     }
 
+    /// <summary>Determines whether a data directory has the marker file.</summary>
+    internal static bool HasFile(string directory) => File.Exists(PathIn(directory));
+
+    /// <summary>Returns the text of the marker record, or null if there is none.</summary>
+    internal static string? Read(SqliteReader reader) => reader.Record(Record) is { } reason ? Encoding.UTF8.GetString(reason) : null;
+
     /// <summary>Writes the marker record.</summary>
     internal static Task WriteAsync(IJournal journal, string reason) =>
         journal.PutRecordAsync(Record, Encoding.UTF8.GetBytes(reason), CancellationToken.None);

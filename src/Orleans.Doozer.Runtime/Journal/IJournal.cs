@@ -34,6 +34,9 @@ public interface IJournal : IAsyncDisposable
     /// <see cref="Problem"/> has the same text.</summary>
     string? Suspension => null;
 
+    /// <summary>Gets whether wrong or missing data causes the <see cref="Suspension"/>, rather than a failed read.</summary>
+    bool IsDamaged => false;
+
     /// <summary>Sets the callback for a store's damaged decided data, which a newer snapshot repairs.</summary>
     void OnDamaged(string store, Action<DamagedData> repair)
     {

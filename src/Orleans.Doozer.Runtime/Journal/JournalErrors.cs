@@ -21,6 +21,7 @@ internal static class JournalErrors
     private const int SqliteCannotOpen = 14;
     private const int SqliteBusy = 5;
     private const int SqliteNotADatabase = 26;
+    private const int SqliteShortRead = 522;
 
     // SQLITE_IOERR_NOMEM, _LOCK, _SHMOPEN, _SHMLOCK and _SHMMAP report a lack of memory, locks or descriptors.
     private static readonly int[] SqliteResourceErrors = [3082, 3850, 4618, 5130, 5386];
@@ -55,6 +56,14 @@ internal static class JournalErrors
         SqliteException { SqliteErrorCode: SqliteIoError } io => !SqliteResourceErrors.Contains(io.SqliteExtendedErrorCode),
         SqliteException sqlite => MayBeCorruption(sqlite),
         IOException => DeviceErrors.Contains(unchecked((uint)error.HResult)),
+        _ => false,
+    };
+
+    /// <summary>Determines whether an error shows wrong or missing data, provided that the disk can read the files.</summary>
+    public static bool IsWrongData(Exception? error) => error switch
+    {
+        JournalException journal => journal.Cause == JournalFailure.Damage,
+        SqliteException sqlite => MayBeCorruption(sqlite) || sqlite.SqliteExtendedErrorCode == SqliteShortRead,
         _ => false,
     };
 

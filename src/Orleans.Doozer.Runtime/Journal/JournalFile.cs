@@ -30,6 +30,9 @@ public static class JournalFile
             throw new JournalException($"'{open}' still exists, so its journal was not closed. Nothing has changed; try again.");
         }
 
+        // The next start writes the identity of whichever journal is in place.
+        IdentityFile.Delete(to);
+
         // The first commit in the new journal syncs the directory, because it creates a WAL file.
         if (backupName is null)
         {
@@ -69,6 +72,7 @@ public static class JournalFile
             }
         }
 
+        IdentityFile.Delete(directory);
         foreach (var part in new[] { "-bound", "-wal", "-shm", "" })
         {
             File.Delete(PathIn(directory) + part);

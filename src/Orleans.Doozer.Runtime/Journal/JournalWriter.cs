@@ -63,6 +63,9 @@ internal sealed class JournalWriter(
     /// <summary>See <see cref="IJournal.Suspension"/>.</summary>
     public string? Suspension => _lostFile ?? Scrubber?.Failure;
 
+    /// <summary>Gets whether one of the open files was deleted or replaced.</summary>
+    public bool HasLostFile => _lostFile is not null;
+
     /// <summary>Gets the scrubber whose findings suspend the writes, or null for a journal without files.</summary>
     public JournalScrubber? Scrubber { get; init; }
 

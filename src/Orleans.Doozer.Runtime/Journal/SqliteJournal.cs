@@ -45,7 +45,7 @@ public sealed class SqliteJournal : IJournal
             storage.SyncEarlierCommits();
             reserve.Measure(storage.Pages);
             _scrubber = new JournalScrubber(
-                directory.Path, options, logger, storage.EvictCache,
+                directory.Path, options, logger, storage.Files,
                 (store, damage) => _repairs.GetValueOrDefault(store)?.Invoke(damage));
             _writer = new JournalWriter(storage, directory.Path, options, logger, faulted)
             {
@@ -107,6 +107,9 @@ public sealed class SqliteJournal : IJournal
 
     /// <inheritdoc/>
     public string? Suspension => _writer.Suspension;
+
+    /// <inheritdoc/>
+    public bool IsDamaged => _writer.HasLostFile || _scrubber.IsDamaged;
 
     /// <inheritdoc/>
     public void OnDamaged(string store, Action<DamagedData> repair) => _repairs[store] = repair;

@@ -85,8 +85,8 @@ internal sealed partial class SqliteStorage : IJournalStorage
     /// <summary>Syncs the commits that a killed process left in the page cache, before any reply depends on them.</summary>
     public void SyncEarlierCommits() => Sync();
 
-    /// <inheritdoc cref="OpenJournalFiles.EvictDatabase"/>
-    public void EvictCache() => _files.EvictDatabase();
+    /// <summary>Gets the handles through which the scrubber reaches the files.</summary>
+    public OpenJournalFiles Files => _files;
 
     public string? CheckFiles()
     {

@@ -19,6 +19,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     {
         _identity = identity;
         metrics.ObserveDisk(() => DiskSpace.FreeBytes(identity.Directory?.Path));
+        metrics.HasDamagedCopy = () => identity.Directory is { HasDamagedCopy: true };
         Journal = identity.Directory is { } directory
             ? new SqliteJournal(
                 directory,
@@ -60,6 +61,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
         if (record is null)
         {
+            RequireNoJoinMarker();
             record = Encoding.UTF8.GetBytes(DataDirectory.NewClusterId());
             await Journal.PutRecordAsync(BootstrapRecord, record, cancellationToken);
         }
@@ -73,6 +75,7 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
     {
         if (_identity.ClusterId is null)
         {
+            RequireNoJoinMarker();
             await MarkBootstrapNodeAsync(clusterId, cancellationToken);
         }
 
@@ -110,4 +113,12 @@ public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 
     Task INodeRecords.PutRecordAsync(string name, byte[] value, CancellationToken cancellationToken) =>
         Journal.PutRecordAsync(name, value, cancellationToken);
+
+    private void RequireNoJoinMarker()
+    {
+        if (_identity.Directory is { MustJoin: true } directory)
+        {
+            throw new JournalException(JoinMarker.Describe(directory.Path));
+        }
+    }
 }

@@ -168,7 +168,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
         }
         catch (Exception exception)
         {
-            if (exception is DoozerUnavailableException)
+            if (exception is DoozerUnavailableException && transfer != _save)
             {
                 // Several nodes that start together take turns.
                 StoreLogMessages.SnapshotWaits(services.Logger, host.Store, exception.Message);

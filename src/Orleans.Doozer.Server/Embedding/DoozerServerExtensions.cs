@@ -28,7 +28,8 @@ public static class DoozerServerExtensions
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
         services.TryAddSingleton(provider => EmbeddedEndpoints.CreateHost(
-            provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, provider.GetRequiredService<ILoggerFactory>()));
+            provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, provider.GetRequiredService<ILoggerFactory>(),
+            provider.GetService<ReplacementSettings>()));
         NodeAssembly.AddTo(services);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>

@@ -14,11 +14,12 @@ internal sealed partial class EmbeddedEndpoints(
 {
     private WebUi? _web;
 
-    public static NodeHost CreateHost(DoozerEndpointOptions options, ILoggerFactory loggers)
+    public static NodeHost CreateHost(DoozerEndpointOptions options, ILoggerFactory loggers, ReplacementSettings? replacement = null)
     {
         var log = loggers.CreateLogger<EmbeddedEndpoints>();
         return new(logging => ForwardingLoggerProvider.Add(logging, loggers), notice => LogWarning(log, notice))
         {
+            Replacement = replacement,
             CreateListenError = failure => EmbeddedSettings.CannotListen(options, nameof(options.Listen), failure),
         };
     }

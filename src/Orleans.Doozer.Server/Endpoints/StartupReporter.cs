@@ -41,21 +41,26 @@ internal sealed class StartupReporter : IAsyncDisposable
 
     /// <summary>Creates the startup state of a node that has opened its data but has no silo yet.</summary>
     public static NodeStartup CreateStartupState(
-        NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor)
+        NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor) =>
+        CreateStartupState(settings, identity.Self, () => identity.ClusterId, isDiskFull, waitsFor);
+
+    /// <summary>Creates the startup state of a node whose data need not be open.</summary>
+    public static NodeStartup CreateStartupState(
+        NodeSettings settings, NodeId self, Func<string?> clusterId, Func<bool> isDiskFull, string waitsFor)
     {
         var started = TimeProvider.System.GetTimestamp();
         return new(Status, waitsFor);
 
         NodeStatus Status() => new()
         {
-            Node = identity.Self,
+            Node = self,
             Store = settings.Stores[0],
             Address = settings.Name.ToString(),
             HostName = Environment.MachineName,
             Version = typeof(StartupReporter).Assembly.GetName().Version?.ToString(3) ?? "",
             Uptime = TimeProvider.System.GetElapsedTime(started),
             ClusterName = settings.ClusterName,
-            ClusterId = identity.ClusterId ?? "",
+            ClusterId = clusterId() ?? "",
             Journal = settings.DataDirectory is null ? "memory" : "sqlite",
             HasJoined = false,
             IsDiskFull = isDiskFull(),

@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Viewer;
@@ -25,9 +26,11 @@ internal sealed class NodeAssembly : IAsyncDisposable
     private readonly NodeFault _fault;
     private readonly RegisterNode? _register;
     private readonly ClientListener _clients;
+    private readonly DamageMonitor? _damage;
     private StartupReporter? _reporter;
     private IdentityMonitorRunner? _monitor;
     private volatile IStoreNode? _store;
+    private volatile StoreHosts? _serving;
 
     /// <summary>Creates the parts before the register starts. With another membership provider, there is no register.</summary>
     public NodeAssembly(
@@ -43,6 +46,17 @@ internal sealed class NodeAssembly : IAsyncDisposable
         _register = register;
         _clients = new(settings, host.Logging);
         IsNew = host.IsRestored || identity.ClusterId is null;
+        register?.Options.DescribeVoting =
+            () => VotingReports.Create(identity, journal.Journal, settings.Stores, _serving?.All ?? []);
+        if (identity.Directory is { } directory)
+        {
+            _damage = new(host, settings, directory, journal.Journal, fault);
+            if (directory.MustJoin)
+            {
+                register?.Options.CreateCluster = null;
+                host.Warn(JoinMarker.Describe(directory.Path));
+            }
+        }
 
         // An application that handles claims itself keeps that decision.
         if (register is { Options.Displaces: null })
@@ -64,7 +78,7 @@ internal sealed class NodeAssembly : IAsyncDisposable
         services.AddHostedService<SecurityMonitor>();
         services.TryAddSingleton<SoleCopyMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<SoleCopyMonitor>());
-        services.TryAddSingleton(provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeHost>().Notices));
+        services.TryAddSingleton(provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeAssembly>().ListNotices));
         services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
     }
 
@@ -78,9 +92,13 @@ internal sealed class NodeAssembly : IAsyncDisposable
         _settings, StartupReporter.CreateStartupState(_settings, _identity, () => _journal.Journal.IsFull, waitsFor),
         _clients, _viewer, TimeProvider.System, _host.Warn, _register);
 
-    /// <summary>Makes the node stop when it meets a cluster that has replaced its own. The register must have started.</summary>
+    /// <summary>
+    /// Makes the node stop when it meets a cluster that has replaced its own, or must replace itself. The register must have
+    /// started.
+    /// </summary>
     public void MonitorIdentity()
     {
+        _damage?.Start();
         if (_register is not null)
         {
             _monitor ??= new(_register, _fault);
@@ -95,6 +113,11 @@ internal sealed class NodeAssembly : IAsyncDisposable
             await _reporter.DisposeAsync();
         }
 
+        if (_damage is not null)
+        {
+            await _damage.DisposeAsync();
+        }
+
         await _clients.DisposeAsync();
         if (Interlocked.Exchange(ref _monitor, null) is { } monitor)
         {
@@ -102,9 +125,12 @@ internal sealed class NodeAssembly : IAsyncDisposable
         }
     }
 
+    private IEnumerable<string> ListNotices() => _host.Notices().Concat(_damage?.ListNotices() ?? []);
+
     private async Task ServeAsync(IServiceProvider silo, CancellationToken cancellationToken)
     {
         _store = silo.GetRequiredService<IStoreNodes>().Get(_settings.Stores[0]);
+        _serving = silo.GetRequiredService<StoreHosts>();
         await _reporter!.DisposeAsync();
         try
         {

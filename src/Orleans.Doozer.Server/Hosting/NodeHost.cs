@@ -10,6 +10,9 @@ internal sealed record NodeHost(Action<ILoggingBuilder> Logging, Action<string> 
     /// <summary>Gets whether this process has restored the node's data, which makes its cluster a new one.</summary>
     public bool IsRestored { get; init; }
 
+    /// <summary>Gets the settings with which a damaged node replaces itself, or null if it must not.</summary>
+    public ReplacementSettings? Replacement { get; init; }
+
     /// <summary>Gets the function that returns the host's own notices for the operator.</summary>
     public Func<IEnumerable<string>> Notices { get; init; } = () => [];
 

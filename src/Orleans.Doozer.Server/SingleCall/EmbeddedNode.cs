@@ -26,10 +26,15 @@ public static class EmbeddedNode
         var plan = SiloPlan.Create(settings, Machine.Read(host?.ContentRootPath));
         AddMembership(builder, settings, plan);
         FilteredSiloLifecycle.AddTo(builder.Services);
-        StartupCheck.AddTo(builder.Services, settings, plan);
+        var check = StartupCheck.AddTo(builder.Services, settings, plan);
         if (plan.DataDirectory is not null)
         {
             AddStore(builder, sectionName, plan);
+        }
+
+        if (settings.ReplaceDamaged && plan.DataDirectory is not null)
+        {
+            EmbeddedReplacement.AddTo(builder.Services, plan, check);
         }
 
         if (settings.GrainPrefix)

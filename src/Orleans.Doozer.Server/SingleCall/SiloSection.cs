@@ -11,7 +11,7 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     /// <summary>The keys that decide which store a silo uses.</summary>
     public static readonly string[] StoreKeys = [nameof(Peers), nameof(Address), nameof(DataDirectory)];
 
-    public static readonly string[] Keys = [.. StoreKeys, nameof(Secret), nameof(GrainPrefix)];
+    public static readonly string[] Keys = [.. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged)];
 
     private const string IsEmpty = "is empty. Give it a value, or remove it.";
     private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
@@ -54,9 +54,9 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     public string? Secret => Read(nameof(Secret));
 
-    public bool GrainPrefix => bool.TryParse(SettingText.Unquote(Read(nameof(GrainPrefix)) ?? bool.TrueString), out var value)
-        ? value
-        : throw Invalid(nameof(GrainPrefix), "is invalid. Write true or false.");
+    public bool GrainPrefix => ReadFlag(nameof(GrainPrefix)) ?? true;
+
+    public bool ReplaceDamaged => ReadFlag(nameof(ReplaceDamaged)) ?? false;
 
     private IEnumerable<IConfigurationSection> Children => configuration.GetSection(name).GetChildren();
 
@@ -108,6 +108,16 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     {
         var text = Find(key).Value?.Trim();
         return text is "" ? throw Invalid(key, IsEmpty) : text;
+    }
+
+    private bool? ReadFlag(string key)
+    {
+        if (Read(key) is not { } text)
+        {
+            return null;
+        }
+
+        return bool.TryParse(SettingText.Unquote(text), out var value) ? value : throw Invalid(key, "is invalid. Write true or false.");
     }
 
     private SiloAddresses Parse(string key, string text) => SiloAddresses.Parse(SettingText.Unquote(text)) ?? throw Invalid(

@@ -18,7 +18,7 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
     private readonly ILookup<string, string> _atCall = settings.TakeSnapshot();
     private volatile bool _isValidated;
 
-    public static void AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan)
+    public static StartupCheck AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan)
     {
         var check = new StartupCheck(settings, plan);
 
@@ -27,9 +27,10 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         services.AddOptions<DoozerClusteringOptions>().PostConfigure<IServiceProvider>(check.GuardBootstrap);
         services.AddSingleton<IConfigurationValidator>(
             silo => new Validator(check, silo.GetRequiredService<ILogger<StartupCheck>>()));
+        return check;
     }
 
-    private List<string> FindDoubts() => [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
+    public List<string> FindDoubts() => [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
 
     private IEnumerable<string> FindChangedKeys()
     {

@@ -510,6 +510,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 // A caller without a cluster id may read heartbeats but not record them.
                 return _heartbeats.Record(clusterId.Length > 0 ? heartbeat.Alive : []);
 
+            case VotingRequest when _options.DescribeVoting is { } describe:
+                return describe();
+            case VotingRequest:
+                return new RejectedReply($"node {Self} does not report its stores");
             case ReadRequest when !_monitor.ReportsQuorum:
                 return new RejectedReply($"node {Self} is starting");
             case ReadRequest:

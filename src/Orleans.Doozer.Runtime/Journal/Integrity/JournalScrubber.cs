@@ -13,7 +13,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// because it blocks on the disk.
 /// </summary>
 internal sealed class JournalScrubber(
-    string directory, JournalOptions options, ILogger logger, Action evictCache, Action<string, DamagedData> repair)
+    string directory, JournalOptions options, ILogger logger, OpenJournalFiles files, Action<string, DamagedData> repair)
     : IAsyncDisposable
 {
     private const int PageBytes = 128 << 10;
@@ -25,11 +25,15 @@ internal sealed class JournalScrubber(
     private readonly object _gate = new();
     private volatile bool _mustVerify;
     private volatile bool _isStopping;
+    private volatile bool _isDamaged;
     private volatile string? _failure;
     private volatile string? _notice;
 
     /// <summary>Gets why the node could not restart from its journal, or null.</summary>
     public string? Failure => _failure;
+
+    /// <summary>Gets whether wrong data causes the <see cref="Failure"/>, rather than a failed read.</summary>
+    public bool IsDamaged => _isDamaged;
 
     /// <summary>Gets why the last verification reached no verdict, or null.</summary>
     public string? Notice => _notice;
@@ -97,7 +101,7 @@ internal sealed class JournalScrubber(
 
     private void Scrub()
     {
-        evictCache();
+        files.EvictDatabase();
         using var connection = JournalDatabase.OpenReader(directory);
         JournalVerifier.VerifyPromises(connection, directory);
         var reader = new SqliteReader(connection, directory, Suspect);
@@ -183,6 +187,7 @@ internal sealed class JournalScrubber(
             return;
         }
 
+        _isDamaged = false;
         _failure = null;
         _notice = null;
         foreach (var store in _suspects.Keys)
@@ -200,6 +205,10 @@ internal sealed class JournalScrubber(
         if (JournalErrors.IsEvidenceOfDamage(error))
         {
             _failure = JournalErrors.From(error, directory).Message;
+
+            // SQLite reports a failed read as corruption, so the report counts only if it recurs with readable files.
+            _isDamaged = JournalErrors.IsWrongData(error)
+                && (_isDamaged || (files.AreReadable() && JournalErrors.IsWrongData(FindError())));
         }
         else if (_notice is null)
         {

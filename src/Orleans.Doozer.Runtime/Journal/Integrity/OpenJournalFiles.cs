@@ -17,6 +17,8 @@ internal sealed class OpenJournalFiles(string directory) : IDisposable
     // Windows does not delete a file that SQLite has open.
     private readonly SafeFileHandle? _wal = OperatingSystem.IsWindows() ? null : Open(directory, JournalDatabase.WalName);
 
+    private SafeFileHandle? _reader;
+
     /// <summary>Returns the name of a file that is no longer in the directory, or null. Only the writer may call it.</summary>
     public string? FindUnlinked()
     {
@@ -38,10 +40,40 @@ internal sealed class OpenJournalFiles(string directory) : IDisposable
         }
     }
 
+    /// <summary>Determines whether the disk can read the whole database and WAL. Only the scrubber may call it.</summary>
+    public bool AreReadable()
+    {
+        try
+        {
+            _reader ??= Open(directory, JournalDatabase.FileName);
+            ReadToEnd(_reader);
+
+            // SQLite holds no lock on the WAL, so this handle may be closed.
+            using var wal = Open(directory, JournalDatabase.WalName);
+            ReadToEnd(wal);
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     public void Dispose()
     {
+        _reader?.Dispose();
         _database?.Dispose();
         _wal?.Dispose();
+    }
+
+    private static void ReadToEnd(SafeFileHandle file)
+    {
+        var buffer = new byte[64 << 10];
+        var length = RandomAccess.GetLength(file);
+        for (long offset = 0; offset < length; offset += buffer.Length)
+        {
+            _ = RandomAccess.Read(file, buffer, offset);
+        }
     }
 
     private static SafeFileHandle Open(string directory, string name) => UnlockedFile.OpenRead(Path.Combine(directory, name));

@@ -1,0 +1,129 @@
+using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>
+/// Stops a running node with a damaged journal once it may replace itself, and reports the damaged copy of a node that has.
+/// </summary>
+internal sealed class DamageMonitor(
+    NodeHost host, NodeSettings settings, DataDirectory directory, IJournal journal, NodeFault fault) : IAsyncDisposable
+{
+    private static readonly TimeSpan ReminderInterval = TimeSpan.FromHours(1);
+
+    // A peer that lost its files at the same moment needs a second to notice it, and must not be counted.
+    private static readonly TimeSpan PeerDetectionTime = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private Task? _running;
+    private volatile string? _obstacle;
+
+    /// <summary>Lists the notices for the operator.</summary>
+    public IEnumerable<string> ListNotices()
+    {
+        if (directory.HasDamagedCopy)
+        {
+            yield return $"{settings.Name} has replaced itself after disk damage. Check its disk, and delete "
+                + $"'{DamagedCopy.PathIn(directory.Path)}'; until then, it does not replace itself again.";
+        }
+
+        if (host.Replacement is not null && directory.IdentityFileError is { } error)
+        {
+            yield return $"{settings.Name} could not write {IdentityFile.Name}, which it needs to replace itself: {error} "
+                + "Correct that, and restart it.";
+        }
+
+        if (journal.IsDamaged && _obstacle is { } obstacle)
+        {
+            yield return obstacle;
+        }
+    }
+
+    /// <summary>Starts monitoring, unless it has already started.</summary>
+    public void Start() => _running ??= Task.WhenAll(RunAsync(RemindAsync), RunAsync(WatchAsync));
+
+    /// <summary>Stops monitoring. The call is idempotent.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await (_running ?? Task.CompletedTask);
+    }
+
+    private async Task RunAsync(Func<CancellationToken, Task> loop)
+    {
+        var running = Task.Run(() => loop(_stopping.Token));
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (running.Exception?.InnerException is { } failure)
+        {
+            fault.Report(failure);
+        }
+    }
+
+    private async Task RemindAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            foreach (var notice in ListNotices())
+            {
+                host.Warn(notice);
+            }
+
+            await Task.Delay(ReminderInterval, cancellationToken);
+        }
+    }
+
+    private async Task WatchAsync(CancellationToken cancellationToken)
+    {
+        while (host.Replacement is { } replacement && fault.Reason is null)
+        {
+            await Task.Delay(ReplacementSurvey.Interval, cancellationToken);
+            if (journal is { IsDamaged: true, Suspension: { } damage } && directory.ClusterId is { } cluster)
+            {
+                await Task.Delay(PeerDetectionTime, cancellationToken);
+                var identity = new IdentityFile(directory.Node, cluster, damage);
+                Apply(await ReplacementSurvey.DecideAsync(replacement, settings, identity, cancellationToken), identity);
+            }
+        }
+    }
+
+    private void Apply(ReplacementDecision decision, IdentityFile identity)
+    {
+        if (!journal.IsDamaged)
+        {
+            // A verification has succeeded during the survey.
+            return;
+        }
+
+        if (decision.Step != ReplacementStep.Replace)
+        {
+            ReportObstacle(decision.Reason);
+            return;
+        }
+
+        try
+        {
+            identity.Write(directory.Path);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or JournalException)
+        {
+            ReportObstacle($"it cannot record the decision: {error.Message.TrimEnd('.')}");
+            return;
+        }
+
+        var message = $"The journal in '{directory.Path}' is damaged. The node replaces itself at its next start, because "
+            + $"{decision.Reason}.";
+        host.Warn(message);
+        fault.Report(new JournalException(message) { Cause = JournalFailure.Damage });
+    }
+
+    private void ReportObstacle(string reason)
+    {
+        var notice = $"{settings.Name} has a damaged journal, and does not replace itself now, because {reason}.";
+        if (notice != _obstacle)
+        {
+            _obstacle = notice;
+            host.Warn(notice);
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Viewer;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>Moves the damaged journal of a starting node aside, once the cluster has shown that it does not need it.</summary>
+internal static class StartupReplacement
+{
+    /// <summary>Opens the node's identity, or returns null and the damage if the node cannot trust its disk.</summary>
+    /// <exception cref="JournalException">The directory cannot be used for another reason.</exception>
+    public static NodeIdentity? TryOpen(DoozerOptions options, out string damage)
+    {
+        damage = "";
+        if (options is { InMemory: false, DataDirectory: { } directory } && !DamagedCopy.IsMoving(directory)
+            && IdentityFile.Read(directory) is { Damage.Length: > 0 } recorded)
+        {
+            damage = recorded.Damage;
+            return null;
+        }
+
+        try
+        {
+            var identity = NodeIdentity.Open(options);
+            if (identity.Directory?.Fence is not { } fence)
+            {
+                return identity;
+            }
+
+            identity.Dispose();
+            damage = fence;
+        }
+        catch (JournalException error) when (error.Cause == JournalFailure.Damage)
+        {
+            damage = error.Message;
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Waits for the confirmation, and moves the files. If the rules refuse, it changes nothing, so that opening the directory
+    /// has the same result as without the option.
+    /// </summary>
+    /// <remarks>A recorded decision is confirmed again, because other disks may have failed since the node exited.</remarks>
+    public static async Task RunAsync(
+        string damage, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    {
+        var directory = Path.GetFullPath(settings.DataDirectory!);
+        host.Warn($"this node cannot trust its disk, and checks whether it may replace itself. The error was: {damage}");
+        try
+        {
+            using var directoryLock = DirectoryLock.Acquire(directory);
+            var decision = await WaitForDecisionAsync(IdentityFile.Read(directory), host, settings, viewer, cancellationToken);
+            if (decision.Step == ReplacementStep.Refuse)
+            {
+                host.Warn($"this node does not replace itself, because {decision.Reason}");
+                return;
+            }
+
+            DamagedCopy.Move(directory);
+            host.Warn($"this node joins as a new node, because {decision.Reason}");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw JournalErrors.From(error, directory);
+        }
+    }
+
+    private static async Task<ReplacementDecision> WaitForDecisionAsync(
+        IdentityFile? identity, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    {
+        const string Waits = "its journal is damaged, and it cannot replace itself yet";
+        var startup = StartupReporter.CreateStartupState(
+            settings, identity?.Node ?? default, () => identity?.ClusterId, () => false, Waits);
+        await using var clients = new ClientListener(settings, host.Logging);
+        await using var reporter = new StartupReporter(settings, startup, clients, viewer, TimeProvider.System, host.Warn);
+        while (true)
+        {
+            var decision = await ReplacementSurvey.DecideAsync(host.Replacement!, settings, identity, cancellationToken);
+            if (decision.Step != ReplacementStep.Wait)
+            {
+                return decision;
+            }
+
+            var reason = $"{Waits}, because {decision.Reason}. Keep its data directory, and start the other voters. "
+                + "If most of them are damaged, stop all nodes and run 'doozerd recover'";
+            if (reason != startup.WaitReason)
+            {
+                startup.WaitReason = reason;
+                viewer.Explain(reason);
+                host.Warn($"this node is waiting: {reason}");
+            }
+
+            await Task.Delay(ReplacementSurvey.Interval, cancellationToken);
+        }
+    }
+}
