@@ -26,6 +26,6 @@ internal static class CapacitySilo
         // DoozerdProcess waits for these words.
         await Console.Error.WriteLineAsync("the silo serves on its client port");
         await host.WaitForShutdownAsync();
-        return 0;
+        return Environment.ExitCode;
     }
 }

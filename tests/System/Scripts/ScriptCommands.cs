@@ -15,6 +15,7 @@ internal static class ScriptCommands
         CreateRestarts(),
         CreateWipes(),
         CreateSurvivors(),
+        DamageDrill.CreateCommand(Rounds(), Seed()),
         CreateCuts(),
         CreatePressure(),
         SharedPressure.CreateCommand(Number("--minutes", "How long.", 20), Seed(), Doozerd()),

@@ -85,9 +85,11 @@ public sealed class JournalScrubberTests : IDisposable
 
         Assert.Contains("log(store 'a', slot 5)", AwaitSuspension(open), StringComparison.Ordinal);
         var vote = open.Journal.AppendAsync("a", Accept(6));
+        Assert.True(SpinWait.SpinUntil(() => open.Journal.IsDamaged, TestTimes.Hang));
         Assert.Equal(5, Sql(_scratch.Path, "SELECT max(id) FROM log"));
         Sql(_scratch.Path, "UPDATE log SET round = 1 WHERE id = 5");
         await vote;
+        Assert.False(open.Journal.IsDamaged);
     }
 
     [Fact]
@@ -131,6 +133,7 @@ public sealed class JournalScrubberTests : IDisposable
         File.Delete(_scratch.Below("journal.db"));
 
         Assert.Contains("journal.db was deleted", AwaitSuspension(open), StringComparison.Ordinal);
+        Assert.True(open.Journal.IsDamaged);
     }
 
     [UnixFact("unprivileged symbolic links")]
@@ -168,6 +171,7 @@ public sealed class JournalScrubberTests : IDisposable
         ];
 
         Assert.Equal(damage, damage.Concat(shortages).Where(JournalErrors.IsEvidenceOfDamage));
+        Assert.Equal([damage[0], damage[3]], damage.Concat(shortages).Where(JournalErrors.IsWrongData));
     }
 
     /// <summary>On NFS, a reader's lock would conflict with SQLite's locks as it does here with an exclusive one.</summary>
