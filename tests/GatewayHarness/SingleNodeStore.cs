@@ -136,6 +136,9 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
     public async Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
         await InterceptAsync(request) ?? await _store.Node.WriteAsTokenAsync(token, request);
 
+    public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
+        _store.Node.EncodeBackup(view, glob, withVersions);
+
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) =>
         _store.Node.HasRoomAsync(transaction, bytes);
 

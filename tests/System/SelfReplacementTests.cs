@@ -98,7 +98,8 @@ public sealed class SelfReplacementTests
 
     private static async Task AssertWaitsAsync(DoozerdCluster cluster, int index)
     {
-        await WaitForStatusAsync(cluster, index, report => report.Waits.Contains("no majority without it", StringComparison.Ordinal));
+        await WaitForStatusAsync(
+            cluster, index, report => report.Waits.Contains("no majority without it", StringComparison.Ordinal));
         Assert.Empty(Directory.GetDirectories(cluster.DataOf(index)));
     }
 

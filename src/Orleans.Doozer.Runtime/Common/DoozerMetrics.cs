@@ -115,7 +115,7 @@ public sealed class DoozerMetrics : IDisposable
             status => StateDiffers(status.Store) ? 1 : 0);
         Gauge("doozer.state.mismatches", "Times that the memory contradicted the state's checksum since the silo started.",
             status => status.ChecksumMismatches);
-        Meter.CreateObservableGauge("doozer.disk.damaged.copy", () => HasDamagedCopy() ? 1L : 0L,
+        Meter.CreateObservableGauge<long>("doozer.disk.damaged.copy", MeasureDamagedCopy,
             description: "1 while the data directory holds the damaged copy from a self-replacement.");
         Meter.CreateObservableGauge(
             DiskFree,
@@ -149,7 +149,7 @@ public sealed class DoozerMetrics : IDisposable
     internal Func<string, bool> StateDiffers { get; set; } = _ => false;
 
     /// <summary>Gets or sets the function that returns whether the node still has the files that it moved aside.</summary>
-    internal Func<bool> HasDamagedCopy { get; set; } = () => false;
+    internal Func<bool>? HasDamagedCopy { get; set; }
 
     /// <summary>Gets or sets the source of the access tokens' gauges.</summary>
     internal Func<IEnumerable<TokenUsage>>? Tokens { get; set; }
@@ -181,6 +181,15 @@ public sealed class DoozerMetrics : IDisposable
 
     private static KeyValuePair<string, object?> Outcome(DoozerErrorCode error) =>
         new(OutcomeTag, error == DoozerErrorCode.None ? OutcomeOk : error.ToString());
+
+    // The value is unknown until the data directory is open.
+    private IEnumerable<Measurement<long>> MeasureDamagedCopy()
+    {
+        if (HasDamagedCopy is { } hasCopy)
+        {
+            yield return new(hasCopy() ? 1 : 0);
+        }
+    }
 
     private bool IsWritable(NodeStatus status)
     {

@@ -79,7 +79,8 @@ public static class FenceMarkers
     internal static bool HasFile(string directory) => File.Exists(PathIn(directory));
 
     /// <summary>Returns the text of the marker record, or null if there is none.</summary>
-    internal static string? Read(SqliteReader reader) => reader.Record(Record) is { } reason ? Encoding.UTF8.GetString(reason) : null;
+    internal static string? Read(SqliteReader reader) =>
+        reader.Record(Record) is { } reason ? Encoding.UTF8.GetString(reason) : null;
 
     /// <summary>Writes the marker record.</summary>
     internal static Task WriteAsync(IJournal journal, string reason) =>

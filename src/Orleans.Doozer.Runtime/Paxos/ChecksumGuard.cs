@@ -87,6 +87,7 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
     private static partial void LogReloading(ILogger logger, string store, Slot slot);
 
     [LoggerMessage(181, LogLevel.Error, "Store {Store}: the state in memory after slot {Slot} does not match its checksum, and "
-        + "the journal cannot correct it. Continuing with that state. Replace this node if 'doozer status' reports that it differs.")]
+        + "the journal cannot correct it. Continuing with that state. "
+        + "Replace this node if 'doozer status' reports that it differs.")]
     private static partial void LogAdopted(ILogger logger, string store, Slot slot);
 }

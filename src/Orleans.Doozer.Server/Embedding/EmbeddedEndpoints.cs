@@ -14,7 +14,8 @@ internal sealed partial class EmbeddedEndpoints(
 {
     private WebUi? _web;
 
-    public static NodeHost CreateHost(DoozerEndpointOptions options, ILoggerFactory loggers, ReplacementSettings? replacement = null)
+    public static NodeHost CreateHost(
+        DoozerEndpointOptions options, ILoggerFactory loggers, ReplacementSettings? replacement = null)
     {
         var log = loggers.CreateLogger<EmbeddedEndpoints>();
         return new(logging => ForwardingLoggerProvider.Add(logging, loggers), notice => LogWarning(log, notice))

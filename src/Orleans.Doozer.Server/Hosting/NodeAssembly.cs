@@ -78,7 +78,8 @@ internal sealed class NodeAssembly : IAsyncDisposable
         services.AddHostedService<SecurityMonitor>();
         services.TryAddSingleton<SoleCopyMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<SoleCopyMonitor>());
-        services.TryAddSingleton(provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeAssembly>().ListNotices));
+        services.TryAddSingleton(
+            provider => StatusHooks.Create(provider, provider.GetRequiredService<NodeAssembly>().ListNotices));
         services.TryAddSingleton<IResumeCheck>(provider => new RegisterResumeCheck(provider.GetService<RegisterNode>()));
     }
 

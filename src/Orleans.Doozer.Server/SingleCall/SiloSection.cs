@@ -117,7 +117,9 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
             return null;
         }
 
-        return bool.TryParse(SettingText.Unquote(text), out var value) ? value : throw Invalid(key, "is invalid. Write true or false.");
+        return bool.TryParse(SettingText.Unquote(text), out var value)
+            ? value
+            : throw Invalid(key, "is invalid. Write true or false.");
     }
 
     private SiloAddresses Parse(string key, string text) => SiloAddresses.Parse(SettingText.Unquote(text)) ?? throw Invalid(

@@ -107,7 +107,8 @@ public sealed class VersionTests
             Apply(command);
 
             Assert.Equal(
-                VersionCodec.Encode(_machine.Current.Versions.Table), VersionCodec.Encode(restarted.Current.Versions.Table));
+                VersionCodec.Encode(_machine.Current.Versions.Table, _ => { }),
+                VersionCodec.Encode(restarted.Current.Versions.Table, _ => { }));
             Assert.Equal(_machine.CoordinationBytes, restarted.CoordinationBytes);
         }
     }

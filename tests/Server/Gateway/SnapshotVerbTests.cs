@@ -50,6 +50,26 @@ public sealed class SnapshotVerbTests
     }
 
     [Fact]
+    public async Task Snapshot_ValueChangedInMemory_FailsAndARetryGetsTheReloadedValue()
+    {
+        await using var host = await GatewayHost.StartAsync();
+        var revision = host.Store.Set("/a", "1");
+        System.Runtime.InteropServices.MemoryMarshal.AsMemory(host.Store.Current.Get("/a").Value).Span[0] ^= 1;
+        await using var client = await host.ConnectAsync();
+
+        var answer = await client.CallAsync(Ask(DoozerVerb.Snapshot, "/**", revision, offset: 0));
+        Assert.Contains("does not match the checksum", answer.ErrDetail, StringComparison.Ordinal);
+        using var hang = new CancellationTokenSource(TestTimes.Hang);
+        while (answer.Reason == (int)DoozerErrorCode.Unavailable && !hang.IsCancellationRequested)
+        {
+            answer = await client.CallAsync(Ask(DoozerVerb.Snapshot, "/**", revision, offset: 0));
+        }
+
+        Assert.False(answer.HasErrCode, $"{answer}");
+        Assert.Equal("1", SnapshotCodec.Decode([answer.Value.ToByteArray()]).View.GetEntry("/a")!.Text);
+    }
+
+    [Fact]
     public async Task Snapshot_Errors_MatchThoseOfWalk()
     {
         await using var host = await GatewayHost.StartAsync(options =>

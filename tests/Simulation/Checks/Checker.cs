@@ -28,7 +28,8 @@ internal sealed class Checker
         Loyalty = new(world);
         Rebalancing = new(world);
         Assignments = new(world);
-        _slots.Add(new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes, _machine.Checksum));
+        _slots.Add(
+            new([], snapshot.ChainHash, snapshot.Revision.Value, new Slot(1), snapshot.View.VersionBytes, _machine.Checksum));
     }
 
     public Model Model { get; }
@@ -289,7 +290,8 @@ internal sealed class Checker
         SimFailure.Require(
             _machine.Current.Revision.Value == Model.Revision,
             "state machine", $"the revision differs from the model after slot {entry.Slot}");
-        _slots.Add(new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot, _machine.Current.VersionBytes, _machine.Checksum));
+        _slots.Add(
+            new(entry.Batch, _machine.ChainHash, Model.Revision, entry.Slot, _machine.Current.VersionBytes, _machine.Checksum));
         if (_configurations.FindIndex(change => change.From == entry.Slot) is var replaced and > 0)
         {
             VotersReplaced?.Invoke(_configurations[replaced - 1].Configuration);

@@ -33,7 +33,7 @@ internal sealed class DamageDrill(ScriptRun run, DoozerdCluster cluster, ScriptL
     public static Command CreateCommand(Option<int> rounds, Option<int?> seed)
     {
         var embedded = new Option<bool>("--embedded") { Description = "Run embedded silos instead of doozerd." };
-        var command = new Command("damage", "Damages journals under load; the nodes replace themselves.") { rounds, embedded, seed };
+        var command = new Command("damage", "Damages the journals of self-replacing nodes.") { rounds, embedded, seed };
         command.SetAction((parsed, stop) => ScriptRun.RunAsync(
             parsed.GetValue(seed),
             run => run.WithClusterAsync(
@@ -54,6 +54,9 @@ internal sealed class DamageDrill(ScriptRun run, DoozerdCluster cluster, ScriptL
         return plan with
         {
             Program = Path.ChangeExtension(typeof(CapacitySilo).Assembly.Location, null),
+
+            // Three silos share the processors, so none may spend them on spinning or profiling.
+            Wrapper = _ => ["env", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0", "DOTNET_TieredPGO=0"],
             Arguments = (address, data) =>
             [
                 CapacitySilo.Command, $"--Orleans:Doozer:Address={address}", $"--Orleans:Doozer:DataDirectory={data}",
@@ -117,7 +120,8 @@ internal sealed class DamageDrill(ScriptRun run, DoozerdCluster cluster, ScriptL
         }
 
         var status = await Programs.RunAsync(Programs.Doozer, ["status", "--wait"], uri: cluster.Uri);
-        Require(status.ExitCode == 0 && !status.Output.Contains("differs", StringComparison.Ordinal), status.Output + status.Error);
+        Require(status.ExitCode == 0, status.Output + status.Error);
+        Require(!status.Output.Contains("differs", StringComparison.Ordinal), status.Output);
         return $"{rounds} damages, {_replacements} replacements; {summary}";
     }
 

@@ -120,7 +120,8 @@ internal sealed class ReplacementExplorer(string layout)
         if (!_decisions.TryGetValue(key, out var replaces))
         {
             var self = new DamagedNode(IdOf(node, state.Moved), Cluster, Stores) { ListsOthers = true };
-            replaces = Rule(self, [.. Each(All & ~state.Down).Select(peer => Answer(state, peer))]).Step == ReplacementStep.Replace;
+            var answers = Each(All & ~state.Down).Select(peer => Answer(state, peer)).ToList();
+            replaces = Rule(self, answers).Step == ReplacementStep.Replace;
             _decisions.Add(key, replaces);
         }
 

@@ -76,7 +76,7 @@ public sealed class DamagedCopyTests : IDisposable
 
         Assert.False(JoinMarker.Exists(_scratch.Path));
         Assert.Equal(new(identity.Self, Cluster), IdentityFile.Read(_scratch.Path));
-        Assert.True(metrics.HasDamagedCopy());
+        Assert.True(metrics.HasDamagedCopy!());
         Directory.Delete(DamagedCopy.PathIn(_scratch.Path), recursive: true);
         Assert.False(metrics.HasDamagedCopy());
     }
