@@ -84,17 +84,13 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
 
     private async Task<NodeIdentity> OpenIdentityAsync(DoozerOptions options, NodeHost host, CancellationToken stop)
     {
-        if (host.Replacement is not null)
+        if (host.Replacement is null)
         {
-            if (StartupReplacement.TryOpen(options, out var damage) is { } identity)
-            {
-                return identity;
-            }
-
-            await StartupReplacement.RunAsync(damage, host, settings.Node, viewer, stop);
+            return NodeIdentity.Open(options);
         }
 
-        return NodeIdentity.Open(options);
+        return StartupReplacement.TryOpen(options, out var damage)
+            ?? await StartupReplacement.RunAsync(damage, host, settings.Node, viewer, stop);
     }
 
     private async Task<(bool Restarts, Exception? Fault)> ServeAsync(

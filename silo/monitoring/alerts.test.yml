@@ -216,7 +216,7 @@ tests:
           - exp_labels: { severity: warning, instance: db1 }
             exp_annotations:
               summary: "db1 has replaced itself after disk damage."
-              description: "Check the disk, and delete damaged-copy in the data directory. Until then, the node does not replace itself again."
+              description: "Check the disk. Once 'doozer status' shows all voters healthy, delete damaged-copy in the data directory."
   - interval: 1m
     input_series:
       - { series: 'doozer_state_differs{instance="db1"}', values: 1+0x90 }

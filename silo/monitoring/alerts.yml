@@ -70,7 +70,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has replaced itself after disk damage."
-          description: "Check the disk, and delete damaged-copy in the data directory. Until then, the node does not replace itself again."
+          description: "Check the disk. Once 'doozer status' shows all voters healthy, delete damaged-copy in the data directory."
       - alert: DoozerStateDiffers
         expr: doozer_state_differs == 1
         for: 2m

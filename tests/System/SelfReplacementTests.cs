@@ -42,6 +42,8 @@ public sealed class SelfReplacementTests
 
         Assert.Equal(0, await cluster.Nodes[0].StopAsync());
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.KillAsync()));
+        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump", "--intact-prefix"]);
+        Assert.Contains("/file kept", dump.Output, StringComparison.Ordinal);
         var recovery = await Programs.RunAsync(
             Programs.Doozerd,
             ["recover", "-l", $"{plan.Addresses[0]}", "-a", string.Join(',', plan.Addresses), "-d", cluster.DataOf(0),

@@ -23,7 +23,8 @@ internal sealed record DamagedNode(NodeId Node, string? ClusterId, IReadOnlyList
     /// <summary>Gets whether its directory still holds the copy from an earlier self-replacement.</summary>
     public bool HasDamagedCopy { get; init; }
 
-    public bool IsDiskFull { get; init; }
+    /// <summary>Gets the free space beyond the journal's reserve, which is negative on a full disk.</summary>
+    public long SpareBytes { get; init; }
 }
 
 /// <summary>One store as a node with an intact replica sees it. This type is wire format.</summary>
@@ -31,7 +32,9 @@ internal sealed record DamagedNode(NodeId Node, string? ClusterId, IReadOnlyList
 /// <param name="Leader">The leader that the node follows, or none.</param>
 /// <param name="Voters">The voters of the next slot.</param>
 /// <param name="NextVoters">The voters once all decided changes have taken effect.</param>
-internal sealed record StoreVote(string Name, NodeId Leader, IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> NextVoters);
+/// <param name="Bytes">The size of the store's snapshot.</param>
+internal sealed record StoreVote(
+    string Name, NodeId Leader, IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> NextVoters, long Bytes = 0);
 
 /// <summary>A node's own account of where it can vote. This type is wire format.</summary>
 /// <param name="Node">Its ID in the stores.</param>

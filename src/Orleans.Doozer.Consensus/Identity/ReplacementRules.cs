@@ -9,6 +9,9 @@ namespace Orleans.Doozer.Consensus.Identity;
 /// </remarks>
 internal static class ReplacementRules
 {
+    // A journal needs room for a snapshot, its successor and the log.
+    private const int JournalBytesPerStoreByte = 3;
+
     /// <summary>Returns why the node must not replace itself whatever its peers answer, or null.</summary>
     public static string? FindObstacle(DamagedNode self) => self switch
     {
@@ -18,7 +21,7 @@ internal static class ReplacementRules
         { IsRestoring: true } => "a restore or a recovery is requested",
         { HasDoubtfulSettings: true } => "it has warned about a setting",
         { ListsOthers: false } => "its node list names no other node",
-        { IsDiskFull: true } => "its disk is full",
+        { SpareBytes: < 0 } => "its disk is full",
         _ => null,
     };
 
@@ -53,6 +56,12 @@ internal static class ReplacementRules
         if (stores.FirstOrDefault(store => !CanStoreDecide(store, reports)) is { } blocked)
         {
             return new(Wait, $"store '{blocked}' has no leader with an intact majority without it");
+        }
+
+        var replicas = reports.SelectMany(report => report.Intact).ToLookup(vote => vote.Name, vote => vote.Bytes);
+        if (self.Stores.Sum(store => replicas[store].Max()) > self.SpareBytes / JournalBytesPerStoreByte)
+        {
+            return new(Refuse, "its disk has no room for a new journal beside the damaged one");
         }
 
         return new(Replace, "every store and the membership register can decide without it");

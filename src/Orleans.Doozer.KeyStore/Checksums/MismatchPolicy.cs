@@ -9,32 +9,35 @@ namespace Orleans.Doozer.KeyStore;
 public sealed class MismatchPolicy
 {
     private Slot _mismatchAt;
+    private bool _wasInSnapshot;
+    private bool _hasReloaded;
 
-    /// <summary>Gets how far the handling of the last mismatch has come.</summary>
+    /// <summary>Gets how the last mismatch is being handled.</summary>
     public MismatchStage Stage { get; private set; }
 
-    /// <summary>Records a mismatch in the state after a slot.</summary>
-    public void OnMismatch(Slot slot, bool hasIntactJournal)
+    /// <summary>Records that a snapshot or a backup of the state after a slot did not match the checksum.</summary>
+    public void OnMismatch(Slot slot, bool isSnapshot, bool hasIntactJournal)
     {
         _mismatchAt = Slot.Max(_mismatchAt, slot);
-        var hasRecurred = Stage is MismatchStage.Reloaded or MismatchStage.Adopted;
-        Stage = hasRecurred || !hasIntactJournal ? MismatchStage.Adopted : MismatchStage.ReloadDue;
+        _wasInSnapshot |= isSnapshot;
+        Stage = _hasReloaded || !hasIntactJournal ? MismatchStage.Adopted : MismatchStage.ReloadDue;
     }
 
     /// <summary>Records that the replica was loaded from the journal.</summary>
     public void OnLoaded()
     {
-        if (Stage == MismatchStage.ReloadDue)
-        {
-            Stage = MismatchStage.Reloaded;
-        }
+        _hasReloaded |= Stage != MismatchStage.None;
+        Stage = MismatchStage.None;
     }
 
-    /// <summary>Records a saved snapshot. If it shows that the reload has helped, a later mismatch is a new one.</summary>
-    public void OnSnapshotSaved(Slot slot)
+    /// <summary>Records a matching checksum. If it shows that the mismatch is gone, the next one is a new one.</summary>
+    public void OnVerified(Slot slot, bool isSnapshot)
     {
-        if (Stage == MismatchStage.Reloaded && slot >= _mismatchAt)
+        // A backup omits the remembered requests, so it cannot clear a mismatch that a snapshot found.
+        if (Stage != MismatchStage.ReloadDue && slot >= _mismatchAt && (isSnapshot || !_wasInSnapshot))
         {
+            _hasReloaded = false;
+            _wasInSnapshot = false;
             Stage = MismatchStage.None;
         }
     }
@@ -48,9 +51,6 @@ public enum MismatchStage
 
     /// <summary>The state must not be saved, and the replica must be reloaded.</summary>
     ReloadDue,
-
-    /// <summary>The replica was reloaded, and no snapshot has verified the result yet.</summary>
-    Reloaded,
 
     /// <summary>The node continues with the contents of its memory.</summary>
     Adopted,

@@ -40,9 +40,9 @@ public static class Backup
     /// <param name="view">The state.</param>
     /// <param name="glob">The pattern of the files.</param>
     /// <param name="withVersions">Whether a backup of all files includes the versions. Other backups never do.</param>
-    /// <param name="onMismatch">Handles a wrong checksum, as in <see cref="SnapshotCodec.Encode"/>.</param>
+    /// <param name="verify">Judges the recomputed checksum, as in <see cref="SnapshotCodec.Encode"/>.</param>
     public static IEnumerable<byte[]> Encode(
-        StoreView view, Glob glob, bool withVersions = true, Action<ulong>? onMismatch = null)
+        StoreView view, Glob glob, bool withVersions = true, Action<ulong>? verify = null)
     {
         view = withVersions ? view : view.With(default(VersionState));
         var options = new StateMachineOptions();
@@ -55,7 +55,7 @@ public static class Backup
             IsStamped = StoreFormat.Of(view) >= StoreFormat.Stamps,
             Selection = glob,
         };
-        return SnapshotCodec.Encode(state, [], ChunkBytes, onMismatch);
+        return SnapshotCodec.Encode(state, [], ChunkBytes, verify);
     }
 
     /// <summary>

@@ -26,16 +26,16 @@ public static class SnapshotCodec
     /// <paramref name="chunkBytes"/>. It may run on any thread while the store keeps changing.
     /// </summary>
     /// <remarks>
-    /// The state's checksum is verified before the last chunk. If it is wrong, <paramref name="onMismatch"/> receives the
-    /// recomputed sum minus the maintained one, and throws unless the snapshot may be completed.
+    /// The state's checksum is verified before the last chunk. <paramref name="verify"/> receives the recomputed sum minus the
+    /// maintained one, which is normally 0, and throws unless the snapshot may be completed.
     /// </remarks>
     /// <exception cref="InvariantViolationException">The checksum is wrong, and there is no handler.</exception>
     public static IEnumerable<byte[]> Encode(
         CapturedState state, IReadOnlyList<ConfigurationChange> configurations, int chunkBytes = 1 << 20,
-        Action<ulong>? onMismatch = null)
+        Action<ulong>? verify = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(chunkBytes, ChunkBytesMin);
-        var records = Records(state, configurations, onMismatch);
+        var records = Records(state, configurations, verify);
         return new LazyChunks(EncodeLazily(records, chunkBytes), EstimateSize(state.View, state.Requests.Count));
     }
 
@@ -92,7 +92,7 @@ public static class SnapshotCodec
     // One message is reused for all records of a kind, of which there may be millions. Each is written before the next is read.
     // A value is hashed after it was written, so that damage between the two steps cannot pass.
     private static IEnumerable<IMessage> Records(
-        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, Action<ulong>? onMismatch)
+        CapturedState state, IReadOnlyList<ConfigurationChange> configurations, Action<ulong>? verify)
     {
         ulong sum = 0;
         var versions = state.View.Versions.Table;
@@ -130,10 +130,11 @@ public static class SnapshotCodec
 
         // A selection of the files has no checksum of its own.
         var drift = sum - state.Requests.Checksum - state.View.FileChecksum - versions.Index.Checksum;
-        if (drift != 0 && state.Selection.Pattern == Glob.Everything.Pattern)
+        if (state.Selection.Pattern == Glob.Everything.Pattern)
         {
-            Invariant.Require(onMismatch is not null, $"the state at revision {state.Revision} does not match its checksum");
-            onMismatch(drift);
+            Invariant.Require(
+                drift == 0 || verify is not null, $"the state at revision {state.Revision} does not match its checksum");
+            verify?.Invoke(drift);
         }
 
         void AddVersion(VersionedChange change) => sum += StateChecksum.OfVersion(change.Path, change.Revision, change.Previous);

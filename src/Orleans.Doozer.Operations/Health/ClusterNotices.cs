@@ -40,7 +40,7 @@ internal static class ClusterNotices
     internal static IEnumerable<string> Of(ClusterState state, NodeState node)
     {
         IEnumerable<string> reported = node.Report?.Notice ?? [];
-        if (state.Difference is { } difference && difference.Nodes.Contains(node.Id))
+        if (state is { Difference: { } difference, Split: null } && difference.Nodes.Contains(node.Id))
         {
             reported = reported.Prepend(difference.Describe(state));
         }

@@ -42,6 +42,9 @@ internal sealed class DiskReserve
     /// <summary>See <see cref="IJournal.Space"/>.</summary>
     public JournalSpace? Space => _space;
 
+    /// <summary>Gets the size of the reserve.</summary>
+    public long ReserveBytes => _reserveBytes;
+
     /// <summary>Rates the free space. Free pages count, but half of the reserve must be real space for the WAL.</summary>
     public static SpaceLevel LevelOf(long freeBytes, long freePageBytes, long reserveBytes)
     {

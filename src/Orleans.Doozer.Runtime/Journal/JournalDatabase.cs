@@ -223,6 +223,11 @@ internal static class JournalDatabase
             return true;
         }
 
+        if (application != ApplicationId && IdentityFile.Read(directory) is not null)
+        {
+            throw JournalErrors.Unrepairable(directory, $"the header of {FileName} has changed");
+        }
+
         if (application != ApplicationId)
         {
             throw new JournalException(

@@ -4,6 +4,14 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Paxos;
 
+/// <summary>What an encoding contains, and therefore verifies.</summary>
+internal enum EncodedParts
+{
+    Files,
+    FilesAndVersions,
+    WholeState,
+}
+
 /// <summary>Applies the <see cref="MismatchPolicy"/> to the snapshots and backups of one store, on any thread.</summary>
 internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
 {
@@ -20,14 +28,27 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
     /// <summary>Gets whether the node continues with a state that contradicted its checksum.</summary>
     public bool HasAdopted => _policy.Stage == MismatchStage.Adopted;
 
-    /// <summary>Handles a wrong checksum, and returns if the view may be saved nevertheless.</summary>
+    /// <summary>Judges the difference between the recomputed checksum of a view and the maintained one.</summary>
     /// <exception cref="DoozerUnavailableException">The view must not be saved.</exception>
-    public void OnMismatch(StoreView view, ulong drift)
+    public void Verify(StoreView view, ulong drift, EncodedParts parts)
     {
         lock (_gate)
         {
-            // A slow backup can outlive a reload. Its mismatch says nothing about the new state.
-            if (host.Machine is { } machine && machine.Owns(view) && TryAdopt(machine, view.Position, drift))
+            // A slow backup can outlive a reload. Its result says nothing about the new state.
+            var machine = host.Machine;
+            var isCurrent = machine?.Owns(view) == true;
+            var isSnapshot = parts == EncodedParts.WholeState;
+            if (drift == 0)
+            {
+                if (isCurrent && parts != EncodedParts.Files)
+                {
+                    _policy.OnVerified(view.Position, isSnapshot);
+                }
+
+                return;
+            }
+
+            if (isCurrent && TryAdopt(machine!, view.Position, drift, isSnapshot))
             {
                 return;
             }
@@ -35,7 +56,7 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
 
         throw new DoozerUnavailableException(
             $"node {host.Self} cannot save store '{host.Store}', because its memory does not match the checksum; "
-            + "it reloads the store, so try again");
+            + "try again after it has reloaded the store, which it cannot do while its disk is full");
     }
 
     /// <inheritdoc cref="MismatchPolicy.OnLoaded"/>
@@ -47,19 +68,10 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
         }
     }
 
-    /// <inheritdoc cref="MismatchPolicy.OnSnapshotSaved"/>
-    public void OnSnapshotSaved(Slot slot)
-    {
-        lock (_gate)
-        {
-            _policy.OnSnapshotSaved(slot);
-        }
-    }
-
-    private bool TryAdopt(StateMachine machine, Slot slot, ulong drift)
+    private bool TryAdopt(StateMachine machine, Slot slot, ulong drift, bool isSnapshot)
     {
         var before = _policy.Stage;
-        _policy.OnMismatch(slot, host.Holder.HasIntactJournal);
+        _policy.OnMismatch(slot, isSnapshot, host.Holder.HasIntactJournal);
         if (HasAdopted)
         {
             if (machine.Checksums.Adopt(drift))

@@ -24,8 +24,9 @@ internal sealed class DamageMonitor(
     {
         if (directory.HasDamagedCopy)
         {
-            yield return $"{settings.Name} has replaced itself after disk damage. Check its disk, and delete "
-                + $"'{DamagedCopy.PathIn(directory.Path)}'; until then, it does not replace itself again.";
+            yield return $"{settings.Name} has replaced itself after disk damage. Check its disk. Once 'doozer status' shows "
+                + $"all voters healthy, delete '{DamagedCopy.PathIn(directory.Path)}'; until then, the node does not replace "
+                + "itself again.";
         }
 
         if (host.Replacement is not null && directory.IdentityFileError is { } error)
@@ -78,10 +79,10 @@ internal sealed class DamageMonitor(
         while (host.Replacement is { } replacement && fault.Reason is null)
         {
             await Task.Delay(ReplacementSurvey.Interval, cancellationToken);
-            if (journal is { IsDamaged: true, Suspension: { } damage } && directory.ClusterId is { } cluster)
+            if (journal.IsDamaged && directory.ClusterId is { } cluster)
             {
                 await Task.Delay(PeerDetectionTime, cancellationToken);
-                var identity = new IdentityFile(directory.Node, cluster, damage);
+                var identity = new IdentityFile(directory.Node, cluster, "The journal was damaged while the node was running.");
                 Apply(await ReplacementSurvey.DecideAsync(replacement, settings, identity, cancellationToken), identity);
             }
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 
@@ -38,7 +39,7 @@ internal sealed class ReplacementSurvey : IDisposable
             IsRestoring = settings.IsRestoring,
             IsClusterOver = FenceMarkers.HasFile(directory),
             HasDamagedCopy = DamagedCopy.Exists(directory),
-            IsDiskFull = new DiskReserve(directory).GetLevel() != SpaceLevel.Enough,
+            SpareBytes = (DiskSpace.FreeBytes(directory) ?? long.MaxValue) - new DiskReserve(directory).ReserveBytes,
         };
         using var survey = new ReplacementSurvey(settings);
         if (ReplacementRules.FindObstacle(self) is null)

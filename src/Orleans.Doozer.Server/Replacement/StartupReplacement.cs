@@ -8,6 +8,9 @@ namespace Orleans.Doozer.Server;
 /// <summary>Moves the damaged journal of a starting node aside, once the cluster has shown that it does not need it.</summary>
 internal static class StartupReplacement
 {
+    // One survey could fail merely because it meets an election.
+    private const int AttemptsForRecord = 3;
+
     /// <summary>Opens the node's identity, or returns null and the damage if the node cannot trust its disk.</summary>
     /// <exception cref="JournalException">The directory cannot be used for another reason.</exception>
     public static NodeIdentity? TryOpen(DoozerOptions options, out string damage)
@@ -40,11 +43,29 @@ internal static class StartupReplacement
     }
 
     /// <summary>
-    /// Waits for the confirmation, and moves the files. If the rules refuse, it changes nothing, so that opening the directory
-    /// has the same result as without the option.
+    /// Waits for the confirmation, moves the files, and opens the directory. If the rules refuse, it moves nothing, and the result
+    /// is the same as without the option.
     /// </summary>
-    /// <remarks>A recorded decision is confirmed again, because other disks may have failed since the node exited.</remarks>
-    public static async Task RunAsync(
+    /// <remarks>
+    /// A recorded decision is confirmed again, because other disks may have failed since the node exited. If that fails, the
+    /// record is withdrawn: the journal may pass its verification, and the cluster now needs this vote.
+    /// </remarks>
+    public static async Task<NodeIdentity> RunAsync(
+        string damage, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    {
+        var options = new DoozerOptions { DataDirectory = settings.DataDirectory };
+        while (await DecideAndMoveAsync(damage, host, settings, viewer, cancellationToken) == ReplacementStep.Wait)
+        {
+            if (TryOpen(options, out damage) is { } intact)
+            {
+                return intact;
+            }
+        }
+
+        return NodeIdentity.Open(options);
+    }
+
+    private static async Task<ReplacementStep> DecideAndMoveAsync(
         string damage, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
@@ -52,15 +73,24 @@ internal static class StartupReplacement
         try
         {
             using var directoryLock = DirectoryLock.Acquire(directory);
-            var decision = await WaitForDecisionAsync(IdentityFile.Read(directory), host, settings, viewer, cancellationToken);
-            if (decision.Step == ReplacementStep.Refuse)
+            var identity = IdentityFile.Read(directory);
+            var decision = await WaitForDecisionAsync(identity, host, settings, viewer, cancellationToken);
+            switch (decision.Step)
             {
-                host.Warn($"this node does not replace itself, because {decision.Reason}");
-                return;
+                case ReplacementStep.Replace:
+                    DamagedCopy.Move(directory);
+                    host.Warn($"this node joins as a new node, because {decision.Reason}");
+                    break;
+                case ReplacementStep.Wait:
+                    (identity! with { Damage = "" }).Write(directory);
+                    host.Warn($"this node verifies its journal again, because {decision.Reason}");
+                    break;
+                default:
+                    host.Warn($"this node does not replace itself, because {decision.Reason}");
+                    break;
             }
 
-            DamagedCopy.Move(directory);
-            host.Warn($"this node joins as a new node, because {decision.Reason}");
+            return decision.Step;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -76,10 +106,11 @@ internal static class StartupReplacement
             settings, identity?.Node ?? default, () => identity?.ClusterId, () => false, Waits);
         await using var clients = new ClientListener(settings, host.Logging);
         await using var reporter = new StartupReporter(settings, startup, clients, viewer, TimeProvider.System, host.Warn);
-        while (true)
+        for (long attempt = 1; ; attempt++)
         {
             var decision = await ReplacementSurvey.DecideAsync(host.Replacement!, settings, identity, cancellationToken);
-            if (decision.Step != ReplacementStep.Wait)
+            var isRecordExpired = identity is { Damage.Length: > 0 } && attempt >= AttemptsForRecord;
+            if (decision.Step != ReplacementStep.Wait || isRecordExpired)
             {
                 return decision;
             }

@@ -17,10 +17,11 @@ internal static class VotingReports
         foreach (var store in serving)
         {
             var status = store.Node.Status;
-            if (status is { CanWrite: true, IsRepairing: false, IsLeaving: false } && store.Host.Machine?.Current is { } view)
+            if (status is { CanWrite: true, IsRepairing: false, IsLeaving: false } && store.Host.Machine is { } machine)
             {
+                var view = machine.Current;
                 var next = ControlFiles.Voters(view);
-                intact.Add(new(status.Store, status.Leader, status.Voters, next));
+                intact.Add(new(status.Store, status.Leader, status.Voters, next, machine.SnapshotBytes));
                 addresses.UnionWith(
                     status.Voters.Union(next).Select(voter => RegisterPlan.PeerOf(view, voter)?.Address).OfType<string>());
             }

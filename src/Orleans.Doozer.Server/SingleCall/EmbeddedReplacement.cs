@@ -38,15 +38,15 @@ internal static class EmbeddedReplacement
 
         // The node's ID is the silo's name, which Orleans reads while the host constructs its services. No asynchronous step of
         // the startup comes earlier, so the starting thread must wait here.
-        Task.Run(() => ReplaceAsync(damage, host, settings, stopping), stopping).GetAwaiter().GetResult();
-        return NodeIdentity.Open(options);
+        return Task.Run(() => ReplaceAsync(damage, host, settings, stopping), stopping).GetAwaiter().GetResult();
     }
 
-    private static async Task ReplaceAsync(string damage, NodeHost host, NodeSettings settings, CancellationToken stopping)
+    private static async Task<NodeIdentity> ReplaceAsync(
+        string damage, NodeHost host, NodeSettings settings, CancellationToken stopping)
     {
         // The web port answers the liveness probe of a waiting silo.
         using var viewer = new ViewerNode();
         await using var web = settings.Web is null ? null : await WebUi.StartAsync(settings, settings.Web, viewer, host.Logging);
-        await StartupReplacement.RunAsync(damage, host, settings, viewer, stopping);
+        return await StartupReplacement.RunAsync(damage, host, settings, viewer, stopping);
     }
 }

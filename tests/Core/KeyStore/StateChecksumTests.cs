@@ -116,16 +116,18 @@ public sealed class StateChecksumTests
     }
 
     [Theory]
-    [InlineData(9, MismatchStage.Adopted)]
-    [InlineData(10, MismatchStage.ReloadDue)]
-    public void MismatchPolicy_SecondMismatch_ReloadsOnlyIfASnapshotHasClearedTheFirst(long saved, MismatchStage expected)
+    [InlineData(9, true, MismatchStage.Adopted)]
+    [InlineData(10, false, MismatchStage.Adopted)]
+    [InlineData(10, true, MismatchStage.ReloadDue)]
+    public void MismatchPolicy_SecondMismatch_ReloadsOnlyIfASnapshotHasClearedTheFirst(
+        long saved, bool isSnapshot, MismatchStage expected)
     {
         var policy = new MismatchPolicy();
-        policy.OnMismatch(new(10), hasIntactJournal: true);
+        policy.OnMismatch(new(10), isSnapshot: true, hasIntactJournal: true);
         policy.OnLoaded();
-        policy.OnSnapshotSaved(new(saved));
+        policy.OnVerified(new(saved), isSnapshot);
 
-        policy.OnMismatch(new(20), hasIntactJournal: true);
+        policy.OnMismatch(new(20), isSnapshot: true, hasIntactJournal: true);
 
         Assert.Equal(expected, policy.Stage);
     }

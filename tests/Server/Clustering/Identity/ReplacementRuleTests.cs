@@ -43,13 +43,22 @@ public sealed class ReplacementRuleTests
     public void Decide_OthersHaveAMajority_Replaces() => Assert.Equal(Replace, Decide(Self, Peer(B), Peer(C)));
 
     [Fact]
+    public void Decide_NewJournalWouldNotFit_Refuses()
+    {
+        var leader = Change(Peer(B), own => own with { Intact = [Vote with { Bytes = 100 }] });
+
+        Assert.Equal(Refuse, Decide(Self with { SpareBytes = 299 }, leader, Peer(C)));
+        Assert.Equal(Replace, Decide(Self with { SpareBytes = 300 }, leader, Peer(C)));
+    }
+
+    [Fact]
     public void Decide_OwnObstacle_Refuses()
     {
         DamagedNode[] nodes =
         [
             Self with { ClusterId = null }, Self with { HasDamagedCopy = true }, Self with { IsClusterOver = true },
             Self with { IsRestoring = true }, Self with { HasDoubtfulSettings = true }, Self with { ListsOthers = false },
-            Self with { IsDiskFull = true }, Self with { ClusterName = "other" }, Self with { ClusterId = "predecessor" },
+            Self with { SpareBytes = -1 }, Self with { ClusterName = "other" }, Self with { ClusterId = "predecessor" },
         ];
 
         Assert.All(nodes, node => Assert.Equal(Refuse, Decide(node, Peer(B), Peer(C))));

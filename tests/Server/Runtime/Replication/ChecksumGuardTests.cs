@@ -66,13 +66,27 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Backup_JournalIsDamaged_SavesTheOnlyCopy()
+    public void Backup_JournalIsDamaged_SavesTheOnlyCopyUntilTheJournalRecovers()
     {
         _journal.Suspension = "damaged";
 
         Assert.Equal("b", BackUp(Damage()));
 
         Assert.True(_store.Node.Status.HasAdoptedChecksum);
+        _journal.Suspension = null;
+        DamageAndReload();
+        Assert.Equal("a", BackUp(_store.Node.Current));
+    }
+
+    [Fact]
+    public void Backup_NewDamageAfterAVerifiedBackup_ReloadsAgain()
+    {
+        DamageAndReload();
+        Assert.Equal("a", BackUp(_store.Node.Current));
+
+        DamageAndReload();
+
+        Assert.Equal("a", BackUp(_store.Node.Current));
     }
 
     [Fact]

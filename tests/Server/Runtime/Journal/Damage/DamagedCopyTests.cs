@@ -99,6 +99,37 @@ public sealed class DamagedCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task TryOpen_ApplicationIdChanged_ReportsDamage()
+    {
+        await CreateNodeAsync();
+        Sql(_scratch.Path, "PRAGMA application_id = 1");
+
+        Assert.Null(StartupReplacement.TryOpen(Options, out var damage));
+        Assert.Contains("header", damage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Start_RecordedDecisionIsNoLongerConfirmed_UsesTheIntactJournal()
+    {
+        var (_, old) = await CreateNodeAsync();
+        (old with { Damage = "recorded" }).Write(_scratch.Path);
+        using var viewer = new Orleans.Doozer.Viewer.ViewerNode();
+        var settings = new NodeSettings(new("127.0.0.1", 1), Listen: null) { DataDirectory = _scratch.Path };
+        var host = new NodeHost(_ => { }, _ => { })
+        {
+            Replacement = new([$"127.0.0.1:{TestPorts.Take()}"], null),
+            CreateListenError = failure => new IOException(failure),
+        };
+
+        using var identity = await StartupReplacement.RunAsync("recorded", host, settings, viewer, default)
+            .WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(old.Node, identity.Self);
+        Assert.Equal(old, IdentityFile.Read(_scratch.Path));
+    }
+
+    [Fact]
     public async Task TryOpen_JournalIsAnOldCopy_ReportsDamage()
     {
         await using (var open = new OpenJournal(_scratch.Path))
