@@ -225,7 +225,7 @@ internal static class JournalDatabase
 
         if (application != ApplicationId && IdentityFile.Read(directory) is not null)
         {
-            throw JournalErrors.Unrepairable(directory, $"the header of {FileName} has changed");
+            throw JournalErrors.Unrepairable(directory, $"according to its header, {FileName} is not the database of a node");
         }
 
         if (application != ApplicationId)

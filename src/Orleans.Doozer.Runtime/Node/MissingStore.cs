@@ -49,7 +49,9 @@ internal sealed partial class MissingStore(
 
     private static bool MayChange(StoreRow? row) => row is not { IsInMemory: false };
 
-    private bool HasCopy() => host.SnapshotProgress is not null || journal.Journal.LoadSnapshot(host.Store) is not null;
+    // The memory is asked first, because a failed read of a damaged journal would stop a node that can still serve backups.
+    private bool HasCopy() =>
+        host.Machine is not null || host.SnapshotProgress is not null || journal.Journal.LoadSnapshot(host.Store) is not null;
 
     private void Warn(StoreRow? row)
     {

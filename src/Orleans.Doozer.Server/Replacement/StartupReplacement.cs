@@ -43,8 +43,8 @@ internal static class StartupReplacement
     }
 
     /// <summary>
-    /// Waits for the confirmation, moves the files, and opens the directory. If the rules refuse, it moves nothing, and the result
-    /// is the same as without the option.
+    /// Waits for the confirmation, moves the files, and opens the directory. If the rules refuse, it moves nothing, and the
+    /// result is the same as without the option.
     /// </summary>
     /// <remarks>
     /// A recorded decision is confirmed again, because other disks may have failed since the node exited. If that fails, the
