@@ -223,6 +223,11 @@ internal static class JournalDatabase
             return true;
         }
 
+        if (application != ApplicationId && IdentityFile.Read(directory) is not null)
+        {
+            throw JournalErrors.Unrepairable(directory, $"according to its header, {FileName} is not the database of a node");
+        }
+
         if (application != ApplicationId)
         {
             throw new JournalException(

@@ -168,7 +168,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
         }
         catch (Exception exception)
         {
-            if (exception is DoozerUnavailableException)
+            if (exception is DoozerUnavailableException && transfer != _save)
             {
                 // Several nodes that start together take turns.
                 StoreLogMessages.SnapshotWaits(services.Logger, host.Store, exception.Message);
@@ -185,7 +185,8 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
 
     private async Task SaveAsync(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
-        var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes);
+        var chunks = SnapshotCodec.Encode(
+            state, configurations, ChunkBytes, drift => host.Checksum.Verify(state.View, drift, EncodedParts.WholeState));
         await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, host.Stopping);
         StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);
         runner.Post(new ActionInput((replica, nowMs, effects) => replica.SnapshotSaved(state.Slot, nowMs, effects)));
