@@ -71,6 +71,8 @@ spec:
               value: $(NAME).$(DOMAIN)
             - name: Orleans__Doozer__DataDirectory
               value: /data/doozer
+            - name: Orleans__Doozer__ReplaceDamaged
+              value: "true"
           readinessProbe:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 5
