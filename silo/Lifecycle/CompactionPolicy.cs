@@ -21,7 +21,7 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
 
     private const long MinBackgroundHeapBytes = 256 << 20;
 
-    // A compaction takes about 4 ms per MiB of live objects on a busy machine.
+    // A compaction takes about 1.5 ms per MiB of live objects, and up to 4 ms on a busy machine.
     private const long CompactedBytesPerMs = 256 << 10;
     private const long MinLiveBytes = 48 << 20;
     private const double MaxFragmentation = 0.75;
@@ -63,6 +63,9 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
 
     /// <summary>Determines whether compacting a heap is safe for a leader, given how long its background collection took.</summary>
     public bool MayCompact(TimeSpan collection) => collection.TotalMilliseconds * CollectionsPerTimeout <= _timeoutMs;
+
+    /// <summary>Records that a release did not compact the heap, so that the next burst leads to another attempt.</summary>
+    public void OnCompactionSkipped() => _releaseAtBytes = 0;
 
     /// <summary>Chooses a collection.</summary>
     /// <param name="allocatedBytes">All allocations so far.</param>

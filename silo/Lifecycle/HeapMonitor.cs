@@ -77,5 +77,9 @@ internal sealed class HeapMonitor : IAsyncDisposable
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
+        else
+        {
+            _policy.OnCompactionSkipped();
+        }
     }
 }

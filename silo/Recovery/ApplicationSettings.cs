@@ -56,7 +56,7 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
         if (hasNodeOptions || NamesAnotherDirectory() || Array.Exists(NodeKeys, key => external[key] is not null))
         {
             report("warning: the Orleans__Doozer__ variables are not used, because doozerd's own options describe the node; "
-                + "to use the variables, omit the directory and the addresses");
+                + $"to use the variables, omit the addresses and add --section {DefaultSection}");
             return settings;
         }
 

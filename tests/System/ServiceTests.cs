@@ -70,6 +70,6 @@ public sealed partial class ServiceTests
 
     private static string Value(string key) => Assert.Single(Unit, line => line.StartsWith($"{key}=", StringComparison.Ordinal))[(key.Length + 1)..];
 
-    [GeneratedRegex("DOOZER_[A-Z]+")]
+    [GeneratedRegex("DOOZER_[A-Z_]*[A-Z]")]
     private static partial Regex Variable();
 }

@@ -225,7 +225,7 @@ public sealed record NodeStatus
     [Id(92)]
     internal int ChecksumMismatches { get; init; }
 
-    /// <summary>Gets whether the node continues with a state that contradicted its checksum.</summary>
+    /// <summary>Gets whether the node has saved a state that contradicted its checksum.</summary>
     [Id(93)]
     internal bool HasAdoptedChecksum { get; init; }
 

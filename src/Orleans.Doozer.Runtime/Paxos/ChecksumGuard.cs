@@ -25,8 +25,8 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
     /// <summary>Gets the number of mismatches since the silo started.</summary>
     public int Mismatches { get; private set; }
 
-    /// <summary>Gets whether the node continues with a state that contradicted its checksum.</summary>
-    public bool HasAdopted => _policy.Stage == MismatchStage.Adopted;
+    /// <summary>Gets whether the node has saved a state that contradicted its checksum.</summary>
+    public bool HasAdopted { get; private set; }
 
     /// <summary>Judges the difference between the recomputed checksum of a view and the maintained one.</summary>
     /// <exception cref="DoozerUnavailableException">The view must not be saved.</exception>
@@ -72,8 +72,9 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
     {
         var before = _policy.Stage;
         _policy.OnMismatch(slot, isSnapshot, host.Holder.HasIntactJournal);
-        if (HasAdopted)
+        if (_policy.Stage == MismatchStage.Adopted)
         {
+            HasAdopted = true;
             if (machine.Checksums.Adopt(drift))
             {
                 Mismatches++;

@@ -47,6 +47,18 @@ public sealed class CompactionPolicyTests
     }
 
     [Fact]
+    public void Check_CompactionWasSkipped_TriesAgainOnlyAfterTheNextBurst()
+    {
+        for (var burst = 0; burst < 2; burst++)
+        {
+            Run(checks: 40, allocatedMiB: 20, oldMiB: 50);
+            Assert.Equal([HeapAction.Release], Run(QuietChecks, IdleMiB, oldMiB: 50));
+            _policy.OnCompactionSkipped();
+            Assert.Empty(Run(checks: 100, IdleMiB, oldMiB: 50));
+        }
+    }
+
+    [Fact]
     public void Check_PeriodicReadsThatDoNotGrowTheHeap_ReleaseOnce()
     {
         var actions = new List<HeapAction>();

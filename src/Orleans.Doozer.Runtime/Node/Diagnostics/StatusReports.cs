@@ -76,7 +76,7 @@ internal static class StatusReports
 
         if (status.ChecksumMismatches > 0)
         {
-            var outcome = status.HasAdoptedChecksum ? "continues with that state" : "did not save that state";
+            var outcome = status.HasAdoptedChecksum ? "has saved such a state" : "did not save that state";
             report.Notice.Add($"The memory of {status.Address} did not match the checksum of store '{status.Store}', and the "
                 + $"node {outcome} (mismatches since its start: {status.ChecksumMismatches}). Check its memory.");
         }
