@@ -1,4 +1,4 @@
-# The settings of your cluster. See docs/guides/embedding.md, which also creates the secret "orders".
+# The settings of your cluster. See docs/operations/embedded-kubernetes.md, which also creates the secret "orders".
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: orders

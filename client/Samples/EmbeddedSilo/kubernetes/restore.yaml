@@ -1,5 +1,5 @@
 # The template of the job that fills an empty volume of storage-0 from a backup. It never runs on its schedule; see
-# docs/guides/embedding.md. Its peers, address and directory must be those of storage-0 in storage.yaml.
+# docs/operations/embedded-kubernetes.md. Its peers, address and directory must be those of storage-0 in storage.yaml.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
