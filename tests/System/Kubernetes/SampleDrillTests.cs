@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>Follows the embedding guide with the sample's Kubernetes files, on a real control plane and under load.</summary>
+/// <summary>Follows the runbook with the sample's Kubernetes files, on a real control plane and under load.</summary>
 [Collection(nameof(ControlPlane))]
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
@@ -48,7 +48,7 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
     }
 
     private static string[] BlocksOf(string heading) =>
-        [.. Manual.Blocks(Manual.Section("docs/guides/embedding.md", heading), "sh")];
+        [.. Manual.Blocks(Manual.Section("docs/operations/embedded-kubernetes.md", heading), "sh")];
 
     private static string CommandsOf(string heading) => Assert.Single(BlocksOf(heading));
 
