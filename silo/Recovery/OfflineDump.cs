@@ -38,8 +38,8 @@ internal static class OfflineDump
         var files = globs.SelectMany(glob => FilesOf(view, glob));
         if (await PrintAsync(files, output, cancellationToken) == 0 && selection is not null)
         {
-            throw new SettingsException($"no file of the store '{name}' matches {selection}; give a grain's ID, a file's path, "
-                + "or DIRECTORY/** for the files below a directory");
+            throw new SettingsException($"no file of the store '{name}' matches {selection}; if it had been cleared or deleted, "
+                + "use an older backup; for the files below a directory, write DIRECTORY/**");
         }
     }
 

@@ -48,6 +48,11 @@ internal static class Restoration
             result += $". {missing}. Only 'doozer backup --all' saves every store";
         }
 
+        if (stores.All(store => store.Files == 0))
+        {
+            result += ". WARNING: the backup has no data. If it was taken after the loss, restore an older one instead";
+        }
+
         return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}";
     }
 
@@ -58,7 +63,7 @@ internal static class Restoration
             : [];
         if (entries.Any(entry => Path.GetFileName(entry) is not (LostAndFound or SuccessorCluster.StagingDirectory)))
         {
-            throw new SettingsException($"a restore needs an empty data directory, and there is something in '{directory}'; "
+            throw new SettingsException($"a restore needs an empty data directory, but '{directory}' is not empty; "
                 + "to use the existing data, start the node normally; to restore the backup, move that data away first");
         }
     }

@@ -45,7 +45,7 @@ public sealed class RestorationTests : IDisposable
         var (file, data) = (Path.Combine(_root, "backup"), Path.Combine(_root, "data"));
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)]);
 
-        Assert.Contains("restored 0 files", await RestoreAsync(file, "-d", data), StringComparison.Ordinal);
+        Assert.Matches("restored 0 files.*WARNING: the backup has no data", await RestoreAsync(file, "-d", data));
         File.Copy(file, file + "2");
         File.Delete(file);
 
