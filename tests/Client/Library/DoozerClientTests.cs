@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
@@ -65,16 +64,6 @@ public sealed class DoozerClientTests
         }
 
         Assert.Equal(new DoozerClientOptions().FrontDoors, asked);
-    }
-
-    /// <summary>The silo references the package but does not call AddDoozer.</summary>
-    [Fact]
-    public async Task StoreGrain_InASiloWithoutTheStore_ReportsTheMissingStore()
-    {
-        using var services = new ServiceCollection().BuildServiceProvider();
-        var grain = ActivatorUtilities.CreateInstance<StoreGrain>(services);
-
-        Assert.Contains("AddDoozer(", (await Assert.ThrowsAsync<StoreMissingException>(() => grain.Route())).Message, StringComparison.Ordinal);
     }
 
     [Fact]

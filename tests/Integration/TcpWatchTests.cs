@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.Client.Tests;
+namespace Orleans.Doozer.Integration.Tests;
 
 /// <summary>Tests the watch stream of the TCP transport against a real client port.</summary>
 public sealed class TcpWatchTests
