@@ -1,6 +1,7 @@
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Completion;
 using Doozer.Cli.Locks;
+using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -19,8 +20,8 @@ internal static class Program
         try
         {
             return args is [Completer.CommandName]
-                ? await Completer.RunAsync(console, cancellationToken)
-                : await new CommandTree(console).RunAsync(args, cancellationToken);
+                ? await Completer.RunAsync(console, VerbList.All, cancellationToken)
+                : await new CommandTree(console, VerbList.All).RunAsync(args, cancellationToken);
         }
         catch (OutputClosedException)
         {

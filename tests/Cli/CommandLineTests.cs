@@ -1,3 +1,4 @@
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Tests.Support;
 using Doozer.Cli.Verbs;
 using Orleans.Doozer.Protocol;
@@ -134,13 +135,13 @@ public sealed class CommandLineTests
         CommandResult result = await CommandRun.OfAsync(args);
 
         Assert.Equal(0, result.ExitCode);
-        Assert.All(Verb.All, verb => Assert.Contains($"\n  {verb.Usage} ", result.Output, StringComparison.Ordinal));
+        Assert.All(VerbList.All, verb => Assert.Contains($"\n  {verb.Usage} ", result.Output, StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Help_EveryVerb_IsTheSameInAllThreeForms()
     {
-        foreach (Verb verb in Verb.All)
+        foreach (Verb verb in VerbList.All)
         {
             CommandResult byCommand = await CommandRun.OfAsync("help", verb.Name);
             CommandResult optionAfter = await CommandRun.OfAsync(verb.Name, "-h");
@@ -161,7 +162,7 @@ public sealed class CommandLineTests
                 "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn", "versions",
                 "wait", "watch",
             ],
-            Verb.All.Select(verb => verb.Name));
+            VerbList.All.Select(verb => verb.Name));
 
     [Theory]
     [InlineData("-a URI -r 7 get /x")]

@@ -1,5 +1,5 @@
+using Doozer.Cli.Calls;
 using Doozer.Cli.Tests.Support;
-using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Security;

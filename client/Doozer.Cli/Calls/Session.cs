@@ -1,5 +1,4 @@
 using System.Globalization;
-using Doozer.Cli.Verbs;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;

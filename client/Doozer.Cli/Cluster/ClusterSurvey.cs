@@ -9,6 +9,9 @@ namespace Doozer.Cli.Cluster;
 /// </summary>
 internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvider time) : IDisposable
 {
+    /// <summary>How long one node may take to answer.</summary>
+    internal static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>The maximum number of discovery rounds. A node with a newer state may list nodes not yet known.</summary>
     private const int RoundsMax = 3;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Doozer.Cli.Verbs;
+using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
@@ -43,11 +43,11 @@ internal static class FaultToleranceWait
         try
         {
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);
-            using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
+            using var survey = new ClusterSurvey(uri, ClusterSurvey.AnswerTimeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             omitted.Check(state);
             StoreStates stores = await StoreStates.SurveyAsync(
-                survey, state, omitted.Names, uri, StatusCommand.AnswerTimeout, context.Console.Time,
+                survey, state, omitted.Names, uri, ClusterSurvey.AnswerTimeout, context.Console.Time,
                 cancellationToken);
             if (stores.All.Any(store => store.IsForbidden))
             {

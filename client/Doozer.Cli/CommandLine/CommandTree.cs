@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Doozer.Cli.Verbs;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
@@ -14,17 +13,19 @@ internal sealed class CommandTree
     private readonly Argument<string[]> arguments = new("arguments") { Arity = ArgumentArity.ZeroOrMore };
     private readonly Command root = new("doozer");
     private readonly CliConsole console;
+    private readonly IReadOnlyList<Verb> verbs;
     private int commandLength;
 
-    internal CommandTree(CliConsole console)
+    internal CommandTree(CliConsole console, IReadOnlyList<Verb> verbs)
     {
         this.console = console;
+        this.verbs = verbs;
         foreach (Option option in options.All)
         {
             root.Options.Add(option);
         }
 
-        foreach (Verb verb in Verb.All)
+        foreach (Verb verb in verbs)
         {
             var command = new Command(verb.Name);
             command.Arguments.Add(arguments);
@@ -42,13 +43,13 @@ internal sealed class CommandTree
     {
         // Arguments are taken literally: "@name" is not a response file, and "-12" is a number rather than two flags.
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
-        args = new FreeText(options.All).Protect(args);
+        args = new FreeText(options.All, verbs).Protect(args);
         ParseResult parsed = CommandLineParser.Parse(root, args, parser);
         RejectUnmatched(parsed);
-        Verb? verb = Verb.All.FirstOrDefault(verb => verb.Name == parsed.CommandResult.Command.Name);
+        Verb? verb = verbs.FirstOrDefault(verb => verb.Name == parsed.CommandResult.Command.Name);
         if (parsed.GetResult(options.Help) is { Implicit: false })
         {
-            return await PrintAsync(HelpText.For(verb), cancellationToken);
+            return await PrintAsync(HelpText.For(verb, verbs), cancellationToken);
         }
 
         if (parsed.GetResult(options.Version) is { Implicit: false })
@@ -75,17 +76,17 @@ internal sealed class CommandTree
             string first = parsed.UnmatchedTokens[0];
             throw FreeText.IsOption(first)
                 ? new UsageException($"unknown option: {first}{Suggest(first, options.All)}")
-                : UnknownCommand(first);
+                : UnknownCommand(first, verbs);
         }
     }
 
     /// <summary>Creates the error for an unknown command, with a suggestion.</summary>
     /// <remarks>The library also makes suggestions, but only when it prints the errors itself.</remarks>
-    internal static UsageException UnknownCommand(string name)
+    internal static UsageException UnknownCommand(string name, IReadOnlyList<Verb> verbs)
     {
         string? suggestion = name == "version" ? "--version"
-            : Verb.All.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
-            ?? Spelling.FindNearest(name, Verb.All.Select(verb => verb.Name));
+            : verbs.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
+            ?? Spelling.FindNearest(name, verbs.Select(verb => verb.Name));
         return new($"unknown command: {name}{Suggest(suggestion)}");
     }
 
@@ -128,7 +129,7 @@ internal sealed class CommandTree
 
         if (given.Length < verb.ArgumentsMin || given.Length > verb.ArgumentsMax || (verb.TakesCommand && commandLength == 0))
         {
-            string input = verb is LoadCommand or TxnCommand ? " < FILE" : "";
+            string input = verb.TakesInputFile ? " < FILE" : "";
             throw new UsageException($"{verb.Name}: wrong number of arguments, usage: doozer {verb.Usage}{input}", verb.Name);
         }
     }

@@ -1,10 +1,9 @@
 using System.CommandLine;
-using Doozer.Cli.Verbs;
 
 namespace Doozer.Cli.CommandLine;
 
 /// <summary>Rewrites a command line so that the parser does not mistake a free-text value for an option.</summary>
-internal sealed class FreeText(IEnumerable<Option> common)
+internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> verbs)
 {
     private const string Dashes = "--";
 
@@ -50,7 +49,7 @@ internal sealed class FreeText(IEnumerable<Option> common)
             }
             else
             {
-                verb = Verb.All.FirstOrDefault(verb => verb.Name == arg);
+                verb = verbs.FirstOrDefault(verb => verb.Name == arg);
             }
         }
 

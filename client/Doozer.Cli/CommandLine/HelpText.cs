@@ -1,5 +1,4 @@
 using System.Text;
-using Doozer.Cli.Verbs;
 
 namespace Doozer.Cli.CommandLine;
 
@@ -7,11 +6,11 @@ namespace Doozer.Cli.CommandLine;
 internal static class HelpText
 {
     /// <summary>Returns the help for a verb, or the overview if the verb is null.</summary>
-    internal static string For(Verb? verb) => verb is null
-        ? Overview()
+    internal static string For(Verb? verb, IReadOnlyList<Verb> verbs) => verb is null
+        ? Overview(verbs)
         : $"Usage: doozer [options] {verb.Usage}\n\n{verb.Details}";
 
-    private static string Overview()
+    private static string Overview(IReadOnlyList<Verb> verbs)
     {
         var text = new StringBuilder("""
             Usage: doozer [options] <command> [options] [arguments]
@@ -44,8 +43,8 @@ internal static class HelpText
             Commands:
 
             """);
-        int width = Verb.All.Max(verb => verb.Usage.Length);
-        foreach (Verb verb in Verb.All)
+        int width = verbs.Max(verb => verb.Usage.Length);
+        foreach (Verb verb in verbs)
         {
             text.Append("  ").Append(verb.Usage.PadRight(width)).Append("  ").Append(verb.Summary).Append('\n');
         }

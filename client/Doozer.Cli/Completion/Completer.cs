@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Completion;
@@ -15,12 +14,12 @@ internal static class Completer
     /// <summary>The environment variable with the command line up to the cursor.</summary>
     internal const string LineVariable = "DOOZER_COMPLETE_LINE";
 
-    internal static async Task<int> RunAsync(CliConsole console, CancellationToken cancellationToken)
+    internal static async Task<int> RunAsync(CliConsole console, IReadOnlyList<Verb> verbs, CancellationToken cancellationToken)
     {
         var output = new OutputWriter(console.Output);
         if (Split(console.Variable(LineVariable) ?? "") is [_, .. var before, var current])
         {
-            foreach (string candidate in await FindAsync(before, current, console, cancellationToken))
+            foreach (string candidate in await FindAsync(verbs, before, current, console, cancellationToken))
             {
                 output.Write(candidate.StartsWith(current, StringComparison.Ordinal) ? $"{candidate}\n" : "");
             }
@@ -31,7 +30,7 @@ internal static class Completer
     }
 
     private static async Task<IEnumerable<string>> FindAsync(
-        string[] before, string current, CliConsole console, CancellationToken cancellationToken)
+        IReadOnlyList<Verb> verbs, string[] before, string current, CliConsole console, CancellationToken cancellationToken)
     {
         var options = new Options();
         List<Option> known = [.. options.All];
@@ -65,7 +64,7 @@ internal static class Completer
                 continue;
             }
 
-            verb = Verb.All.FirstOrDefault(verb => verb.Name == word);
+            verb = verbs.FirstOrDefault(verb => verb.Name == word);
             known.AddRange(verb?.CreateOptions() ?? []);
         }
 
@@ -90,7 +89,7 @@ internal static class Completer
 
         if (verb is null)
         {
-            return Verb.All.Select(verb => verb.Name);
+            return verbs.Select(verb => verb.Name);
         }
 
         return position == 0 ? verb.Choices : [];

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
-using Doozer.Cli.Verbs;
+using Doozer.Cli.CommandLine;
 using Google.Protobuf;
 using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Protocol;
@@ -62,7 +62,7 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
     private async Task<Dictionary<string, DoozerUri>> FindStoresAsync(CancellationToken cancellationToken)
     {
         const string Effect = "a store that only such a node serves is not in this backup";
-        using var survey = new ClusterSurvey(uri, StatusCommand.AnswerTimeout, context.Console.Time);
+        using var survey = new ClusterSurvey(uri, ClusterSurvey.AnswerTimeout, context.Console.Time);
         try
         {
             await survey.SurveyAsync(cancellationToken);

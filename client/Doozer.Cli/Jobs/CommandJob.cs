@@ -1,6 +1,6 @@
 using System.Globalization;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
-using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Jobs;

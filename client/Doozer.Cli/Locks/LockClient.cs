@@ -1,5 +1,4 @@
 using Doozer.Cli.Calls;
-using Doozer.Cli.Verbs;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Locks;

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Doozer.Cli.Verbs;
+using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 

@@ -1,3 +1,4 @@
+using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;

@@ -1,3 +1,4 @@
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Completion;
 
 namespace Doozer.Cli.Verbs;

@@ -1,4 +1,5 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Dump;

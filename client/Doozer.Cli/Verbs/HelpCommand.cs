@@ -11,7 +11,7 @@ internal sealed class HelpCommand : Verb
 
     internal override string Summary => "print the help for a command";
 
-    internal override IEnumerable<string> Choices => All.Select(verb => verb.Name);
+    internal override IEnumerable<string> Choices => VerbList.All.Select(verb => verb.Name);
 
     internal override string Details => """
         Prints the help for <command>, or the list of all commands.
@@ -23,13 +23,13 @@ internal sealed class HelpCommand : Verb
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         string? name = context.Arguments.Count > 0 ? context.Arguments[0] : null;
-        Verb? verb = All.FirstOrDefault(verb => verb.Name == name);
+        Verb? verb = VerbList.All.FirstOrDefault(verb => verb.Name == name);
         if (name is not null && verb is null)
         {
-            throw CommandTree.UnknownCommand(name);
+            throw CommandTree.UnknownCommand(name, VerbList.All);
         }
 
-        context.Output.Write(HelpText.For(verb));
+        context.Output.Write(HelpText.For(verb, VerbList.All));
         return Task.FromResult(ExitCode.Success);
     }
 }

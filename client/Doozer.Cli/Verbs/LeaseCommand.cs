@@ -1,6 +1,7 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;

@@ -16,6 +16,8 @@ internal sealed class LoadCommand : Verb
 
     internal override string Name => "load";
 
+    internal override bool TakesInputFile => true;
+
     internal override string Summary => "write the files that 'dump' printed";
 
     internal override string Details => $"""

@@ -1,5 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 
 namespace Doozer.Cli.Verbs;

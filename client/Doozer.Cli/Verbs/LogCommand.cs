@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol;

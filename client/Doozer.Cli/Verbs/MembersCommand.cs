@@ -53,7 +53,7 @@ internal sealed class MembersCommand : Verb
     {
         (string action, string nodeName) = Read(context);
         using var survey = new ClusterSurvey(
-            await context.FindClusterAsync(cancellationToken), StatusCommand.AnswerTimeout, context.Console.Time);
+            await context.FindClusterAsync(cancellationToken), ClusterSurvey.AnswerTimeout, context.Console.Time);
         ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {
@@ -62,7 +62,7 @@ internal sealed class MembersCommand : Verb
         }
 
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : WaitTimeout;
-        var removal = new NodeRemoval(survey, context.Console, StatusCommand.AnswerTimeout, timeout);
+        var removal = new NodeRemoval(survey, context.Console, ClusterSurvey.AnswerTimeout, timeout);
         NodeState node = NodeFinder.Find(state, nodeName);
         if (action == "remove")
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 
 namespace Doozer.Cli.Verbs;
 

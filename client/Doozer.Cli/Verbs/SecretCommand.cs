@@ -1,4 +1,5 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Verbs;

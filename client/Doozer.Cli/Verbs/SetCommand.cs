@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Google.Protobuf;
 
 namespace Doozer.Cli.Verbs;

@@ -7,9 +7,6 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer status</c></summary>
 internal sealed class StatusCommand : Verb
 {
-    /// <summary>How long one node may take to answer.</summary>
-    internal static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
-
     private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
     private static readonly VerbOption<bool> Wait = VerbOption.Flag("--wait");
     private static readonly VerbOption<string[]> Except = VerbOption.List("--except");
@@ -71,7 +68,7 @@ internal sealed class StatusCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : AnswerTimeout;
+        TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : ClusterSurvey.AnswerTimeout;
         var omitted = new OmittedStores(context.Get(Except), context.Console);
         ClusterSurvey? survey = null;
         try
@@ -79,7 +76,7 @@ internal sealed class StatusCommand : Verb
             if (context.Get(Wait))
             {
                 await FaultToleranceWait.RunAsync(context, omitted, cancellationToken);
-                timeout = AnswerTimeout;
+                timeout = ClusterSurvey.AnswerTimeout;
             }
 
             DoozerUri uri = await context.FindClusterAsync(cancellationToken);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Google.Protobuf;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -10,6 +11,8 @@ namespace Doozer.Cli.Verbs;
 internal sealed class TxnCommand : Verb
 {
     internal override string Name => "txn";
+
+    internal override bool TakesInputFile => true;
 
     internal override string Summary => "run an atomic transaction";
 

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>Keeps the structure of Runtime and the client. It reads the sources, because an assembly has no folders.</summary>
+/// <summary>Keeps the layers of Runtime, the client and the CLI. It reads the sources: an assembly has no folders.</summary>
 public sealed partial class LayerTests
 {
     private static readonly string[] Layers =
@@ -19,6 +19,19 @@ public sealed partial class LayerTests
     // The files beside the folders are the client's entry points, which belong to no layer.
     private static readonly List<Source> ClientSources =
         Read(Path.Combine("client", "Orleans.Doozer.Client")).FindAll(source => !Path.HasExtension(source.Folder));
+
+    private static readonly string[] CliLayers =
+        ["Bench", "Calls", "CommandLine", "Completion", "Locks", "Cluster", "Copies", "Importing", "Jobs", "Verbs"];
+
+    private static readonly List<Source> CliSources =
+        Read(Path.Combine("client", "Doozer.Cli")).FindAll(source => !Path.HasExtension(source.Folder));
+
+    [Fact]
+    public void Folders_OfTheCli_AreItsLayers() =>
+        Assert.Equal(CliLayers.Order(), CliSources.Select(source => source.Folder).Distinct().Order());
+
+    [Fact]
+    public void CliLayers_EachFile_UsesOnlyItsOwnAndEarlierOnes() => Assert.Empty(FindUpwardReferences(CliLayers, CliSources));
 
     [Fact]
     public void Folders_OfTheClient_AreItsLayers() =>

@@ -42,7 +42,7 @@ internal static partial class Names
     private static IEnumerable<string> OfDoozer()
     {
         var options = new Options();
-        IEnumerable<string> commands = Verb.All.SelectMany(verb => verb.CreateOptions().SelectMany(NamesOf).Select(option => $"doozer {verb.Name} {option}")
+        IEnumerable<string> commands = VerbList.All.SelectMany(verb => verb.CreateOptions().SelectMany(NamesOf).Select(option => $"doozer {verb.Name} {option}")
             .Append($"doozer {verb.Name}").Concat(Enumerable.Range(0, 9).Where(count => count >= verb.ArgumentsMin && count <= verb.ArgumentsMax).Select(count => $"doozer {verb.Name}, {count} arguments")));
         return options.All.SelectMany(NamesOf).Select(option => $"doozer {option}").Concat(commands)
             .Concat(typeof(ExitCode).GetFields(BindingFlags.Static | BindingFlags.NonPublic).Select(code => $"exit code {code.GetRawConstantValue()}: {code.Name}"))

@@ -1,23 +1,10 @@
 using System.CommandLine;
-using Doozer.Cli.CommandLine;
 
-namespace Doozer.Cli.Verbs;
+namespace Doozer.Cli.CommandLine;
 
 /// <summary>One command of <c>doozer</c>.</summary>
 internal abstract class Verb
 {
-    /// <summary>All verbs, in the order the help prints them.</summary>
-    internal static IReadOnlyList<Verb> All { get; } =
-    [
-        new AccessCommand(), new AddCommand(), new BackupCommand(), new BenchCommand(), new CompletionCommand(),
-        new DelCommand(), new DelAllCommand(), new DuCommand(), new DumpCommand(), new ElectCommand(), new ExportCommand(),
-        new FindCommand(), new GetCommand(), new GrainCommand(), new HelpCommand(), new ImportCommand(), new JobCommand(),
-        new JobsCommand(), new LeaderCommand(), new LeaseCommand(), new LoadCommand(), new LockCommand(), new LocksCommand(),
-        new LogCommand(), new LsCommand(), new MembersCommand(), new NopCommand(), new PutCommand(), new RevCommand(),
-        new RmCommand(), new RollbackCommand(), new SecretCommand(), new SelfCommand(), new SetCommand(), new StatCommand(),
-        new StatusCommand(), new TouchCommand(), new TxnCommand(), new VersionsCommand(), new WaitCommand(), new WatchCommand(),
-    ];
-
     internal abstract string Name { get; }
 
     /// <summary>The arguments as the help shows them; empty for none.</summary>
@@ -48,6 +35,9 @@ internal abstract class Verb
 
     /// <summary>Whether the verb runs another program, which follows "--".</summary>
     internal virtual bool TakesCommand => false;
+
+    /// <summary>Whether the verb reads a file from standard input, which a usage error then shows.</summary>
+    internal virtual bool TakesInputFile => false;
 
     /// <summary>Whether the verb applies -t itself, as its help describes. Otherwise, -t covers all of its requests.</summary>
     internal virtual bool HandlesTimeout => false;

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Doozer.Cli.Verbs;
+namespace Doozer.Cli.Calls;
 
 /// <summary>Formats the time and author of a change.</summary>
 internal static class StampText

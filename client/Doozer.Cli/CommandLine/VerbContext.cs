@@ -1,11 +1,10 @@
 using Doozer.Cli.Calls;
-using Doozer.Cli.CommandLine;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Doozer.Cli.Verbs;
+namespace Doozer.Cli.CommandLine;
 
 /// <summary>The arguments, options and streams of one invocation of a verb.</summary>
 internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues Options, CliConsole Console, OutputWriter Output)
