@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Doozer.Cli.Tests.Support;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -37,7 +36,7 @@ public sealed class SignalTests
         while (!process.HasExited)
         {
             Assert.False(timeout.IsCancellationRequested, "doozer did not exit after SIGTERM");
-            _ = Kill(process.Id, Terminate);
+            process.Signal(Terminate);
             await Task.Yield();
         }
 
@@ -55,7 +54,4 @@ public sealed class SignalTests
         Assert.Equal(2, result.ExitCode);
         Assert.Contains("it is closed", result.Error, StringComparison.Ordinal);
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int Kill(int process, int signal);
 }

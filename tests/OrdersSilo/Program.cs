@@ -4,15 +4,17 @@ using Orleans.Doozer;
 // One of three silos: dotnet run -- --silo 1, dotnet run -- --silo 2, dotnet run -- --silo 3
 var builder = WebApplication.CreateBuilder(args);
 var number = builder.Configuration.GetValue<int>("silo");
-string[] silos = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
+var basePort = builder.Configuration.GetValue("base-port", 7000);
+var port = basePort + number;
+string[] silos = [$"127.0.0.1:{basePort + 101}", $"127.0.0.1:{basePort + 102}", $"127.0.0.1:{basePort + 103}"];
 builder.Host.UseOrleans(silo => silo
-    .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7000 + number, gatewayPort: 7050 + number)
+    .ConfigureEndpoints(IPAddress.Loopback, siloPort: port, gatewayPort: port + 50)
     .UseDoozerClustering(listen: silos[number - 1], silos, directory: null)     // membership without a database
     .AddDoozer(store => store.DataDirectory = $"data/{number}")                 // the store
     .AddDoozerEndpoints(endpoints =>
     {
-        endpoints.Listen = $"127.0.0.1:{7300 + number}";                        // for the doozer CLI
-        endpoints.Web = $"127.0.0.1:{7400 + number}";                           // the web UI
+        endpoints.Listen = $"127.0.0.1:{port + 300}";                           // for the doozer CLI
+        endpoints.Web = $"127.0.0.1:{port + 400}";                              // the web UI
     }));
 builder.Services.AddDoozerClient();                                             // registers IDoozer
 builder.Services.AddHealthChecks().AddDoozerNode();
@@ -26,7 +28,7 @@ var app = builder.Build();
 app.MapHealthChecks("/health");
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
 
-app.Run($"http://127.0.0.1:{7200 + number}");
+app.Run($"http://127.0.0.1:{port + 200}");
 
 internal interface IShopGrain : IGrainWithStringKey
 {

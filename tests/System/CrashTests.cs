@@ -24,9 +24,9 @@ public sealed class CrashTests(SharedCluster shared, ITestOutputHelper output)
         registers.Start();
         await load.WaitForWritesAsync(200);
 
-        var leader = cluster.FindLeader();
+        var leader = await cluster.FindLeaderAsync();
         await KillAndRestartAsync(cluster, load, (leader + 1) % 3);
-        await KillAndRestartAsync(cluster, load, cluster.FindLeader());
+        await KillAndRestartAsync(cluster, load, await cluster.FindLeaderAsync());
         await registers.WaitForOperationsAsync(OperationsToJudge);
         await Wait.UntilAsync(() => Task.FromResult(load.Reads > 100), "more than 100 reads are answered");
         await load.StopAsync();

@@ -17,7 +17,7 @@ internal static class Failover
         {
             await load.WaitForWritesAsync(1000);
             load.ResetGap();
-            var leader = cluster.FindLeader();
+            var leader = await cluster.FindLeaderAsync();
             await (inOrder ? cluster.Nodes[leader].StopAsync() : cluster.Nodes[leader].KillAsync());
             await load.WaitForWritesAsync(1000);
             gaps.Add(load.LongestGap.TotalMilliseconds);

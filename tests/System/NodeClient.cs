@@ -1,8 +1,6 @@
-using System.Net.Sockets;
 using Google.Protobuf;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.Security;
 using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.SystemTests;
@@ -18,20 +16,9 @@ internal enum Outcome
     Unsent,
 }
 
-/// <summary>A client of one node that reconnects when its connection fails.</summary>
-internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null) : IDisposable
+/// <summary>Reads and writes through one node, and classifies the outcome of each write.</summary>
+internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null) : NodeConnection(address, timeout)
 {
-    // With DOOZER_SECRET set, every script and test runs encrypted, because the started nodes inherit the variable.
-    private static readonly ClusterIdentity? Identity = IdentitySettings.FromEnvironment().Open();
-
-    private readonly TimeSpan _timeout = timeout ?? TimeSpan.FromSeconds(15);
-    private WireConnection? _connection;
-
-    public ServerAddress Address => address;
-
-    /// <summary>Gets the store to use, or null for the default one.</summary>
-    public string? Store { get; init; }
-
     /// <summary>Determines whether a limit rejected a request. The original verbs report that only as text.</summary>
     public static bool IsOverLimit(Response response) =>
         response.ErrDetail.StartsWith("limit exceeded", StringComparison.Ordinal);
@@ -73,39 +60,12 @@ internal sealed class NodeClient(ServerAddress address, TimeSpan? timeout = null
         return await CallAsync(request) is { HasErrCode: false } response ? (response.Value.ToStringUtf8(), response.Rev) : null;
     }
 
-    /// <summary>Returns the node's status report, or null if it did not respond.</summary>
-    public async Task<StatusReport?> StatusAsync() =>
-        await CallAsync(new Request { Verb = DoozerVerb.Status }) is { HasErrCode: false } response ? StatusReport.Parser.ParseFrom(response.Value) : null;
-
-    public void Dispose() => _connection?.Dispose();
-
     private async Task<(Outcome Outcome, long Revision)> WriteAsync(Request request)
     {
         var response = await CallAsync(request);
-        return response is null ? (_connection is null ? Outcome.Unsent : Outcome.Unknown, 0)
+        return response is null ? (HasConnected ? Outcome.Unknown : Outcome.Unsent, 0)
             : !response.HasErrCode ? (Outcome.Ok, response.Rev)
             : response.ErrCode == ServerError.RevisionMismatch ? (Outcome.Refused, 0)
             : (IsOverLimit(response) ? Outcome.Unsent : Outcome.Unknown, 0);
-    }
-
-    private async Task<Response?> CallAsync(Request request)
-    {
-        using var timeout = new CancellationTokenSource(_timeout);
-        try
-        {
-            if (_connection is not { IsOpen: true })
-            {
-                _connection?.Dispose();
-                _connection = null;
-                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store, Identity = Identity };
-                _connection = await WireConnection.OpenAsync(uri, address, timeout.Token);
-            }
-
-            return await _connection.CallAsync(request, timeout.Token);
-        }
-        catch (Exception exception) when (exception is SocketException or ConnectionLostException or CommandException or OperationCanceledException)
-        {
-            return null;
-        }
     }
 }

@@ -84,7 +84,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         }));
         await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > 500), "the cluster acknowledges writes");
 
-        await cluster.Nodes[cluster.FindLeader()].KillAsync();
+        await cluster.Nodes[await cluster.FindLeaderAsync()].KillAsync();
 
         var before = Volatile.Read(ref written);
         await Wait.UntilAsync(() => Task.FromResult(Volatile.Read(ref written) > before + 100), "writes resume without the old leader");

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests the packages as a user without a copy of this repository consumes them.</summary>
@@ -150,7 +148,7 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
             finally
             {
                 // The stop is graceful, because Orleans takes 30 s to detect killed silos.
-                using var stop = Process.Start("kill", $"{silos.Id}");
+                silos.Signal("TERM");
                 await silos.WaitForExitAsync().WaitAsync(2 * MaxWait);
             }
         }

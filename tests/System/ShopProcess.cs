@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -8,19 +7,19 @@ internal sealed class ShopProcess : IDisposable
 {
     private readonly string _cluster;
     private readonly HttpClient _client;
-    private readonly Process _process;
-    private readonly ConcurrentQueue<string?> _errors = new();
+    private readonly ChildProcess _process;
+    private readonly ConcurrentQueue<string> _errors = new();
     private volatile bool _writes;
 
     public ShopProcess(string cluster, string? program = null)
     {
         _cluster = cluster;
         _client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{TestPorts.Take()}") };
-        _process = Programs.Start(program ?? Programs.Shop, [$"--urls={_client.BaseAddress}", $"--cluster={cluster}"], Path.GetTempPath());
-        _process.OutputDataReceived += (_, line) => _writes |= line.Data?.Contains("writes the nightly report", StringComparison.Ordinal) == true;
-        _process.ErrorDataReceived += (_, line) => _errors.Enqueue(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        string[] arguments = [$"--urls={_client.BaseAddress}", $"--cluster={cluster}"];
+        _process = ChildProcess.Start(
+            Programs.StartInfo(program ?? Programs.Shop, arguments, Path.GetTempPath()),
+            (_, line) => _writes |= line.Contains("writes the nightly report", StringComparison.Ordinal),
+            _errors.Enqueue);
     }
 
     /// <summary>Gets whether the process has started writing the nightly report.</summary>
@@ -54,12 +53,6 @@ internal sealed class ShopProcess : IDisposable
 
     public void Dispose()
     {
-        if (IsRunning)
-        {
-            _process.Kill();
-            _process.WaitForExit();
-        }
-
         _process.Dispose();
         _client.Dispose();
     }
@@ -68,7 +61,7 @@ internal sealed class ShopProcess : IDisposable
     {
         if (_process.HasExited)
         {
-            throw new InvalidOperationException($"the shop exited with {_process.ExitCode}: {string.Join('\n', _errors)}");
+            throw new InvalidOperationException($"the shop exited with {_process.Process.ExitCode}: {string.Join('\n', _errors)}");
         }
 
         try

@@ -14,7 +14,7 @@ public sealed class SmokeTests
         var firstLock = await overOrleans.AcquireLockAsync("smoke");
         await firstLock.DisposeAsync();
 
-        await cluster.Nodes[cluster.FindLeader()].KillAsync();
+        await cluster.Nodes[await cluster.FindLeaderAsync()].KillAsync();
 
         var after = await overTcp.CreateAsync("/smoke/after", "second");
         Assert.Equal("second", (await overOrleans.GetAsync("/smoke/after"))?.Text);

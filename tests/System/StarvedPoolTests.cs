@@ -79,7 +79,7 @@ public sealed class StarvedPoolDrillTests(ITestOutputHelper output) : StarvedPro
     public async Task LockAndJob_StarvedForTwoMinutesWhileLeadersPauseAndDie_AreKept()
     {
         await using var cluster = await DoozerdCluster.StartAsync();
-        var leader = cluster.Nodes[cluster.FindLeader()];
+        var leader = cluster.Nodes[await cluster.FindLeaderAsync()];
 
         // The holders know only the leader's address, and must have discovered the others.
         await StartAsync(leader.Uri, []);
@@ -87,7 +87,7 @@ public sealed class StarvedPoolDrillTests(ITestOutputHelper output) : StarvedPro
         await leader.KillAsync();
         await Task.Delay(TimeSpan.FromSeconds(30));
         await cluster.StartNodesAsync();
-        leader = cluster.Nodes[cluster.FindLeader()];
+        leader = cluster.Nodes[await cluster.FindLeaderAsync()];
         leader.Signal("STOP");
         await Task.Delay(TimeSpan.FromSeconds(20));
         leader.Signal("CONT");

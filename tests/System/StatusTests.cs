@@ -24,7 +24,7 @@ public sealed class StatusTests(SharedCluster shared)
         var ids = cluster.Nodes.ConvertAll(node => IdOf(status, node));
         Assert.Equal(ids.Order(), status.GetProperty("registerKeepers").EnumerateArray().Select(keeper => keeper.GetString()!).Order());
 
-        var leader = cluster.FindLeader();
+        var leader = await cluster.FindLeaderAsync();
         var (dead, alive) = ((leader + 1) % 3, (leader + 2) % 3);
         Assert.Equal(ids[leader], status.GetProperty("leader").GetString());
         await cluster.Nodes[dead].KillAsync();
@@ -51,7 +51,7 @@ public sealed class StatusTests(SharedCluster shared)
         var cluster = await shared.StartAsync();
         var status = await JsonAsync(cluster);
         var ids = cluster.Nodes.ConvertAll(node => IdOf(status, node));
-        var leader = cluster.FindLeader();
+        var leader = await cluster.FindLeaderAsync();
         var (dead, alive) = ((leader + 1) % 3, (leader + 2) % 3);
         await cluster.Nodes[dead].KillAsync();
 

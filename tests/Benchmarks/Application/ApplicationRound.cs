@@ -41,7 +41,7 @@ internal sealed class ApplicationRound(string? doozerd, Samples samples, Cancell
     private async Task MeasureDoozerdAsync(string transport)
     {
         var settings = new ClusterSettings(DoozerdProgram.Find(doozerd), Path.GetTempPath());
-        await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+        await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
         await MeasureClientsAsync(transport, cluster.Endpoints.Select(endpoint => $"{endpoint}"));
     }
 

@@ -8,9 +8,9 @@ namespace Orleans.Doozer.Benchmarks.CommandLine;
 /// <summary>The servers of a load and the connections to them. Without given servers, it runs three temporary ones.</summary>
 internal sealed class LoadContext : IAsyncDisposable
 {
-    private readonly DoozerdCluster? _own;
+    private readonly MeasuredCluster? _own;
 
-    private LoadContext(LoadSettings settings, DoozerdCluster? own, SessionPool sessions, Metering metering) =>
+    private LoadContext(LoadSettings settings, MeasuredCluster? own, SessionPool sessions, Metering metering) =>
         (Settings, _own, Sessions, Metering) = (settings, own, sessions, metering);
 
     public LoadSettings Settings { get; }
@@ -51,10 +51,10 @@ internal sealed class LoadContext : IAsyncDisposable
         }
     }
 
-    private static async Task<DoozerdCluster> StartAsync(ServerSettings servers, CancellationToken cancellationToken)
+    private static async Task<MeasuredCluster> StartAsync(ServerSettings servers, CancellationToken cancellationToken)
     {
         Console.Error.WriteLine("starting three doozerd");
-        return await DoozerdCluster.StartAsync(
+        return await MeasuredCluster.StartAsync(
             new ClusterSettings(DoozerdProgram.Find(servers.Doozerd), servers.Data) { Options = ["-c", servers.ClusterName] }, cancellationToken);
     }
 }

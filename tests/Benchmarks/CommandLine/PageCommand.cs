@@ -48,7 +48,7 @@ internal static class PageCommand
             KeySpaceSize = 1000,
         };
         var web = TestPorts.Take();
-        await using var cluster = await DoozerdCluster.StartAsync(
+        await using var cluster = await MeasuredCluster.StartAsync(
             new ClusterSettings(DoozerdProgram.Find(parsed.GetValue(Doozerd)), Path.GetTempPath()) { Web = $"127.0.0.1:{web}" }, cancellationToken);
         await using var sessions = await SessionOpener.OpenAsync(settings.Protocol, cluster.Endpoints, 1, ClusterName, cancellationToken);
         var metering = new Metering([.. cluster.Processes.Select(process => (process.Name, process.Id))]);

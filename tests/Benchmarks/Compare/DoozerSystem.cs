@@ -9,7 +9,7 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
 
     public async Task<ICluster> StartAsync(CancellationToken cancellationToken)
     {
-        var cluster = new Cluster(await DoozerdCluster.StartAsync(settings, cancellationToken), doozer);
+        var cluster = new Cluster(await MeasuredCluster.StartAsync(settings, cancellationToken), doozer);
         try
         {
             await cluster.FillAsync(Round.Keys, cancellationToken);
@@ -22,9 +22,9 @@ internal sealed class DoozerSystem(string name, ClusterSettings settings, string
         }
     }
 
-    private sealed class Cluster(DoozerdCluster cluster, string doozer) : ICluster
+    private sealed class Cluster(MeasuredCluster cluster, string doozer) : ICluster
     {
-        public IReadOnlyList<ServerProcess> Processes => cluster.Processes;
+        public IReadOnlyList<ChildProcess> Processes => cluster.Processes;
 
         public IEnumerable<string> Addresses => cluster.Endpoints.Select(endpoint => $"{endpoint}");
 

@@ -1,5 +1,3 @@
-using Orleans.Doozer.Benchmarks.Servers;
-
 namespace Orleans.Doozer.Benchmarks.Compare;
 
 /// <summary>A system in a comparison: one column of its table.</summary>
@@ -16,7 +14,7 @@ internal interface ISystem
 /// <summary>The running nodes of a system.</summary>
 internal interface ICluster : IAsyncDisposable
 {
-    IReadOnlyList<ServerProcess> Processes { get; }
+    IReadOnlyList<ChildProcess> Processes { get; }
 
     /// <summary>Gets the nodes' client addresses.</summary>
     IEnumerable<string> Addresses { get; }

@@ -35,7 +35,7 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
 
     /// <summary>Starts a program that runs in the background, and waits until it prints "ready".</summary>
     /// <exception cref="UsageException">The program exited or did not get ready.</exception>
-    public async Task<ChildProcess> StartAsync(CancellationToken cancellationToken)
+    public async Task<LoadProcess> StartAsync(CancellationToken cancellationToken)
     {
         var process = Start();
         try
@@ -56,7 +56,7 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
         ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.###}s")
         : string.Create(CultureInfo.InvariantCulture, $"{argument}");
 
-    private ChildProcess Start()
+    private LoadProcess Start()
     {
         var start = new ProcessStartInfo(File, Arguments);
         foreach (var (name, value) in Variables)
@@ -64,6 +64,6 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
             start.Environment[name] = value;
         }
 
-        return new ChildProcess(ToString(), start);
+        return new LoadProcess(ToString(), start);
     }
 }

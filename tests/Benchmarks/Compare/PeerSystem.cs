@@ -25,7 +25,7 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
             new LoadProgram(settings.PeerLoad, name),
             [.. ports.Select((port, node) => $"{Network.HostOf(node)}:{port}")],
             home,
-            node => new ServerProcess($"{name}-{node}", commands[node], home, settings.Variables));
+            node => ChildProcess.StartWithLog($"{name}-{node}", commands[node], home, settings.Variables));
         try
         {
             cluster.StartupTime = await cluster.StartNodesAsync(awaitedNodes: 1, cancellationToken);
@@ -48,11 +48,11 @@ internal abstract class PeerSystem(string name, PeerSettings settings) : ISystem
     /// <summary>Writes a node's configuration below <paramref name="home"/> and returns its program and arguments.</summary>
     protected abstract string[] Prepare(int node, int[] clientPorts, string home);
 
-    private sealed class Cluster(LoadProgram peerLoad, string[] endpoints, string home, Func<int, ServerProcess> start) : ICluster
+    private sealed class Cluster(LoadProgram peerLoad, string[] endpoints, string home, Func<int, ChildProcess> start) : ICluster
     {
-        public List<ServerProcess> Nodes { get; } = [];
+        public List<ChildProcess> Nodes { get; } = [];
 
-        public IReadOnlyList<ServerProcess> Processes => Nodes;
+        public IReadOnlyList<ChildProcess> Processes => Nodes;
 
         public IEnumerable<string> Addresses => endpoints;
 

@@ -137,7 +137,7 @@ internal sealed class Round(
     }
 
     /// <summary>Measures the longest time without an acknowledged write at the followers while the leader fails.</summary>
-    public async Task MeasureFailoverAsync(string title, Action<ServerProcess> fail, Action<ServerProcess>? repair = null)
+    public async Task MeasureFailoverAsync(string title, Action<ChildProcess> fail, Action<ChildProcess>? repair = null)
     {
         var nodes = await ChooseNodesAsync(Target.All);
         await using var writers = await cluster.GetLoadProgram(Workload.Gap, nodes[1..])!

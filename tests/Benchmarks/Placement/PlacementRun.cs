@@ -15,7 +15,7 @@ internal sealed class PlacementRun(int stores, int silos, bool isConcentrated, i
     private static readonly TimeSpan StableTime = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(5);
-    private readonly List<ChildProcess> _silos = [];
+    private readonly List<LoadProcess> _silos = [];
 
     public async Task MeasureAsync(CancellationToken cancellationToken)
     {

@@ -15,8 +15,8 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
 
     private readonly string _home = Directory.CreateTempSubdirectory("doozer-providers-").FullName;
     private readonly List<string> _databases = [];
-    private ServerProcess? _redis;
-    private DoozerdCluster? _cluster;
+    private ChildProcess? _redis;
+    private MeasuredCluster? _cluster;
 
     /// <summary>Starts the servers, and returns their connection string. For embedded nodes, it returns a directory.</summary>
     public Task<string> StartAsync(ProviderSystem system) => system switch
@@ -56,7 +56,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
 
     private async Task<string> StartDoozerdAsync()
     {
-        _cluster = await DoozerdCluster.StartAsync(new(DoozerdProgram.Find(doozerd), _home), cancellationToken);
+        _cluster = await MeasuredCluster.StartAsync(new(DoozerdProgram.Find(doozerd), _home), cancellationToken);
         return Endpoint.ToUri(_cluster.Endpoints);
     }
 
@@ -66,7 +66,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
             ?? throw new UsageException("redis-server is not on the PATH; install it, or omit redis from --systems");
         var port = $"{TestPorts.Take()}";
         string[] durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
-        _redis = new("redis", [server, "--bind", "127.0.0.1", "--port", port, .. durability], _home);
+        _redis = ChildProcess.StartWithLog("redis", [server, "--bind", "127.0.0.1", "--port", port, .. durability], _home);
         await WaitForOutputAsync(new("redis-cli", "-h", "127.0.0.1", "-p", port, "ping"), "PONG");
         return $"127.0.0.1:{port}";
     }

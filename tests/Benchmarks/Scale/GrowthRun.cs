@@ -28,7 +28,7 @@ internal sealed class GrowthRun(ClusterSettings settings, string doozer)
     private async Task<List<(string Measure, double Value)>> MeasureClusterAsync(int files, CancellationToken cancellationToken)
     {
         Console.Error.WriteLine($"measuring {files:#,0} files");
-        await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+        await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
         var cli = new LoadProgram(doozer, "-a", Endpoint.ToUri(cluster.Endpoints));
         var empty = ReadMemory();
         var load = await cli.With("bench", "put", "--sequential-keys", "--total", files, "--key-space-size", files)

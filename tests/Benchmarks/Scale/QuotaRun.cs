@@ -22,7 +22,7 @@ internal sealed class QuotaRun(string uri, DoozerClient administrator, ClusterId
         // The nodes inherit the variable, and the sessions that wait for them read it.
         var secret = ClusterSecret.Create();
         Environment.SetEnvironmentVariable("DOOZER_SECRET", secret);
-        await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+        await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
         var uri = Endpoint.ToUri(cluster.Endpoints);
         await using var administrator = DoozerClient.Connect(uri, new() { SinglePort = true });
         await using var run = new QuotaRun(uri, administrator, ClusterIdentity.FromSecret(secret));

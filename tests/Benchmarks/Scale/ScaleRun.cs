@@ -27,7 +27,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
     {
         foreach (var voters in Voters)
         {
-            await using var cluster = await DoozerdCluster.StartAsync(
+            await using var cluster = await MeasuredCluster.StartAsync(
                 settings with { Nodes = voters, Options = ["--voters", Text(voters)] }, cancellationToken);
             Show($"{voters} voters", await PutAsync(cluster, Clients, FewKeys, Comparison.ValueSize, cancellationToken));
         }
@@ -37,7 +37,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
     {
         foreach (var (bytes, clients, keys) in Values)
         {
-            await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+            await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
             var result = await PutAsync(cluster, clients, keys, bytes, cancellationToken);
             Show($"values of {bytes} bytes, {clients} clients", result, $", {result.OperationsPerSecond * bytes / (1 << 20):0.0} MiB/s");
         }
@@ -45,7 +45,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
 
     public async Task MeasureLeasesAsync(CancellationToken cancellationToken)
     {
-        await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+        await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
         Show("no leases", await PutAsync(cluster, Clients, FewKeys, Comparison.ValueSize, cancellationToken));
         await using var session = await OrleansSession.OpenAsync(cluster.Endpoints, ClusterName, cancellationToken);
         var held = new HeldLeases(session);
@@ -72,7 +72,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
     {
         foreach (var keys in new[] { FewKeys, ManyKeys })
         {
-            await using var cluster = await DoozerdCluster.StartAsync(settings, cancellationToken);
+            await using var cluster = await MeasuredCluster.StartAsync(settings, cancellationToken);
             await FillAsync(cluster, keys, cancellationToken);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             await using var sessions = await OpenAsync(cluster, cancellationToken);
@@ -108,18 +108,18 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
         }
     }
 
-    private static async Task<long> ReadRevisionAsync(DoozerdCluster cluster, CancellationToken cancellationToken)
+    private static async Task<long> ReadRevisionAsync(MeasuredCluster cluster, CancellationToken cancellationToken)
     {
         await using var session = await TcpSession.OpenAsync(cluster.Endpoints[0].Address, cancellationToken);
         return await session.RevisionAsync();
     }
 
-    private static Task<SessionPool> OpenAsync(DoozerdCluster cluster, CancellationToken cancellationToken) =>
+    private static Task<SessionPool> OpenAsync(MeasuredCluster cluster, CancellationToken cancellationToken) =>
         SessionOpener.OpenAsync(WireProtocol.Orleans, cluster.Endpoints, 1, ClusterName, cancellationToken);
 
-    private static Metering Meter(DoozerdCluster cluster) => new([.. cluster.Processes.Select(process => (process.Name, process.Id))]);
+    private static Metering Meter(MeasuredCluster cluster) => new([.. cluster.Processes.Select(process => (process.Name, process.Id))]);
 
-    private static async Task FillAsync(DoozerdCluster cluster, int keys, CancellationToken cancellationToken)
+    private static async Task FillAsync(MeasuredCluster cluster, int keys, CancellationToken cancellationToken)
     {
         await using var sessions = await OpenAsync(cluster, cancellationToken);
         var load = Load(Clients, keys, Comparison.ValueSize) with { WarmUp = TimeSpan.Zero };
@@ -139,7 +139,7 @@ internal sealed class ScaleRun(ClusterSettings settings, TimeSpan warmUp, TimeSp
 
     private static void Show(FormattableString line) => Console.WriteLine(line.ToString(CultureInfo.InvariantCulture));
 
-    private async Task<LoadResult> PutAsync(DoozerdCluster cluster, int clients, int keys, int bytes, CancellationToken cancellationToken)
+    private async Task<LoadResult> PutAsync(MeasuredCluster cluster, int clients, int keys, int bytes, CancellationToken cancellationToken)
     {
         await using var sessions = await OpenAsync(cluster, cancellationToken);
         var load = Load(clients, keys, bytes) with { WarmUp = warmUp, Duration = duration };

@@ -16,7 +16,7 @@ internal sealed class Network : IAsyncDisposable
     private const string Subnet = "198.18.77.";
     private readonly string _prefix = $"dz{Environment.ProcessId}n";
     private readonly List<string> _namespaces = [];
-    private ChildProcess? _link;
+    private LoadProcess? _link;
 
     private Network()
     {

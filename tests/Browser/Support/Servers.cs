@@ -4,13 +4,15 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly int _web = TestPorts.Take();
-    private readonly string _root = Directory.CreateTempSubdirectory("doozer-browser-").FullName;
+    private readonly DoozerdCluster _cluster;
 
-    private Servers()
+    private Servers(int nodes, string[] options)
     {
+        var plan = ClusterPlan.OnLoopback(nodes);
+        _cluster = new(plan with { Arguments = (node, data) => ArgumentsOf(node.Port, plan.Addresses[0].Port, data, options) });
     }
 
-    public List<DoozerdProcess> Nodes { get; } = [];
+    public List<DoozerdProcess> Nodes => _cluster.Nodes;
 
     public StoreClient Client { get; private set; } = null!;
 
@@ -18,10 +20,10 @@ internal sealed class Servers : IAsyncDisposable
 
     public static async Task<Servers> StartAsync(int nodes, string? readWrite, string? readOnly, string[] options)
     {
-        var servers = new Servers();
+        var servers = new Servers(nodes, options);
         try
         {
-            await servers.StartNodesAsync(nodes, readWrite, readOnly, options);
+            await servers.StartNodesAsync(readWrite, readOnly);
             return servers;
         }
         catch
@@ -35,38 +37,30 @@ internal sealed class Servers : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Client?.Dispose();
-        foreach (var node in Nodes)
-        {
-            await node.DisposeAsync();
-        }
-
-        Directory.Delete(_root, recursive: true);
+        await _cluster.DisposeAsync();
     }
 
-    private async Task StartNodesAsync(int nodes, string? readWrite, string? readOnly, string[] options)
+    private async Task StartNodesAsync(string? readWrite, string? readOnly)
     {
-        var ports = TestPorts.TakeForDoozerd(nodes);
-        for (var i = 0; i < nodes; i++)
+        foreach (var node in Nodes)
         {
-            Nodes.Add(CreateNode(ports[i], i == 0 ? null : ports[0], readWrite, readOnly, options));
+            node.Environment["DOOZER_RWSECRET"] = readWrite ?? "";
+            node.Environment["DOOZER_ROSECRET"] = readOnly ?? "";
         }
 
         await Nodes[0].StartAsync();
         await Task.WhenAll(Nodes.Skip(1).Select(node => node.StartAsync()));
 
-        Client = await StoreClient.OpenAsync(ports[^1], readWrite);
+        Client = await StoreClient.OpenAsync(Nodes[^1].Port, readWrite);
 
         // A node serves its own clients before it has joined, but accepts no writes until then.
-        await Wait.UntilAsync(async () => await Client.CountVotersAsync() == nodes, "all nodes vote");
+        await Wait.UntilAsync(async () => await Client.CountVotersAsync() == Nodes.Count, "all nodes vote");
     }
 
-    private DoozerdProcess CreateNode(int port, int? attach, string? readWrite, string? readOnly, string[] options)
+    private string[] ArgumentsOf(int port, int firstPort, string directory, string[] options)
     {
-        string[] data = options.Contains("--memory") ? [] : ["-d", Path.Combine(_root, $"n{port}")];
-        string[] attached = attach is null ? ["-w", $"127.0.0.1:{_web}"] : ["-w", "false", "-a", $"127.0.0.1:{attach}"];
-        var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", .. data, .. attached, .. options]);
-        node.Environment["DOOZER_RWSECRET"] = readWrite ?? "";
-        node.Environment["DOOZER_ROSECRET"] = readOnly ?? "";
-        return node;
+        string[] data = options.Contains("--memory") ? [] : ["-d", directory];
+        string[] role = port == firstPort ? ["-w", $"127.0.0.1:{_web}"] : ["-w", "false", "-a", $"127.0.0.1:{firstPort}"];
+        return ["-l", $"127.0.0.1:{port}", .. data, .. role, .. options];
     }
 }

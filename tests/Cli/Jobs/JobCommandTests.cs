@@ -100,7 +100,7 @@ public sealed class JobCommandTests : IAsyncLifetime
         Assert.Contains("is already running: ", (await RunAsync("jobs", "run", "a report")).Error, StringComparison.Ordinal);
         Assert.Contains("is already running: ", (await RunAsync("jobs", "forget", "a report")).Error, StringComparison.Ordinal);
 
-        _ = SendSignal(job.Id, 15);
+        job.Signal(15);
 
         await job.WaitForExitAsync().WaitAsync(TestTimes.Hang);
         Assert.Equal(143, job.ExitCode);
@@ -212,9 +212,6 @@ public sealed class JobCommandTests : IAsyncLifetime
     private Task<CommandResult> Start(params string[] command) => new CommandRun().RunAsync(["-a", Uri, "job", "a report", Never, "--", .. command], [], _stop.Token);
 
     private Task<CommandResult> RunAsync(params string[] arguments) => CommandRun.OfAsync(["-a", Uri, .. arguments]);
-
-    [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
 
     /// <summary>Waits until the job's line contains <paramref name="text"/>, and returns the line.</summary>
     private async Task<string> WaitAsync(string text)

@@ -81,7 +81,7 @@ public sealed class LockCommandTests : IAsyncLifetime
 
         foreach (int signal in signals)
         {
-            _ = SendSignal(doozer.Id, signal);
+            doozer.Signal(signal);
             Assert.Equal($"{signal}", await ReadLineAsync());
         }
 
@@ -213,7 +213,4 @@ public sealed class LockCommandTests : IAsyncLifetime
     private static string File(int number) => $"/lock/job/{number:d16}";
 
     private Task<CommandResult> LockAsync(params string[] arguments) => CommandRun.OfAsync(["-a", Uri, "lock", .. arguments]);
-
-    [System.Runtime.InteropServices.DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
 }

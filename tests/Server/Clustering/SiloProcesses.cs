@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Orleans.Doozer.Clustering.Tests;
 
 /// <summary>Three silos in separate processes, which can be killed and are observed through the register.</summary>
@@ -8,23 +6,19 @@ internal sealed class SiloProcesses : IDisposable
     private static readonly TimeSpan Timeout = 2 * TestTimes.Hang;
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-register-").FullName;
     private readonly int[] _ports = TestPorts.Take(9);
-    private readonly Process?[] _running = new Process?[3];
+    private readonly ChildProcess?[] _running = new ChildProcess?[3];
     private readonly RegisterClient _client = new(TestTimes.Hang, TestTimes.Hang, TimeProvider.System);
 
     public void Start(int index)
     {
-        var log = Path.Combine(_root, $"{index}.log");
-        var ports = string.Join(' ', _ports[(index * 3)..((index * 3) + 3)]);
-        var attach = index == 0 ? "" : Address(0);
-        var command = $"exec dotnet {typeof(Program).Assembly.Location} PROC{index} {Path.Combine(_root, $"{index}")} {ports} {attach} >> {log} 2>&1";
-        _running[index] = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", command]))!;
+        var ports = _ports.Skip(index * 3).Take(3).Select(port => $"{port}");
+        string[] attach = index == 0 ? [] : [Address(0)];
+        string[] command =
+            ["dotnet", typeof(Program).Assembly.Location, $"PROC{index}", Path.Combine(_root, $"{index}"), .. ports, .. attach];
+        _running[index] = ChildProcess.StartWithLog($"{index}", command, _root);
     }
 
-    public void Kill(int index)
-    {
-        _running[index]!.Kill();
-        _running[index]!.WaitForExit();
-    }
+    public void Kill(int index) => _running[index]!.Kill();
 
     /// <summary>
     /// Waits until one silo's register reports the acceptor count and the expected status of each silo's newest generation.
@@ -54,12 +48,7 @@ internal sealed class SiloProcesses : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in _running.OfType<Process>().Where(process => !process.HasExited))
-        {
-            process.Kill();
-            process.WaitForExit();
-        }
-
+        Array.ForEach(_running, process => process?.Dispose());
         _client.Dispose();
         Directory.Delete(_root, recursive: true);
     }
@@ -79,5 +68,5 @@ internal sealed class SiloProcesses : IDisposable
         }
     }
 
-    private string Tails() => string.Join('\n', Directory.GetFiles(_root, "*.log").SelectMany(file => File.ReadLines(file).TakeLast(15)));
+    private string Tails() => string.Join('\n', _running.Select(process => process?.LogTail()));
 }

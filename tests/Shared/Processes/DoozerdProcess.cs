@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Testing;
 internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string> arguments) : IAsyncDisposable
 {
     private readonly StringBuilder _log = new();
-    private Process? _process;
+    private ChildProcess? _process;
     private TaskCompletionSource _serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public DoozerdProcess(int port, int? attach, string data)
@@ -33,7 +33,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     public string? LogFile { get; init; }
 
     /// <summary>The running process.</summary>
-    public Process Process => _process ?? throw new InvalidOperationException($"doozerd at {Address} was not started");
+    public Process Process => _process?.Process ?? throw new InvalidOperationException($"doozerd at {Address} was not started");
 
     /// <summary>Gets the environment variables. Test networks are trusted, so insecure mode is the default.</summary>
     public Dictionary<string, string> Environment { get; } = new() { ["DOOZER_INSECURE"] = "true" };
@@ -48,8 +48,8 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     /// <summary>Returns the exit code after the process has exited and all its output is in <see cref="Log"/>.</summary>
     public async Task<int> EndAsync()
     {
-        await _process!.WaitForExitAsync().WaitAsync(TestTimes.Hang);
-        return _process.ExitCode;
+        await Process.WaitForExitAsync().WaitAsync(TestTimes.Hang);
+        return Process.ExitCode;
     }
 
     public string Log
@@ -69,21 +69,15 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         var serves = _serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
         string[] command = [.. Wrapper, Program, .. arguments];
         Keep($"--- started: {string.Join(' ', command)}");
-        _process = Programs.Start(command[0], command[1..], WorkingDirectory, environment: Environment);
-        _process.ErrorDataReceived += (_, line) =>
+        var start = Programs.StartInfo(command[0], command[1..], WorkingDirectory, environment: Environment);
+        _process = ChildProcess.Start(start, error: line =>
         {
-            if (line.Data is not null)
-            {
-                Note(line.Data);
-            }
-
-            if (line.Data?.Contains("serves on", StringComparison.Ordinal) == true)
+            Note(line);
+            if (line.Contains("serves on", StringComparison.Ordinal))
             {
                 serves.TrySetResult();
             }
-        };
-        _process.BeginErrorReadLine();
-        _process.BeginOutputReadLine();
+        });
     }
 
     /// <summary>Starts the process and waits until it serves clients.</summary>
@@ -109,11 +103,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     }
 
     /// <summary>Kills the process as kill -9 does, without flushing or notifying peers.</summary>
-    public async Task KillAsync()
-    {
-        _process!.Kill();
-        await _process.WaitForExitAsync();
-    }
+    public Task KillAsync() => _process!.KillAsync();
 
     /// <summary>Stops the process with SIGTERM.</summary>
     /// <returns>The exit code.</returns>
@@ -124,11 +114,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
     }
 
     /// <summary>Sends a signal.</summary>
-    public void Signal(string name)
-    {
-        using var kill = Process.Start("kill", [$"-{name}", $"{_process!.Id}"]);
-        kill.WaitForExit();
-    }
+    public void Signal(string name) => Process.Signal(name);
 
     public async ValueTask DisposeAsync()
     {

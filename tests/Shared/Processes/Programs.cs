@@ -77,7 +77,14 @@ internal static class Programs
     }
 
     public static Process Start(
-        string program, IEnumerable<string> arguments, string directory, string? uri = null, IReadOnlyDictionary<string, string>? environment = null)
+        string program, IEnumerable<string> arguments, string directory, string? uri = null, IReadOnlyDictionary<string, string>? environment = null) =>
+        Process.Start(StartInfo(program, arguments, directory, uri, environment))
+            ?? throw new InvalidOperationException($"{program} did not start");
+
+    /// <summary>Describes a process with redirected streams, and without this process's <c>DOOZER_*</c> variables.</summary>
+    public static ProcessStartInfo StartInfo(
+        string program, IEnumerable<string> arguments, string directory, string? uri = null,
+        IReadOnlyDictionary<string, string>? environment = null)
     {
         var start = new ProcessStartInfo(program)
         {
@@ -108,7 +115,7 @@ internal static class Programs
             start.Environment[name] = value;
         }
 
-        return Process.Start(start) ?? throw new InvalidOperationException($"{program} did not start");
+        return start;
     }
 
     /// <summary>Gets the repository root.</summary>

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.SystemTests.Application;
 /// <summary>Runs an <see cref="Instance"/> as a child process and collects its output.</summary>
 internal sealed class InstanceProcess : IDisposable
 {
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly Lock _lock = new();
     private readonly List<Line> _lines = [];
 
@@ -15,17 +15,14 @@ internal sealed class InstanceProcess : IDisposable
         Address = $"http://127.0.0.1:{TestPorts.Take()}";
 
         // This starts the current assembly's executable, regardless of the test host.
-        _process = Programs.Start(
+        var start = Programs.StartInfo(
             Path.ChangeExtension(typeof(Instance).Assembly.Location, null),
             [
                 "instance", "--uri", cluster, "--address", Address, "--tcp", $"{isTcp}",
                 "--lease", lease.TotalSeconds.ToString(CultureInfo.InvariantCulture),
             ],
             Path.GetTempPath());
-        _process.OutputDataReceived += (_, line) => Read(line.Data);
-        _process.ErrorDataReceived += (_, line) => Read(line.Data is null ? null : $"error 0 {line.Data}");
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = ChildProcess.Start(start, (_, line) => Read(line), line => Read($"error 0 {line}"));
     }
 
     public string Address { get; }
@@ -52,23 +49,14 @@ internal sealed class InstanceProcess : IDisposable
     public async Task KillAsync()
     {
         Killed = Stopwatch.GetTimestamp();
-        _process.Kill();
-        await _process.WaitForExitAsync();
+        await _process.KillAsync();
     }
 
-    public void Dispose()
-    {
-        if (!_process.HasExited)
-        {
-            _process.Kill();
-        }
+    public void Dispose() => _process.Dispose();
 
-        _process.Dispose();
-    }
-
-    private void Read(string? line)
+    private void Read(string line)
     {
-        if (line?.Split(' ', 3) is [var what, var time, var value])
+        if (line.Split(' ', 3) is [var what, var time, var value])
         {
             lock (_lock)
             {

@@ -115,7 +115,7 @@ internal sealed partial class DockerEngine : IAsyncDisposable
     {
         if (!_daemon.HasExited)
         {
-            using var kill = Process.Start("kill", $"{_daemon.Id}");
+            _daemon.Signal("TERM");
             await _daemon.WaitForExitAsync();
         }
 

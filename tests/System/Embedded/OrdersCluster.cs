@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Orleans.Doozer.SystemTests.Documentation;
 
@@ -21,7 +20,7 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
     public const int Count = 3;
     private const string Page = "docs/operations/embedded-silos.md";
     private readonly int[][] _ports = [.. Enumerable.Range(0, Count).Select(_ => TestPorts.Take(6))];
-    private readonly Process?[] _silos = new Process?[Count];
+    private readonly ChildProcess?[] _silos = new ChildProcess?[Count];
 
     public string Root { get; } = Directory.CreateTempSubdirectory("doozer-orders-").FullName;
 
@@ -43,10 +42,8 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
         };
         var data = Path.Combine(DataOf(host), "doozer");
         Directory.CreateDirectory(DataOf(host));
-        _silos[host] = Programs.Start(
-            "/bin/sh",
-            ["-c", $"exec \"$@\" >>{host}.log 2>&1", "sh", program, "--ports", string.Join(',', _ports[host]), "--data", data, .. table],
-            Root);
+        string[] arguments = ["--ports", string.Join(',', _ports[host]), "--data", data, .. table];
+        _silos[host] = ChildProcess.StartWithLog($"{host}", Programs.StartInfo(program, arguments, Root));
     }
 
     /// <summary>Kills a silo and deletes its data.</summary>
@@ -100,18 +97,15 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
 
     private void Kill(int host)
     {
-        using var silo = _silos[host];
+        _silos[host]?.Dispose();
         _silos[host] = null;
-        silo?.Kill();
-        silo?.WaitForExit();
     }
 
     private async Task StopAsync(int host)
     {
         if (_silos[host] is { } silo)
         {
-            await Programs.RunAsync("kill", [$"{silo.Id}"]);
-            await silo.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(90));
+            await silo.StopAsync().WaitAsync(TimeSpan.FromSeconds(90));
             Kill(host);
         }
     }

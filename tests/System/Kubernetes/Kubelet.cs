@@ -143,7 +143,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
             if (!running.IsStopping)
             {
                 running.IsStopping = true;
-                await Programs.RunAsync("kill", [$"{running.Process.Id}"]);
+                running.Process.Signal("TERM");
             }
             else if (TimeProvider.System.GetUtcNow() > deadline)
             {

@@ -65,7 +65,7 @@ internal sealed class PodNetwork : IDisposable
     public void Remove(Sandbox sandbox)
     {
         _sandboxes.Remove(sandbox);
-        Run($"ip netns pids {sandbox.Namespace} | xargs -r kill -9; "
+        Run($"{Signals.KillAllCommand(sandbox.Namespace)}; "
             + $"ip link del {sandbox.Namespace}; ip netns del {sandbox.Namespace}");
     }
 

@@ -100,7 +100,7 @@ internal sealed class NetworkLab : IDisposable
         for (var i = 0; i < _nodes; i++)
         {
             // Deleting a namespace also deletes its veth pair. Errors for resources that were never created are ignored.
-            Run("sh", ["-c", $"ip netns pids {Namespace(i)} 2>/dev/null | xargs -r kill -9; ip netns del {Namespace(i)}"]);
+            Run("sh", ["-c", $"{Signals.KillAllCommand(Namespace(i))}; ip netns del {Namespace(i)}"]);
         }
 
         Run("ip", ["link", "del", _name]);

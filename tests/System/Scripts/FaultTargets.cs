@@ -7,7 +7,7 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 /// <param name="read">Receives each output line.</param>
 internal sealed class FaultTargets(string[] arguments, Action<Process, string> read) : IDisposable
 {
-    private readonly List<Process> _processes = [];
+    private readonly List<ChildProcess> _processes = [];
     private readonly List<(Process Process, long Since, long Until)> _troubles = [];
 
     public int Count => _processes.Count;
@@ -15,26 +15,16 @@ internal sealed class FaultTargets(string[] arguments, Action<Process, string> r
     public void Start()
     {
         // This starts the current assembly's executable, regardless of the test host.
-        var process = Programs.Start(Path.ChangeExtension(typeof(FaultTargets).Assembly.Location, null), arguments, Path.GetTempPath());
-        process.OutputDataReceived += (_, line) =>
-        {
-            if (line.Data is not null)
-            {
-                read(process, line.Data);
-            }
-        };
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        _processes.Add(process);
+        var program = Path.ChangeExtension(typeof(FaultTargets).Assembly.Location, null);
+        _processes.Add(ChildProcess.Start(Programs.StartInfo(program, arguments, Path.GetTempPath()), read));
     }
 
     /// <summary>Kills a process with SIGKILL and starts a replacement.</summary>
     public async Task KillAsync(int index)
     {
-        var process = _processes[index];
-        process.Kill();
-        await process.WaitForExitAsync();
-        _troubles.Add((process, Stopwatch.GetTimestamp(), long.MaxValue));
+        var child = _processes[index];
+        await child.KillAsync();
+        _troubles.Add((child.Process, Stopwatch.GetTimestamp(), long.MaxValue));
         _processes.RemoveAt(index);
         Start();
     }
@@ -42,27 +32,17 @@ internal sealed class FaultTargets(string[] arguments, Action<Process, string> r
     /// <summary>Pauses a process and resumes it later, without notifying it.</summary>
     public async Task FreezeAsync(int index, TimeSpan time, CancellationToken stop)
     {
-        var process = _processes[index];
+        var child = _processes[index];
         var since = Stopwatch.GetTimestamp();
-        await SignalAsync(process, "STOP");
+        child.Signal("STOP");
         await Task.Delay(time, stop);
-        await SignalAsync(process, "CONT");
-        _troubles.Add((process, since, Stopwatch.GetTimestamp()));
+        child.Signal("CONT");
+        _troubles.Add((child.Process, since, Stopwatch.GetTimestamp()));
     }
 
     /// <summary>Checks whether a process was dead or frozen at any time in the interval.</summary>
     public bool HadFault(Process process, long? since, long? until) =>
         _troubles.Exists(trouble => trouble.Process == process && trouble.Since <= until && trouble.Until >= since);
 
-    public void Dispose() => _processes.ForEach(process =>
-    {
-        process.Kill();
-        process.Dispose();
-    });
-
-    private static async Task SignalAsync(Process process, string name)
-    {
-        using var kill = Process.Start("kill", [$"-{name}", $"{process.Id}"]);
-        await kill.WaitForExitAsync();
-    }
+    public void Dispose() => _processes.ForEach(child => child.Dispose());
 }

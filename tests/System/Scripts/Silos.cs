@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Orleans.Doozer.SystemTests.Scripts;
@@ -12,14 +11,22 @@ namespace Orleans.Doozer.SystemTests.Scripts;
 internal sealed class Silos : IDisposable
 {
     private const int Count = 3;
+    private const int HttpOffset = 200;
+
+    // The upgrade runs a release's copy of the application, whose ports are fixed.
+    private const int ReleasedBasePort = 7000;
+
+    // Each port of a silo is the sum of the base port, one of these offsets and the silo's number.
+    private static readonly int[] PortOffsets = [0, 50, 100, HttpOffset, 300, 400];
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(45);
 
     // This mimics a rolling deployment that continues once the previous silo responds.
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan VotesSpread = TimeSpan.FromSeconds(10);
     private readonly ScriptRun _run;
+    private readonly int _basePort;
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-silos-").FullName;
-    private readonly Process?[] _silos = new Process?[Count];
+    private readonly ChildProcess?[] _silos = new ChildProcess?[Count];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<string> _wrong = new();
@@ -30,7 +37,11 @@ internal sealed class Silos : IDisposable
     private string _program = Programs.Orders;
     private bool _isReleased;
 
-    private Silos(ScriptRun run) => _run = run;
+    private Silos(ScriptRun run, int basePort)
+    {
+        _run = run;
+        _basePort = basePort;
+    }
 
     /// <summary>Gets whether the silos keep their data only in memory.</summary>
     private bool IsInMemory { get; init; }
@@ -39,7 +50,8 @@ internal sealed class Silos : IDisposable
         seed,
         async run =>
         {
-            using var silos = new Silos(run) { IsInMemory = isInMemory };
+            var basePort = TestPorts.Take(1, [.. PortOffsets.SelectMany(offset => Enumerable.Range(offset + 1, Count))])[0];
+            using var silos = new Silos(run, basePort) { IsInMemory = isInMemory };
             return await silos.RunAsync(deployments);
         },
         stop);
@@ -48,20 +60,14 @@ internal sealed class Silos : IDisposable
     public static Task<int> UpgradeAsync(string last, string next, CancellationToken stop) => ScriptRun.RunAsync(
         async run =>
         {
-            using var silos = new Silos(run) { _program = last, _isReleased = true };
+            using var silos = new Silos(run, ReleasedBasePort) { _program = last, _isReleased = true };
             return await silos.UpgradeAsync(next);
         },
         stop);
 
     public void Dispose()
     {
-        foreach (var silo in _silos)
-        {
-            silo?.Kill();
-            silo?.WaitForExit();
-            silo?.Dispose();
-        }
-
+        Array.ForEach(_silos, silo => silo?.Dispose());
         _http.Dispose();
         if (_isDone)
         {
@@ -69,7 +75,7 @@ internal sealed class Silos : IDisposable
         }
     }
 
-    private Task<string> RunAsync(int deployments) => WhileSomebodyOrdersAsync(async () =>
+    private Task<string> RunAsync(int deployments) => UnderLoadAsync(async () =>
     {
         // The bootstrap silo loses its disk first, once all silos are voters.
         foreach (var silo in Enumerable.Range(0, Count))
@@ -82,7 +88,7 @@ internal sealed class Silos : IDisposable
 
             await StartAsync([silo]);
             // An operator who replaces disks continues as soon as the silo responds.
-            await GoOnAsync($"silo {silo + 1} lost its disk", IsInMemory ? VotesSpread : TimeSpan.Zero);
+            await VerifyOrdersAsync($"silo {silo + 1} lost its disk", IsInMemory ? VotesSpread : TimeSpan.Zero);
         }
 
         foreach (var isKilled in IsInMemory ? [] : new[] { false, true })
@@ -93,24 +99,24 @@ internal sealed class Silos : IDisposable
         for (var deployment = 1; deployment <= deployments; deployment++)
         {
             await DeployAsync();
-            await GoOnAsync($"deployment {deployment}", TimeSpan.Zero);
+            await VerifyOrdersAsync($"deployment {deployment}", TimeSpan.Zero);
         }
     });
 
-    private Task<string> UpgradeAsync(string next) => WhileSomebodyOrdersAsync(async () =>
+    private Task<string> UpgradeAsync(string next) => UnderLoadAsync(async () =>
     {
         (_program, _isReleased) = (next, false);
         await DeployAsync();
-        await GoOnAsync("upgraded", TimeSpan.Zero);
+        await VerifyOrdersAsync("upgraded", TimeSpan.Zero);
         await RestartAllAsync(isKilled: true);
     });
 
-    private async Task<string> WhileSomebodyOrdersAsync(Func<Task> live)
+    private async Task<string> UnderLoadAsync(Func<Task> live)
     {
         using var closing = CancellationTokenSource.CreateLinkedTokenSource(_run.Stop);
         await StartAsync(Enumerable.Range(0, Count));
         var customers = Enumerable.Range(0, Count).Select(silo => OrderAsync(silo, closing.Token)).ToList();
-        await GoOnAsync("started", VotesSpread);
+        await VerifyOrdersAsync("started", VotesSpread);
         await live();
         await closing.CancelAsync();
         await Task.WhenAll(customers);
@@ -132,10 +138,10 @@ internal sealed class Silos : IDisposable
     {
         await StopAsync(Enumerable.Range(0, Count), isKilled);
         await StartAsync(Enumerable.Range(0, Count));
-        await GoOnAsync(isKilled ? "all killed and started" : "all stopped and started", Pause);
+        await VerifyOrdersAsync(isKilled ? "all killed and started" : "all stopped and started", Pause);
     }
 
-    private async Task GoOnAsync(string what, TimeSpan pause)
+    private async Task VerifyOrdersAsync(string what, TimeSpan pause)
     {
         await Task.Delay(pause, _run.Stop);
         var before = Interlocked.Read(ref _orders);
@@ -178,30 +184,13 @@ internal sealed class Silos : IDisposable
 
     private void Launch(int silo)
     {
-        var process = _silos[silo] = Programs.Start(_program, ["--silo", $"{silo + 1}", "--memory", $"{IsInMemory}"], _root);
-        var log = new StreamWriter(Path.Combine(_root, $"{silo + 1}.log"), append: true) { AutoFlush = true };
-        _ = process.StandardError.BaseStream.CopyToAsync(Stream.Null, CancellationToken.None);
-        _ = process.StandardOutput.BaseStream.CopyToAsync(log.BaseStream, CancellationToken.None).ContinueWith(_ => log.Dispose(), TaskScheduler.Default);
+        string[] arguments = ["--silo", $"{silo + 1}", "--memory", $"{IsInMemory}", "--base-port", $"{_basePort}"];
+        _silos[silo] = ChildProcess.StartWithLog($"{silo + 1}", Programs.StartInfo(_program, arguments, _root));
     }
 
-    private async Task StopAsync(IEnumerable<int> silos, bool isKilled)
-    {
-        var stopped = silos.Select(silo => _silos[silo]!).ToList();
-        foreach (var process in stopped)
-        {
-            if (isKilled)
-            {
-                process.Kill();
-            }
-            else
-            {
-                using var kill = Process.Start("kill", process.Id.ToString(CultureInfo.InvariantCulture));
-                await kill.WaitForExitAsync(_run.Stop);
-            }
-        }
-
-        await Task.WhenAll(stopped.Select(process => process.WaitForExitAsync(_run.Stop).WaitAsync(AnswerLimit, _run.Stop)));
-    }
+    private Task StopAsync(IEnumerable<int> silos, bool isKilled) =>
+        Task.WhenAll(silos.Select(silo => isKilled ? _silos[silo]!.KillAsync() : _silos[silo]!.StopAsync()))
+            .WaitAsync(AnswerLimit, _run.Stop);
 
     private async Task OrderAsync(int silo, CancellationToken stop)
     {
@@ -220,7 +209,8 @@ internal sealed class Silos : IDisposable
         var before = Interlocked.Read(ref _highest);
         try
         {
-            using var answer = await _http.PostAsync(new Uri($"http://127.0.0.1:{7201 + silo}/orders/books"), null, stop);
+            var address = new Uri($"http://127.0.0.1:{_basePort + HttpOffset + silo + 1}/orders/books");
+            using var answer = await _http.PostAsync(address, null, stop);
             if (!answer.IsSuccessStatusCode)
             {
                 return null;

@@ -1,6 +1,5 @@
 using Orleans.Doozer.Benchmarks.CommandLine;
 using Orleans.Doozer.Benchmarks.Compare;
-using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.Tests;
 
@@ -107,7 +106,7 @@ public sealed class ComparisonTests
     {
         public string Name => name;
 
-        public IReadOnlyList<ServerProcess> Processes => [];
+        public IReadOnlyList<ChildProcess> Processes => [];
 
         public IEnumerable<string> Addresses => [];
 

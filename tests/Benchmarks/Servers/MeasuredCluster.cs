@@ -28,22 +28,23 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
 }
 
 /// <summary>A cluster of doozerd voters on this machine, each with its own data directory.</summary>
-internal sealed class DoozerdCluster : IAsyncDisposable
+/// <remarks>Unlike <see cref="DoozerdCluster"/>, it reads no output, and times each start until the first write.</remarks>
+internal sealed class MeasuredCluster : IAsyncDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
     private readonly ClusterSettings _settings;
-    private readonly List<ServerProcess> _processes = [];
+    private readonly List<ChildProcess> _processes = [];
     private readonly List<Endpoint> _endpoints;
 
-    private DoozerdCluster(ClusterSettings settings)
+    private MeasuredCluster(ClusterSettings settings)
     {
         _settings = settings;
         Home = Directory.CreateDirectory(Path.Combine(settings.Root, $"doozerd-{Guid.NewGuid():N}")).FullName;
         _endpoints = FindEndpoints(settings.Nodes);
     }
 
-    public IReadOnlyList<ServerProcess> Processes => _processes;
+    public IReadOnlyList<ChildProcess> Processes => _processes;
 
     public IReadOnlyList<Endpoint> Endpoints => _endpoints;
 
@@ -55,9 +56,9 @@ internal sealed class DoozerdCluster : IAsyncDisposable
 
     /// <summary>Starts all nodes at once with the same node list, and waits until all vote.</summary>
     /// <exception cref="UsageException">The nodes did not start.</exception>
-    public static async Task<DoozerdCluster> StartAsync(ClusterSettings settings, CancellationToken cancellationToken)
+    public static async Task<MeasuredCluster> StartAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
-        var cluster = new DoozerdCluster(settings);
+        var cluster = new MeasuredCluster(settings);
         try
         {
             var started = Stopwatch.GetTimestamp();
@@ -91,8 +92,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
             await WaitAsync(node, status => (statuses[node] = status).Leader.Length > 0, cancellationToken);
         }
 
-        var newest = statuses.MaxBy(status => status.BallotRound)!;
-        return Array.FindIndex(statuses, status => status.Node == newest.Leader);
+        return StatusPoller.FindLeader(statuses);
     }
 
     /// <summary>Restarts a node that has exited.</summary>
@@ -140,14 +140,14 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     private List<Endpoint> FindEndpoints(int count) =>
         [.. TestPorts.TakeForDoozerd(count).Select((port, node) => new Endpoint(_settings.Network.HostOf(node), port))];
 
-    private ServerProcess Start(int node)
+    private ChildProcess Start(int node)
     {
         string[] command =
         [
             _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false",
             "-d", Path.Combine(Home, $"n{node}"), "-a", string.Join(',', Endpoints.Take(_settings.Nodes)), .. _settings.Options,
         ];
-        return new ServerProcess($"doozerd-{node}", _settings.Network.On(node, command), Home, _settings.Variables);
+        return ChildProcess.StartWithLog($"doozerd-{node}", _settings.Network.On(node, command), Home, _settings.Variables);
     }
 
     private Task WaitForWriteAsync(int node, CancellationToken cancellationToken) =>

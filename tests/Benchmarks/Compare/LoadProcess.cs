@@ -5,60 +5,59 @@ namespace Orleans.Doozer.Benchmarks.Compare;
 
 /// <summary>A running <see cref="LoadProgram"/>. Disposing it kills the process. Every failure is a
 /// <see cref="UsageException"/>.</summary>
-internal sealed class ChildProcess : IAsyncDisposable
+internal sealed class LoadProcess : IAsyncDisposable
 {
     // Writing a million keys to etcd takes several minutes.
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
     private readonly string _name;
-    private readonly Process _process;
+    private readonly ChildProcess _child;
     private readonly Task<string> _errors;
 
-    public ChildProcess(string name, ProcessStartInfo start)
+    public LoadProcess(string name, ProcessStartInfo start)
     {
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         try
         {
-            _process = Process.Start(start)!;
+            _child = new(start);
         }
         catch (Win32Exception exception)
         {
             throw new UsageException($"cannot start {name}: {exception.Message}");
         }
 
-        (_name, _errors) = (name, _process.StandardError.ReadToEndAsync());
+        (_name, _errors) = (name, _child.Process.StandardError.ReadToEndAsync());
     }
 
-    public int Id => _process.Id;
+    public int Id => _child.Id;
 
     /// <summary>Sends a line and returns the line that answers it.</summary>
     public async Task<string> AskAsync(string line, CancellationToken cancellationToken)
     {
-        if (_process.HasExited)
+        if (_child.HasExited)
         {
             throw await DescribeExitAsync();
         }
 
-        await _process.StandardInput.WriteLineAsync(line);
+        await _child.Process.StandardInput.WriteLineAsync(line);
         return await ReadLineAsync(cancellationToken);
     }
 
     public async Task<string> ReadLineAsync(CancellationToken cancellationToken) =>
-        await WithTimeoutAsync(_process.StandardOutput.ReadLineAsync(cancellationToken).AsTask(), cancellationToken)
+        await WithTimeoutAsync(_child.Process.StandardOutput.ReadLineAsync(cancellationToken).AsTask(), cancellationToken)
         ?? throw await DescribeExitAsync();
 
     /// <summary>Waits for a successful exit and returns the standard output.</summary>
     public async Task<string> ReadToExitAsync(CancellationToken cancellationToken)
     {
-        var output = await WithTimeoutAsync(_process.StandardOutput.ReadToEndAsync(cancellationToken), cancellationToken);
-        await _process.WaitForExitAsync(cancellationToken);
-        return _process.ExitCode == 0 ? output : throw await DescribeExitAsync();
+        var output = await WithTimeoutAsync(_child.Process.StandardOutput.ReadToEndAsync(cancellationToken), cancellationToken);
+        await _child.Process.WaitForExitAsync(cancellationToken);
+        return _child.Process.ExitCode == 0 ? output : throw await DescribeExitAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _child.KillAsync();
+        _child.Dispose();
     }
 
     private async Task<T> WithTimeoutAsync<T>(Task<T> task, CancellationToken cancellationToken)

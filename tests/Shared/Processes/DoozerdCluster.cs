@@ -1,7 +1,6 @@
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.SystemTests.Scripts;
 
-namespace Orleans.Doozer.SystemTests;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>Specifies the nodes of a cluster.</summary>
 /// <param name="Addresses">The client address of each node.</param>
@@ -19,7 +18,7 @@ internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
     /// <summary>The command that runs each node's program.</summary>
     public Func<int, IReadOnlyList<string>> Wrapper { get; init; } = _ => [];
 
-    /// <summary>Gets a node's arguments by its address and data directory, for another program than doozerd.</summary>
+    /// <summary>Gets a node's arguments by its address and data directory, in place of the usual ones.</summary>
     public Func<ServerAddress, string, string[]>? Arguments { get; init; }
 
     public static ClusterPlan OnLoopback(int nodes) =>
@@ -30,6 +29,7 @@ internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
 internal sealed class DoozerdCluster : IAsyncDisposable
 {
     private readonly ClusterPlan _plan;
+    private readonly FailureLogs _logs;
 
     // Includes the processes that were replaced, whose logs must be checked too.
     private readonly List<DoozerdProcess> _created = [];
@@ -38,6 +38,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     public DoozerdCluster(ClusterPlan plan)
     {
         _plan = plan;
+        _logs = new(Root);
         for (var i = 0; i < plan.Addresses.Count; i++)
         {
             Nodes.Add(Create(i, plan.Program));
@@ -99,32 +100,32 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     /// <summary>Returns a node's data directory.</summary>
     public string DataOf(int index) => Path.Combine(Root, $"n{index}");
 
-    /// <summary>Finds the leader from the nodes' logs.</summary>
-    public int FindLeader()
+    /// <summary>Asks the nodes for their leader until they name one that responds, and returns its index.</summary>
+    public async Task<int> FindLeaderAsync()
     {
-        // Two candidates may choose the same round, in which case the name breaks the tie.
-        var newest = (Ballot: (Round: -1L, Name: ""), Node: -1);
-        foreach (var log in Nodes.Select(node => node.Log))
-        {
-            foreach (var line in log.Split('\n').Where(line => line.Contains("the leader is", StringComparison.Ordinal)))
+        using var poller = new StatusPoller([.. Nodes.Select(node => node.Address)]);
+        var leader = -1;
+        await Wait.UntilAsync(
+            async () =>
             {
-                var ballot = line[(line.LastIndexOf(' ') + 1)..].Trim();
-                var dot = ballot.IndexOf('.', StringComparison.Ordinal);
-                var drawn = (Round: long.Parse(ballot[..dot], System.Globalization.CultureInfo.InvariantCulture), Name: ballot[(dot + 1)..]);
-                if (drawn.Round > newest.Ballot.Round || (drawn.Round == newest.Ballot.Round && string.CompareOrdinal(drawn.Name, newest.Ballot.Name) > 0))
-                {
-                    newest = (drawn, Nodes.FindIndex(node => node.Log.Contains($"node {drawn.Name} of cluster", StringComparison.Ordinal)));
-                }
-            }
-        }
-
-        return newest.Node;
+                leader = StatusPoller.FindLeader(await poller.QueryAsync());
+                return leader >= 0;
+            },
+            "the nodes report a leader");
+        return leader;
     }
 
     public async ValueTask DisposeAsync()
     {
-        // Every process is killed even if the log of one fails its check.
-        await Task.WhenAll(_created.Union(Nodes).Select(node => node.DisposeAsync().AsTask()));
+        try
+        {
+            // Every process is killed even if the log of one fails its check.
+            await Task.WhenAll(_created.Union(Nodes).Select(node => node.DisposeAsync().AsTask()));
+        }
+        finally
+        {
+            _logs.Dispose();
+        }
 
         if (!IsKept)
         {

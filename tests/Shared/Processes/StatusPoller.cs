@@ -1,13 +1,13 @@
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
-namespace Orleans.Doozer.SystemTests.Scripts;
+namespace Orleans.Doozer.Testing;
 
 /// <summary>Queries the status of each node separately.</summary>
 internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes) : IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
-    private readonly List<NodeClient> _clients = [.. nodes.Select(node => new NodeClient(node, MaxWait))];
+    private readonly List<NodeConnection> _clients = [.. nodes.Select(node => new NodeConnection(node, MaxWait))];
 
     /// <summary>Returns the reports in node order, with null for a node that did not respond.</summary>
     public async Task<IReadOnlyList<StatusReport?>> QueryAsync() => await Task.WhenAll(_clients.Select(client => client.StatusAsync()));
