@@ -8,7 +8,7 @@ permissions:
   contents: read
 jobs:
   try:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5

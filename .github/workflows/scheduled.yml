@@ -13,7 +13,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [seeds, fuzzing, tests, system, drills, disks, upgrade, windows, coverage]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5

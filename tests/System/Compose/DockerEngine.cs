@@ -72,10 +72,12 @@ internal sealed partial class DockerEngine : IAsyncDisposable
     public async Task ImportAsync(string image, string user)
     {
         var root = _root.CreateSubdirectory("image").FullName;
-        var libraries = (await Programs.RunAsync("ldd", [Programs.Doozerd, Programs.Doozer])).Output;
-        var found = Library().Matches(libraries).Select(match => match.Value).Distinct().ToList();
+        var found = await FindLibrariesAsync([Programs.Doozerd, Programs.Doozer]);
         var beside = Path.GetDirectoryName(found.First(path => path.Contains("/libc.so", StringComparison.Ordinal)))!;
-        foreach (var library in found.Concat(LoadedLater.Select(name => Path.Combine(beside, name))))
+
+        // These libraries have dependencies of their own. For example, some builds of OpenSSL need zlib and zstd.
+        var loadedLater = Array.ConvertAll(LoadedLater, name => Path.Combine(beside, name));
+        foreach (var library in found.Union(loadedLater).Union(await FindLibrariesAsync(loadedLater)))
         {
             Copy(library, root + library);
         }
@@ -123,6 +125,12 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         _root.Delete(recursive: true);
     }
 
+    private static async Task<List<string>> FindLibrariesAsync(string[] files)
+    {
+        var listing = await Programs.RunAsync("ldd", files);
+        return [.. Library().Matches(listing.Output).Select(match => match.Value)];
+    }
+
     private static void Copy(string from, string to)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(to)!);
@@ -131,6 +139,7 @@ internal sealed partial class DockerEngine : IAsyncDisposable
 
     private Task<ProgramResult> TryAsync(string program, params string[] arguments) => Programs.RunAsync(program, arguments, environment: _environment, seconds: 180);
 
-    [GeneratedRegex(@"/\S+\.so\S*")]
+    // The load address distinguishes a dependency from the heading that ldd prints for each file.
+    [GeneratedRegex(@"/\S+\.so\S*(?= \(0x)")]
     private static partial Regex Library();
 }
