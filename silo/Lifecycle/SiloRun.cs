@@ -7,7 +7,6 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Transfers;

@@ -1,6 +1,5 @@
 using Doozer.Cli.Cluster;
 using Orleans.Doozer;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 
 namespace Doozer.Cli.Tests.Cluster;

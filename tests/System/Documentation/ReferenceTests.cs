@@ -34,7 +34,7 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void Commands_InTheReference_MatchTheProgram() => AssertSame(
-        Verb.All.Select(verb => verb.Name),
+        VerbList.All.Select(verb => verb.Name),
         Manual.Names(Manual.Section("docs/reference/cli.md", "Commands"), column: 0));
 
     [Fact]

@@ -134,7 +134,7 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private Task WaitForReportAsync(Kubelet kubelet, Sandbox client, int orders) => Wait.UntilAsync(
+    private Task<TimeSpan> WaitForReportAsync(Kubelet kubelet, Sandbox client, int orders) => Wait.UntilAsync(
         async () => (await RunAsync(kubelet, client, Programs.Doozer, "get", "/orders/north")).Output.Trim() == $"{orders}",
         $"the reminder has reported the client's {orders} orders", TimeSpan.FromMinutes(2), _stop.Token);
 

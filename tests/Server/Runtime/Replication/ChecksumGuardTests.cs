@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway.Tests.Support;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Node;
