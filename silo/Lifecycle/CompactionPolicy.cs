@@ -30,7 +30,7 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
     private const long BusyBytes = 1 << 20;
 
     // Without this limit, the runtime lets the old generation double.
-    private const long MaxGrowthBytes = 8 << 20;
+    private const long MaxGrowthBytes = 12 << 20;
 
     // This is twice the youngest generation, which even an idle node fills again.
     private const long MinReleasedBytes = 12 << 20;
@@ -38,8 +38,9 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
     // A longer election timeout is no reason to make clients wait longer.
     private const long MaxTimeoutMs = 300;
 
-    // A compaction takes about twice as long as a background collection, and may use a third of the election timeout.
-    private const int CollectionsPerTimeout = 6;
+    // A compaction takes about twice as long as a background collection, and may use two thirds of the election timeout.
+    // Followers wait that timeout in addition to an idle leader's heartbeat interval.
+    private const int CollectionsPerTimeout = 3;
 
     private readonly long _timeoutMs = Math.Min(electionTimeoutMs, MaxTimeoutMs);
     private long _allocatedBytes;

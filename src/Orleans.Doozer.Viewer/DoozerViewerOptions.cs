@@ -50,4 +50,7 @@ public sealed class DoozerViewerOptions
 
     /// <summary>Gets or sets whether the <c>OTEL_*</c> variables apply. An application exports its own telemetry.</summary>
     internal bool PushesMetrics { get; set; } = true;
+
+    /// <summary>Gets the number of stores that the metrics must cover. The default is the most that are tested.</summary>
+    internal int StoreCount { get; init; } = 100;
 }

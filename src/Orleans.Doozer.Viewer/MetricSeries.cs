@@ -1,18 +1,20 @@
 using System.Diagnostics.Metrics;
 using OpenTelemetry.Metrics;
-using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Viewer;
 
-/// <summary>Fits the metrics to the heap. OpenTelemetry allocates 2,000 series for each instrument, 10 MiB in total.</summary>
+/// <summary>Fits the metrics to the node. OpenTelemetry would allocate 2,000 series for each instrument, over 20 MiB in total.</summary>
 internal static class MetricSeries
 {
-    // Apart from the access tokens' instruments, the largest have one series for each store.
-    private const int SmallHeapLimit = 256;
+    // This covers the labels that do not depend on the stores, such as outcomes and exception types.
+    private const int FixedSeries = 128;
 
-    /// <summary>Returns an instrument's limit, or null for the default.</summary>
-    public static MetricStreamConfiguration? Limit(Instrument instrument) =>
-        MemoryBudget.CoversPooledBuffers || instrument.Name.StartsWith("doozer.token.", StringComparison.Ordinal)
+    // A store's capacity gets a series for each resource that has limited it.
+    private const int SeriesPerStore = 3;
+
+    /// <summary>Returns an instrument's limit, or null for the default. The number of access tokens is not known in advance.</summary>
+    public static MetricStreamConfiguration? Limit(Instrument instrument, int stores) =>
+        instrument.Name.StartsWith("doozer.token.", StringComparison.Ordinal)
             ? null
-            : new() { CardinalityLimit = SmallHeapLimit };
+            : new() { CardinalityLimit = FixedSeries + (SeriesPerStore * stores) };
 }

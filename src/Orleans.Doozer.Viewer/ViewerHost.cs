@@ -155,7 +155,7 @@ public sealed class ViewerHost : IAsyncDisposable
             .ConfigureResource(resource => resource.AddService("doozerd").AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics
                 .AddMeter(DoozerMetrics.MeterName, DoozerMetrics.MeterName + ".*", "System.Runtime")
-                .AddView(MetricSeries.Limit)
+                .AddView(instrument => MetricSeries.Limit(instrument, options.StoreCount))
                 .AddPrometheusExporter());
         if (options.PushesMetrics
             && Environment.GetEnvironmentVariable("OTEL_METRICS_EXPORTER") != "none"

@@ -55,6 +55,7 @@ internal sealed record WebUi(ViewerHost Host, string Notice) : IAsyncDisposable
             AllowRemote = web.AllowRemote,
             Identity = usesHttps ? settings.Identity : null,
             PushesMetrics = web.PushesMetrics,
+            StoreCount = settings.Stores.Count,
         };
         foreach (var name in web.HostNames)
         {

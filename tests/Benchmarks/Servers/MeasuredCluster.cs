@@ -14,7 +14,7 @@ internal sealed record ClusterSettings(string Doozerd, string Root)
     /// <summary>Gets the number of nodes, all of which are voters.</summary>
     public int Nodes { get; init; } = 3;
 
-    /// <summary>Gets the address of the first node's web UI, or null for none.</summary>
+    /// <summary>Gets the address of the first node's web UI, or null for a free port.</summary>
     public string? Web { get; init; }
 
     /// <summary>Gets the network. Only loopback has room for more than three nodes.</summary>
@@ -142,9 +142,11 @@ internal sealed class MeasuredCluster : IAsyncDisposable
 
     private ChildProcess Start(int node)
     {
+        // By default, a node has a web UI with metrics, whose memory and CPU time must count.
+        var web = node == 0 && _settings.Web is { } given ? given : $"127.0.0.1:{TestPorts.Take()}";
         string[] command =
         [
-            _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", node == 0 && _settings.Web is { } web ? web : "false",
+            _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", web,
             "-d", Path.Combine(Home, $"n{node}"), "-a", string.Join(',', Endpoints.Take(_settings.Nodes)), .. _settings.Options,
         ];
         return ChildProcess.StartWithLog($"doozerd-{node}", _settings.Network.On(node, command), Home, _settings.Variables);

@@ -27,10 +27,10 @@ public sealed class CompactionPolicyTests
         Assert.Equal(expected, CompactionPolicy.Choose(limitMiB << 20, sizeMiB << 20, fragmentedBytes: 0));
 
     [Theory]
-    [InlineData(35, 300, true)]
-    [InlineData(80, 300, false)]
-    [InlineData(35, 100, false)]
-    [InlineData(80, 5000, false)]
+    [InlineData(60, 300, true)]
+    [InlineData(110, 300, false)]
+    [InlineData(60, 100, false)]
+    [InlineData(110, 5000, false)]
     public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(int tookMs, int timeoutMs, bool may) =>
         Assert.Equal(may, new CompactionPolicy(QuietChecks, timeoutMs).MayCompact(TimeSpan.FromMilliseconds(tookMs)));
 
@@ -87,8 +87,8 @@ public sealed class CompactionPolicyTests
         for (var cycle = 0; cycle < 2; cycle++)
         {
             Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 50));
-            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 58));
-            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, oldMiB: 59));
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 62));
+            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, oldMiB: 63));
         }
     }
 
