@@ -3,7 +3,7 @@ using OpenTelemetry.Metrics;
 
 namespace Orleans.Doozer.Viewer;
 
-/// <summary>Fits the metrics to the node. OpenTelemetry would allocate 2,000 series for each instrument, over 20 MiB in total.</summary>
+/// <summary>Fits the metrics to the node. OpenTelemetry would allocate 2,000 series for each instrument, over 10 MiB in total.</summary>
 internal static class MetricSeries
 {
     // This covers the labels that do not depend on the stores, such as outcomes and exception types.
