@@ -42,12 +42,19 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
     // Followers wait that timeout in addition to an idle leader's heartbeat interval.
     private const int CollectionsPerTimeout = 3;
 
+    // A background collection can be slow once, because it has much garbage to sweep or the machine is busy.
+    private const int MaxReleaseAttempts = 3;
+
     private readonly long _timeoutMs = Math.Min(electionTimeoutMs, MaxTimeoutMs);
     private long _allocatedBytes;
     private long _releaseAtBytes;
     private long _burstBytes;
-    private long _liveBytes;
+    private long _collectedBytes;
     private int _quiet;
+    private int _skippedCompactions;
+    private bool _isReleaseDue;
+
+    private long MaxLiveBytes => CompactedBytesPerMs * _timeoutMs;
 
     /// <summary>Chooses the mode for an old generation whose size includes its holes.</summary>
     public static GCLatencyMode Choose(long heapLimitBytes, long sizeBytes, long fragmentedBytes)
@@ -62,21 +69,29 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
         return isSlowToCompact && !isWasteful ? GCLatencyMode.SustainedLowLatency : GCLatencyMode.Interactive;
     }
 
-    /// <summary>Determines whether compacting a heap is safe for a leader, given how long its background collection took.</summary>
-    public bool MayCompact(TimeSpan collection) => collection.TotalMilliseconds * CollectionsPerTimeout <= _timeoutMs;
+    /// <summary>Determines whether compacting a heap is safe for a leader, given its background collection.</summary>
+    public bool MayCompact(TimeSpan collection, long liveBytes) =>
+        liveBytes <= MaxLiveBytes && collection.TotalMilliseconds * CollectionsPerTimeout <= _timeoutMs;
 
-    /// <summary>Records that a release did not compact the heap, so that the next burst leads to another attempt.</summary>
-    public void OnCompactionSkipped() => _releaseAtBytes = 0;
+    /// <summary>Records that a release did not compact the heap, so that it is retried a few times and after the next burst.</summary>
+    public void OnCompactionSkipped()
+    {
+        _skippedCompactions++;
+        _isReleaseDue = _skippedCompactions < MaxReleaseAttempts;
+        _releaseAtBytes = 0;
+        _quiet = 0;
+    }
 
     /// <summary>Chooses a collection.</summary>
     /// <param name="allocatedBytes">All allocations so far.</param>
     /// <param name="oldBytes">The size of the old generation without its holes.</param>
+    /// <param name="liveBytes">That size after the last full collection.</param>
     /// <param name="committedBytes">The memory that the heap holds.</param>
-    public HeapAction Check(long allocatedBytes, long oldBytes, long committedBytes)
+    public HeapAction Check(long allocatedBytes, long oldBytes, long liveBytes, long committedBytes)
     {
         var recentBytes = allocatedBytes - _allocatedBytes;
         _allocatedBytes = allocatedBytes;
-        _liveBytes = Math.Min(_liveBytes, oldBytes);
+        _collectedBytes = Math.Min(_collectedBytes, oldBytes);
         _releaseAtBytes = Math.Min(_releaseAtBytes, committedBytes + MinReleasedBytes);
         _quiet = Math.Min(_quiet + 1, quietChecks);
         if (recentBytes >= BusyBytes)
@@ -86,24 +101,33 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
         }
 
         // The runtime can turn a requested background collection into a compaction: if the heap is fragmented, or in a race
-        // with the start of its thread (https://github.com/dotnet/runtime/pull/119383).
-        if (oldBytes > CompactedBytesPerMs * _timeoutMs)
+        // with the start of its thread (https://github.com/dotnet/runtime/pull/119383). Only live objects prolong a compaction.
+        // The second limit covers data that has arrived since the last full collection, such as a snapshot.
+        if (liveBytes > MaxLiveBytes || oldBytes > 2 * MaxLiveBytes)
         {
             return HeapAction.None;
         }
 
         // Each release needs new work and a heap that has grown, so an idle or lightly loaded node does not repeat it.
-        if (_quiet == quietChecks && _burstBytes > oldBytes && committedBytes >= _releaseAtBytes)
+        var isIdle = _quiet == quietChecks;
+        if (isIdle && _burstBytes > oldBytes && committedBytes >= _releaseAtBytes)
         {
+            _skippedCompactions = 0;
+            _isReleaseDue = true;
+        }
+
+        if (isIdle && _isReleaseDue)
+        {
+            _isReleaseDue = false;
             _burstBytes = 0;
             _releaseAtBytes = committedBytes + MinReleasedBytes;
-            _liveBytes = oldBytes;
+            _collectedBytes = oldBytes;
             return HeapAction.Release;
         }
 
-        if (oldBytes - _liveBytes > MaxGrowthBytes)
+        if (oldBytes - _collectedBytes > MaxGrowthBytes)
         {
-            _liveBytes = oldBytes;
+            _collectedBytes = oldBytes;
             return HeapAction.Collect;
         }
 

@@ -28,8 +28,18 @@ internal sealed class HeapMonitor : IAsyncDisposable
 
     private static void CollectInBackground() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
-    private static long LastFullCollection() =>
-        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+    private static GCMemoryInfo LastFullCollection()
+    {
+        var background = GC.GetGCMemoryInfo(GCKind.Background);
+        var blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+        return background.Index > blocking.Index ? background : blocking;
+    }
+
+    private static long OldBytes(GCMemoryInfo collection)
+    {
+        var old = collection.GenerationInfo[GC.MaxGeneration];
+        return old.SizeAfterBytes - old.FragmentationAfterBytes;
+    }
 
     private async Task RunAsync()
     {
@@ -60,7 +70,7 @@ internal sealed class HeapMonitor : IAsyncDisposable
             return HeapAction.None;
         }
 
-        return _policy.Check(GC.GetTotalAllocatedBytes(), old.SizeAfterBytes - old.FragmentationAfterBytes, heap.TotalCommittedBytes);
+        return _policy.Check(GC.GetTotalAllocatedBytes(), OldBytes(heap), OldBytes(LastFullCollection()), heap.TotalCommittedBytes);
     }
 
     private async Task ReleaseAsync()
@@ -68,12 +78,12 @@ internal sealed class HeapMonitor : IAsyncDisposable
         var previous = LastFullCollection();
         var collection = Stopwatch.StartNew();
         CollectInBackground();
-        while (LastFullCollection() == previous && _policy.MayCompact(collection.Elapsed))
+        while (LastFullCollection().Index == previous.Index && _policy.MayCompact(collection.Elapsed, OldBytes(previous)))
         {
             await Task.Delay(PollInterval);
         }
 
-        if (_policy.MayCompact(collection.Elapsed))
+        if (_policy.MayCompact(collection.Elapsed, OldBytes(LastFullCollection())))
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }

@@ -27,12 +27,13 @@ public sealed class CompactionPolicyTests
         Assert.Equal(expected, CompactionPolicy.Choose(limitMiB << 20, sizeMiB << 20, fragmentedBytes: 0));
 
     [Theory]
-    [InlineData(60, 300, true)]
-    [InlineData(110, 300, false)]
-    [InlineData(60, 100, false)]
-    [InlineData(110, 5000, false)]
-    public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(int tookMs, int timeoutMs, bool may) =>
-        Assert.Equal(may, new CompactionPolicy(QuietChecks, timeoutMs).MayCompact(TimeSpan.FromMilliseconds(tookMs)));
+    [InlineData(60, 60, 300, true)]
+    [InlineData(60, 76, 300, false)]
+    [InlineData(110, 20, 300, false)]
+    [InlineData(60, 20, 100, false)]
+    [InlineData(110, 20, 5000, false)]
+    public void MayCompact_AfterABackgroundCollection_AllowsOnlyAShortPause(int tookMs, long liveMiB, int timeoutMs, bool may) =>
+        Assert.Equal(may, new CompactionPolicy(QuietChecks, timeoutMs).MayCompact(TimeSpan.FromMilliseconds(tookMs), liveMiB << 20));
 
     [Fact]
     public void Check_IdleAfterEachBurst_ReleasesOnce()
@@ -47,13 +48,18 @@ public sealed class CompactionPolicyTests
     }
 
     [Fact]
-    public void Check_CompactionWasSkipped_TriesAgainOnlyAfterTheNextBurst()
+    public void Check_CompactionWasSkipped_TriesThreeTimesAfterEachBurst()
     {
         for (var burst = 0; burst < 2; burst++)
         {
             Run(checks: 40, allocatedMiB: 20, oldMiB: 50);
-            Assert.Equal([HeapAction.Release], Run(QuietChecks, IdleMiB, oldMiB: 50));
-            _policy.OnCompactionSkipped();
+            for (var attempt = 0; attempt < 3; attempt++)
+            {
+                Assert.Empty(Run(QuietChecks - 1, IdleMiB, oldMiB: 50));
+                Assert.Equal([HeapAction.Release], Run(checks: 1, IdleMiB, oldMiB: 50));
+                _policy.OnCompactionSkipped();
+            }
+
             Assert.Empty(Run(checks: 100, IdleMiB, oldMiB: 50));
         }
     }
@@ -71,13 +77,21 @@ public sealed class CompactionPolicyTests
         Assert.Equal([HeapAction.Release], actions);
     }
 
-    [Theory]
-    [InlineData(76)]
-    [InlineData(350)]
-    public void Check_CompactionCouldCauseAnElection_ForcesNothing(long oldMiB)
+    [Fact]
+    public void Check_OnlyGarbageExceedsTheLimit_CollectsAndReleases()
     {
-        Assert.Empty(Run(checks: 100, allocatedMiB: 20, oldMiB));
-        Assert.Empty(Run(checks: 100, IdleMiB, oldMiB));
+        Assert.Equal([HeapAction.Collect], Run(checks: 40, allocatedMiB: 20, oldMiB: 90, liveMiB: 61));
+        Assert.Equal([HeapAction.Release], Run(checks: 100, IdleMiB, oldMiB: 90, liveMiB: 61));
+    }
+
+    [Theory]
+    [InlineData(76, 76)]
+    [InlineData(350, 350)]
+    [InlineData(151, 15)]
+    public void Check_CompactionCouldCauseAnElection_ForcesNothing(long oldMiB, long liveMiB)
+    {
+        Assert.Empty(Run(checks: 100, allocatedMiB: 20, oldMiB, liveMiB));
+        Assert.Empty(Run(checks: 100, IdleMiB, oldMiB, liveMiB));
     }
 
     [Fact]
@@ -92,13 +106,13 @@ public sealed class CompactionPolicyTests
         }
     }
 
-    private List<HeapAction> Run(int checks, double allocatedMiB, long oldMiB, long freeMiB = 40)
+    private List<HeapAction> Run(int checks, double allocatedMiB, long oldMiB, long? liveMiB = null, long freeMiB = 40)
     {
         var actions = new List<HeapAction>();
         for (var i = 0; i < checks; i++)
         {
             _allocated += (long)(allocatedMiB * (1 << 20));
-            actions.Add(_policy.Check(_allocated, oldMiB << 20, (oldMiB + freeMiB) << 20));
+            actions.Add(_policy.Check(_allocated, oldMiB << 20, (liveMiB ?? oldMiB) << 20, (oldMiB + freeMiB) << 20));
         }
 
         return actions.FindAll(action => action != HeapAction.None);
