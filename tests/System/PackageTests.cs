@@ -163,23 +163,16 @@ public sealed class PackageTests(SharedNode shared, PackageFolder folder) : ICla
         var code = Silo.Replace("SILO", $"{ports[0]}", StringComparison.Ordinal).Replace("GATEWAY", $"{ports[1]}", StringComparison.Ordinal)
             .Replace("URI", cluster.Uri, StringComparison.Ordinal);
         var program = await folder.BuildAsync("worker", "colours", new() { ["Program.cs"] = code }, ["Microsoft.Orleans.Server"]);
-        using var worker = Programs.Start(program, [], Path.GetTempPath());
-        try
+        using var worker = new ChildProcess(Programs.StartInfo(program, [], Path.GetTempPath()));
+        var output = "";
+        while (!output.Contains("Waiting for the cluster at", StringComparison.Ordinal))
         {
-            var output = "";
-            while (!output.Contains("Waiting for the cluster at", StringComparison.Ordinal))
-            {
-                output += await worker.StandardOutput.ReadLineAsync().WaitAsync(MaxWait)
-                    ?? throw new InvalidOperationException($"the worker exited: {output}");
-            }
-
-            await cluster.StartNodesAsync();
-
-            Assert.Contains("painted blue", await worker.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait), StringComparison.Ordinal);
+            output += await worker.Process.StandardOutput.ReadLineAsync().WaitAsync(MaxWait)
+                ?? throw new InvalidOperationException($"the worker exited: {output}");
         }
-        finally
-        {
-            worker.Kill();
-        }
+
+        await cluster.StartNodesAsync();
+
+        Assert.Contains("painted blue", await worker.Process.StandardOutput.ReadToEndAsync().WaitAsync(MaxWait), StringComparison.Ordinal);
     }
 }

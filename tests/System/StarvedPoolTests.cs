@@ -12,16 +12,13 @@ public abstract class StarvedProcesses : IDisposable
     protected static readonly string[] Transports = ["tcp", "orleans", "cluster-client"];
     private static readonly string Program = Path.ChangeExtension(typeof(StarvedProcesses).Assembly.Location, null);
 
-    protected List<Process> Holders { get; } = [];
+    private readonly List<ChildProcess> _holders = [];
+
+    protected List<Process> Holders => _holders.ConvertAll(holder => holder.Process);
 
     public void Dispose()
     {
-        foreach (var holder in Holders)
-        {
-            holder.Kill();
-            holder.Dispose();
-        }
-
+        _holders.ForEach(holder => holder.Dispose());
         GC.SuppressFinalize(this);
     }
 
@@ -33,7 +30,7 @@ public abstract class StarvedProcesses : IDisposable
         foreach (var transport in Transports)
         {
             string[] command = [.. wrapper, Program, "starved", uri, transport];
-            Holders.Add(Programs.Start(command[0], command[1..], Path.GetTempPath(), environment: environment));
+            _holders.Add(new(Programs.StartInfo(command[0], command[1..], Path.GetTempPath(), environment: environment)));
         }
 
         Assert.All(await Task.WhenAll(Holders.Select(ReadAsync)), line => Assert.Equal("starved", line));

@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Keeps a directory's logs if an assertion has failed or a wait has timed out during this object's lifetime.</summary>
+/// <summary>Keeps a directory's logs if an assertion fails, or a wait or a request times out, during this object's lifetime.</summary>
 /// <remarks>
 /// xunit does not report a test's result to the objects that the test disposes, so this class observes the exceptions of the
 /// whole process. An expected timeout, or the failure of a concurrent test, therefore keeps the logs too.
@@ -34,11 +34,13 @@ internal sealed class FailureLogs : IDisposable
         {
             File.Copy(log, Path.Combine(Destination, Path.GetFileName(log)), overwrite: true);
         }
+
+        Console.Error.WriteLine($"The logs are kept in {Destination}");
     }
 
     private void Observe(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (thrown.Exception is TimeoutException || thrown.Exception.GetType().Namespace == "Xunit.Sdk")
+        if (thrown.Exception is TimeoutException or DoozerUnavailableException || thrown.Exception.GetType().Namespace == "Xunit.Sdk")
         {
             _hasFailed = true;
         }

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.Security;
 using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.Testing;
@@ -9,9 +8,6 @@ namespace Orleans.Doozer.Testing;
 /// <summary>A connection to one node, which is opened again after it fails.</summary>
 internal class NodeConnection(ServerAddress address, TimeSpan? timeout = null) : IDisposable
 {
-    // With DOOZER_SECRET set, every script and test runs encrypted, because the started nodes inherit the variable.
-    private static readonly ClusterIdentity? Identity = IdentitySettings.FromEnvironment().Open();
-
     private readonly TimeSpan _timeout = timeout ?? TimeSpan.FromSeconds(15);
     private WireConnection? _connection;
 
@@ -42,7 +38,7 @@ internal class NodeConnection(ServerAddress address, TimeSpan? timeout = null) :
             {
                 _connection?.Dispose();
                 _connection = null;
-                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store, Identity = Identity };
+                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store };
                 _connection = await WireConnection.OpenAsync(uri, address, timeout.Token);
             }
 

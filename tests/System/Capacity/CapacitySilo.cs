@@ -15,7 +15,7 @@ internal static class CapacitySilo
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
 
         // NativeCode judges each line of the log, so an exception must be on the line of its message, as in doozerd.
-        builder.Logging.AddSimpleConsole(console => console.SingleLine = true);
+        builder.Logging.AddDrillConsole();
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Orleans.Doozer", LogLevel.Information);
         return builder.UseOrleans(silo => silo.UseEmbeddedDoozer()
             .Configure<DoozerOptions>(store => builder.Configuration.Bind("Store", store)));

@@ -24,7 +24,7 @@ internal sealed record ElasticSilo(int Port, int[] Seeds, string? Data)
     {
         var silo = JsonSerializer.Deserialize<ElasticSilo>(settings)!;
         using var host = silo.Build(builder => builder.ConfigureLogging(logging => logging
-            .AddSimpleConsole(console => console.TimestampFormat = "HH:mm:ss.fff ")
+            .AddDrillConsole()
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
             .SetMinimumLevel(LogLevel.Warning).AddFilter("Orleans.Doozer", LogLevel.Information)));
         await host.StartAsync();

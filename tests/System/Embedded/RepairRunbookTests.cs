@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.SystemTests.Documentation;
@@ -14,7 +13,10 @@ public sealed class RepairRunbookTests : IDisposable
     private readonly int _port = HostedSilo.TakePorts(1)[0];
     private readonly Uri _shop = new($"http://127.0.0.1:{TestPorts.Take()}/orders/k7");
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private Process? _silo;
+    private readonly FailureLogs _logs;
+    private ChildProcess? _silo;
+
+    public RepairRunbookTests() => _logs = new(_root);
 
     private Dictionary<string, string> Variables => new()
     {
@@ -25,7 +27,8 @@ public sealed class RepairRunbookTests : IDisposable
 
     public void Dispose()
     {
-        Kill();
+        _silo?.Dispose();
+        _logs.Dispose();
         _http.Dispose();
         Directory.Delete(_root, recursive: true);
     }
@@ -54,7 +57,7 @@ public sealed class RepairRunbookTests : IDisposable
 
         await FollowAsync("docs/operations/embedded-silos.md", "Rotate the secret", "NEW=$(doozer secret)\n");
         await ShellAsync("until doozer rev; do sleep 1; done");
-        Kill();
+        _silo!.Dispose();
         await ShellAsync($"rm -r data; cd /; doozerd restore {_root}/backup --settings {_root}/appsettings.json --all-stopped");
         await StartAsync();
         Assert.Equal("1", await _http.GetStringAsync(_shop));
@@ -62,22 +65,13 @@ public sealed class RepairRunbookTests : IDisposable
 
     private async Task StartAsync()
     {
-        var log = Path.Combine(_root, "log");
+        var log = Path.Combine(_root, "silo.log");
         await File.WriteAllTextAsync(log, "");
-        _silo = Programs.Start(
-            "/bin/sh", ["-c", "exec \"$@\" >log 2>&1", "sh", Programs.EmbeddedSample, $"--urls=http://{_shop.Authority}"], _root,
-            environment: Variables);
+        _silo = ChildProcess.StartWithLog(
+            "silo", Programs.StartInfo(Programs.EmbeddedSample, [$"--urls=http://{_shop.Authority}"], _root, environment: Variables));
         await Wait.UntilAsync(
             async () => (await File.ReadAllTextAsync(log)).Contains("Application started", StringComparison.Ordinal),
             "the silo has started", TestTimes.Hang);
-    }
-
-    private void Kill()
-    {
-        _silo?.Kill();
-        _silo?.WaitForExit();
-        _silo?.Dispose();
-        _silo = null;
     }
 
     private async Task<HttpStatusCode> OrderAsync()

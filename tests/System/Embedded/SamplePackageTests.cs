@@ -26,25 +26,17 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
     private static async Task<string> StartOrderAndKillAsync(string program, int doozerPort, int httpPort)
     {
         var url = $"http://127.0.0.1:{httpPort}";
-        using var silo = Programs.Start(
-            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}"], Path.GetDirectoryName(program)!);
-        try
+        using var silo = new ChildProcess(Programs.StartInfo(
+            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}"], Path.GetDirectoryName(program)!));
+        var line = "";
+        while (!line.Contains("Application started", StringComparison.Ordinal))
         {
-            var line = "";
-            while (!line.Contains("Application started", StringComparison.Ordinal))
-            {
-                line = await silo.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang)
-                    ?? throw new InvalidOperationException($"the silo exited: {await silo.StandardError.ReadToEndAsync()}");
-            }
+            line = await silo.Process.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang)
+                ?? throw new InvalidOperationException($"the silo exited: {await silo.Process.StandardError.ReadToEndAsync()}");
+        }
 
-            using var http = new HttpClient();
-            using var response = await http.PostAsync(new Uri($"{url}/orders/north"), null);
-            return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
-        }
-        finally
-        {
-            silo.Kill();
-            await silo.WaitForExitAsync();
-        }
+        using var http = new HttpClient();
+        using var response = await http.PostAsync(new Uri($"{url}/orders/north"), null);
+        return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -13,7 +12,7 @@ internal sealed class ControlPlane : IDisposable
         "statefulset,deployment,replicaset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
     private readonly string _token = Guid.NewGuid().ToString("N");
     private readonly int[] _ports = TestPorts.Take(3);
-    private readonly List<Process> _processes = [];
+    private readonly List<ChildProcess> _processes = [];
     private readonly HttpClient _http;
 
     public ControlPlane(string root)
@@ -77,13 +76,7 @@ internal sealed class ControlPlane : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in _processes)
-        {
-            process.Kill();
-            process.WaitForExit();
-            process.Dispose();
-        }
-
+        _processes.ForEach(process => process.Dispose());
         _processes.Clear();
         _http.Dispose();
     }
@@ -130,7 +123,6 @@ internal sealed class ControlPlane : IDisposable
         }
     }
 
-    private void Start(string program, params string[] arguments) => _processes.Add(
-        Programs.Start(
-            "/bin/sh", ["-c", $"exec \"$@\" >{program}.log 2>&1", "sh", Path.Combine(Tools!, program), .. arguments], Root));
+    private void Start(string program, params string[] arguments) =>
+        _processes.Add(ChildProcess.StartWithLog(program, [Path.Combine(Tools!, program), .. arguments], Root));
 }

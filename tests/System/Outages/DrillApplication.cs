@@ -109,7 +109,7 @@ internal sealed record DrillApplication(string Name, DrillRole Role, string Addr
     private IHost Build()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Logging.AddSimpleConsole(console => console.TimestampFormat = "HH:mm:ss.fff ")
+        builder.Logging.AddDrillConsole()
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
             .SetMinimumLevel(LogLevel.Warning).AddFilter("Orleans.Doozer", LogLevel.Information);
         string[] registers = [.. StorageHosts.Select(RegisterOf)];

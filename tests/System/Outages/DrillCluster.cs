@@ -83,14 +83,16 @@ internal sealed class DrillCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var process in All)
+        try
         {
-            await process.Node.DisposeAsync();
+            await Task.WhenAll(All.Select(process => process.Node.DisposeAsync().AsTask()));
         }
-
-        _status.Dispose();
-        _membership.Dispose();
-        _lab.Dispose();
+        finally
+        {
+            _status.Dispose();
+            _membership.Dispose();
+            _lab.Dispose();
+        }
     }
 
     private async Task<HashSet<string?>?> ReadLiveSilosAsync(DrillProcess at) => (await _membership.ReadAsync(at.Node.Address))?

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
-using System.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -22,7 +21,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
     private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(2);
     private readonly ConcurrentDictionary<DateTimeOffset, int> _jobRuns = [];
     private readonly SortedDictionary<string, List<TimeSpan>> _steps = [];
-    private readonly List<Process> _neighbors = [];
+    private readonly List<ChildProcess> _neighbors = [];
     private string _token = "";
     private int _rejectedSettings;
 
@@ -87,11 +86,7 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
         }
         finally
         {
-            foreach (var neighbor in _neighbors)
-            {
-                neighbor.Kill();
-                neighbor.Dispose();
-            }
+            _neighbors.ForEach(neighbor => neighbor.Dispose());
         }
 
         Require(announced.SetEquals(await ListEndpointsAsync(admin)), "an instance lost its registration");
@@ -129,22 +124,10 @@ internal sealed class SharedPressure(ScriptRun run, SmallCluster cluster)
             "--write", $"/config/{name}/**", "--quota", "3MiB", "--rate", "500");
 
         // Real neighbors have their own machines, so these must load the nodes with requests instead of taking their processors.
-        var neighbor = Programs.Start(
+        var start = Programs.StartInfo(
             "nice", ["-n", "5", "dotnet", typeof(Neighbor).Assembly.Location, "neighbor", cluster.Uri, name, $"{run.Random.Next()}"],
             Path.GetTempPath(), environment: new Dictionary<string, string> { ["DOOZER_TOKEN"] = token });
-        _neighbors.Add(neighbor);
-        neighbor.OutputDataReceived += Print;
-        neighbor.ErrorDataReceived += Print;
-        neighbor.BeginOutputReadLine();
-        neighbor.BeginErrorReadLine();
-
-        void Print(object sender, DataReceivedEventArgs line)
-        {
-            if (line.Data is { } text)
-            {
-                run.Print(text);
-            }
-        }
+        _neighbors.Add(ChildProcess.Start(start, (_, line) => run.Print(line), line => run.Print(line)));
     }
 
     private async Task StepAsync(string name, Func<Task> step)

@@ -14,8 +14,15 @@ public sealed class SeparateClustersTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-aspire-").FullName;
     private readonly int[] _ports = TakeConsecutivePorts(6);
     private readonly HashSet<string> _written = [];
+    private readonly FailureLogs _logs;
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public SeparateClustersTests() => _logs = new(_root);
+
+    public void Dispose()
+    {
+        _logs.Dispose();
+        Directory.Delete(_root, recursive: true);
+    }
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
@@ -45,12 +52,12 @@ public sealed class SeparateClustersTests : IDisposable
         return [.. Enumerable.Range(TestPorts.Take(1, [.. offsets])[0], count)];
     }
 
-    private static async Task<DoozerdProcess> CreateNodeAsync(ExecutableResource resource, int port)
+    private async Task<DoozerdProcess> CreateNodeAsync(ExecutableResource resource, int port)
     {
         var read = await ExecutionConfigurationBuilder.Create(resource).WithArgumentsConfig().WithEnvironmentVariablesConfig()
             .BuildAsync(new(DistributedApplicationOperation.Run), NullLogger.Instance, CancellationToken.None);
         var arguments = read.Arguments.Select(argument => argument.Value).SkipWhile(argument => argument != "--").Skip(1);
-        var node = new DoozerdProcess("127.0.0.1", port, [.. arguments]);
+        var node = new DoozerdProcess("127.0.0.1", port, [.. arguments]) { LogFile = Path.Combine(_root, $"{resource.Name}.log") };
         foreach (var (name, value) in read.EnvironmentVariables)
         {
             node.Environment[name] = value;
