@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 
 namespace Orleans.Doozer.Testing;
 
-/// <summary>Keeps a directory's logs if an assertion fails, or a wait or a request times out, during this object's lifetime.</summary>
+/// <summary>Keeps a directory's logs if an assertion fails, a wait times out or a request gets no answer before disposal.</summary>
 /// <remarks>
 /// xunit does not report a test's result to the objects that the test disposes, so this class observes the exceptions of the
 /// whole process. An expected timeout, or the failure of a concurrent test, therefore keeps the logs too.
@@ -40,7 +40,9 @@ internal sealed class FailureLogs : IDisposable
 
     private void Observe(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (thrown.Exception is TimeoutException or DoozerUnavailableException || thrown.Exception.GetType().Namespace == "Xunit.Sdk")
+        var isUnanswered = thrown.Exception
+            is TimeoutException or DoozerUnavailableException or DoozerOutcomeUnknownException or HttpRequestException;
+        if (isUnanswered || thrown.Exception.GetType().Namespace == "Xunit.Sdk")
         {
             _hasFailed = true;
         }

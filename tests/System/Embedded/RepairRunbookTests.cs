@@ -40,7 +40,7 @@ public sealed class RepairRunbookTests : IDisposable
         await File.WriteAllTextAsync(
             Path.Combine(_root, "appsettings.json"),
             """{"Orleans": {"ServiceId": "orders", "ClusterId": "blue", "Doozer": {"DataDirectory": "data"}}}""");
-        await StartAsync();
+        await StartAsync("original");
         Assert.Equal(HttpStatusCode.OK, await OrderAsync());
         await ShellAsync("doozer backup --all backup; doozer stat /grain/orders/Default/shop%2Fk7/state | cut -d' ' -f1 >good");
         Assert.Contains("\"Orders\":1", await FollowAsync(Page, "Read a grain's state"), StringComparison.Ordinal);
@@ -59,16 +59,16 @@ public sealed class RepairRunbookTests : IDisposable
         await ShellAsync("until doozer rev; do sleep 1; done");
         _silo!.Dispose();
         await ShellAsync($"rm -r data; cd /; doozerd restore {_root}/backup --settings {_root}/appsettings.json --all-stopped");
-        await StartAsync();
+        await StartAsync("restored");
         Assert.Equal("1", await _http.GetStringAsync(_shop));
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(string name)
     {
-        var log = Path.Combine(_root, "silo.log");
+        var log = Path.Combine(_root, $"{name}.log");
         await File.WriteAllTextAsync(log, "");
         _silo = ChildProcess.StartWithLog(
-            "silo", Programs.StartInfo(Programs.EmbeddedSample, [$"--urls=http://{_shop.Authority}"], _root, environment: Variables));
+            name, Programs.StartInfo(Programs.EmbeddedSample, [$"--urls=http://{_shop.Authority}"], _root, environment: Variables));
         await Wait.UntilAsync(
             async () => (await File.ReadAllTextAsync(log)).Contains("Application started", StringComparison.Ordinal),
             "the silo has started", TestTimes.Hang);
