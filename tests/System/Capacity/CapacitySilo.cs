@@ -13,8 +13,6 @@ internal static class CapacitySilo
     {
         var builder = Host.CreateApplicationBuilder(arguments);
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-
-        // NativeCode judges each line of the log, so an exception must be on the line of its message, as in doozerd.
         builder.Logging.AddDrillConsole();
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddFilter("Orleans.Doozer", LogLevel.Information);
         return builder.UseOrleans(silo => silo.UseEmbeddedDoozer()
