@@ -4,6 +4,9 @@ set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 CI=true MSBUILDDISABLENODEREUSE=1
 
+# MSBuild reads this as -p:Lint=true: the analyzers run, and warnings are errors.
+export Lint=true
+
 # Share one compiler server: starting the compiler takes longer than compiling a project.
 export UseSharedCompilation=true
 
