@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Clustering;
 public sealed class RegisterClient(
     TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
 {
-    private readonly ConcurrentDictionary<string, Connection> _connections = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, RegisterConnection> _connections = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _clusters = new(StringComparer.Ordinal);
     private volatile bool _disposed;
 
@@ -47,7 +47,7 @@ public sealed class RegisterClient(
     public async Task<RegisterReply> CallAsync(
         string address, string clusterId, RegisterRequest request, CancellationToken cancellationToken, NodeId to = default)
     {
-        var connection = _connections.GetOrAdd(address, key => new Connection(key, connectTimeout, identity));
+        var connection = _connections.GetOrAdd(address, key => new(key, connectTimeout, callTimeout, time, identity));
         using var timeout = new CancellationTokenSource(callTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         RegisterReply reply;
@@ -122,108 +122,5 @@ public sealed class RegisterClient(
         {
             Refusals[address] = reason;
         }
-    }
-
-    private sealed class Connection(string address, TimeSpan connectTimeout, ClusterIdentity? identity) : IDisposable
-    {
-        private readonly SemaphoreSlim _mutex = new(1);
-        private Stream? _stream;
-        private Socket? _socket;
-        private volatile bool _closed;
-
-        /// <summary>
-        /// Gets whether the connection is open. Between calls, the socket is readable only if the peer closed it.
-        /// </summary>
-        public bool IsOpen
-        {
-            get
-            {
-                try
-                {
-                    return _stream is not null && (_mutex.CurrentCount == 0 || _socket?.Poll(0, SelectMode.SelectRead) == false);
-                }
-                catch (Exception exception) when (exception is ObjectDisposedException or SocketException)
-                {
-                    return false;
-                }
-            }
-        }
-
-        public async Task<RegisterReply> CallAsync(RequestFrame request, CancellationToken cancellationToken)
-        {
-            await _mutex.WaitAsync(cancellationToken);
-            try
-            {
-                var reused = _stream is not null;
-                try
-                {
-                    return await ExchangeAsync(request, cancellationToken);
-                }
-                catch (Exception exception) when (reused && exception is (IOException or SocketException))
-                {
-                    // The listener closed the connection after the last call and may have restarted, so the call is retried once.
-                    Drop();
-                    return await ExchangeAsync(request, cancellationToken);
-                }
-            }
-            catch
-            {
-                // A late reply may still arrive on this connection, and must not be mistaken for the reply to the next request.
-                Drop();
-                throw;
-            }
-            finally
-            {
-                _mutex.Release();
-            }
-        }
-
-        // The semaphore is not disposed: it has no handle to free, and calls in flight still release it.
-        public void Dispose()
-        {
-            _closed = true;
-            Drop();
-        }
-
-        private async Task<RegisterReply> ExchangeAsync(RequestFrame request, CancellationToken cancellationToken)
-        {
-            ObjectDisposedException.ThrowIf(_closed, this);
-            var stream = _stream ??= await ConnectAsync(cancellationToken);
-            await FrameStream.WriteAsync(stream, request, RegisterJson.Default.RequestFrame, cancellationToken);
-            return await FrameStream.ReadAsync(stream, RegisterJson.Default.RegisterReply, connectTimeout * 4, cancellationToken)
-                ?? throw new IOException("it closed the connection without an answer; perhaps it runs another version of Doozer");
-        }
-
-        private async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
-        {
-            if (!RegisterAddress.TryParse(address, out var host, out var port))
-            {
-                throw new IOException("invalid address");
-            }
-
-            var client = new TcpClient();
-            try
-            {
-                using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-                deadline.CancelAfter(connectTimeout);
-                await client.Client.ConnectToNodeAsync(host, port, deadline.Token);
-                FrameStream.ConfigureSocket(_socket = client.Client);
-                return identity is null
-                    ? client.GetStream()
-                    : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token);
-            }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                client.Dispose();
-                throw new IOException($"no connection within {connectTimeout.TotalMilliseconds:0} ms");
-            }
-            catch
-            {
-                client.Dispose();
-                throw;
-            }
-        }
-
-        private void Drop() => Interlocked.Exchange(ref _stream, null)?.Dispose();
     }
 }
