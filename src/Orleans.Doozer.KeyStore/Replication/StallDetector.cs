@@ -16,6 +16,9 @@ public sealed class StallDetector(long minBytes)
     private long _silentMs;
     private long _stepStartMs;
 
+    /// <summary>Gets how long the connection had sent without receiving at its last send, in steps of one second.</summary>
+    public long SilentMs => _silentMs;
+
     /// <summary>Records that bytes arrived.</summary>
     public void OnReceived() => _hasReceived = true;
 

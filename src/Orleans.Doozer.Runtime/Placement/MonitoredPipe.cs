@@ -10,27 +10,39 @@ namespace Orleans.Doozer.Runtime.Placement;
 internal sealed class MonitoredPipe : IDuplexPipe
 {
     private const long MinStalledBytes = 16 * 1024;
+    private readonly Reader _reader;
 
-    /// <summary>Wraps a transport. <paramref name="onStalled"/> is called at most once, during a flush.</summary>
-    public MonitoredPipe(IDuplexPipe transport, TimeProvider time, Action onStalled)
+    /// <summary>
+    /// Wraps a transport. A flush calls <paramref name="onSilent"/> after each second without input, and
+    /// <paramref name="onStalled"/> at most once.
+    /// </summary>
+    public MonitoredPipe(IDuplexPipe transport, TimeProvider time, Action onSilent, Action onStalled)
     {
         var detector = new StallDetector(MinStalledBytes);
-        Input = new Reader(transport.Input, detector);
-        Output = new Writer(transport.Output, detector, time, onStalled);
+        _reader = new Reader(transport.Input, detector, time);
+        Output = new Writer(transport.Output, detector, time, onSilent, onStalled);
     }
 
-    public PipeReader Input { get; }
+    public PipeReader Input => _reader;
 
     public PipeWriter Output { get; }
 
-    private sealed class Reader(PipeReader input, StallDetector detector) : PipeReader
+    /// <summary>Gets the timestamp of the latest input.</summary>
+    public long LastReceived => _reader.LastReceived;
+
+    private sealed class Reader(PipeReader input, StallDetector detector, TimeProvider time) : PipeReader
     {
+        private long _lastReceived;
+
+        public long LastReceived => Volatile.Read(ref _lastReceived);
+
         public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
         // Every read ends here, even one that returned only a part of a message.
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
             detector.OnReceived();
+            Volatile.Write(ref _lastReceived, time.GetTimestamp());
             input.AdvanceTo(consumed, examined);
         }
 
@@ -44,7 +56,8 @@ internal sealed class MonitoredPipe : IDuplexPipe
         public override void Complete(Exception? exception = null) => input.Complete(exception);
     }
 
-    private sealed class Writer(PipeWriter output, StallDetector detector, TimeProvider time, Action onStalled) : PipeWriter
+    private sealed class Writer(PipeWriter output, StallDetector detector, TimeProvider time, Action onSilent, Action onStalled)
+        : PipeWriter
     {
         private readonly long _started = time.GetTimestamp();
         private long _unflushedBytes;
@@ -62,10 +75,15 @@ internal sealed class MonitoredPipe : IDuplexPipe
 
         public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
         {
+            var silentMs = detector.SilentMs;
             if (!_hasStalled && detector.OnSent(_unflushedBytes, (long)time.GetElapsedTime(_started).TotalMilliseconds))
             {
                 _hasStalled = true;
                 onStalled();
+            }
+            else if (detector.SilentMs > silentMs)
+            {
+                onSilent();
             }
 
             _unflushedBytes = 0;

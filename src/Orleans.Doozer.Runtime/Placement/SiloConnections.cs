@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,10 @@ namespace Orleans.Doozer.Runtime.Placement;
 internal sealed partial class SiloConnections(
     [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time, ILogger<SiloConnections> logger)
 {
+    private const int RetransmitsUntilBlocked = 2;
+    private static readonly TimeSpan RecentInput = TimeSpan.FromMilliseconds(750);
+    private readonly ConcurrentDictionary<MonitoredPipe, IPAddress?> _hosts = [];
+
     /// <summary>Occurs after Orleans has noticed the close, so any later message needs a new connection.</summary>
     public event Action? Closed;
 
@@ -23,13 +28,52 @@ internal sealed partial class SiloConnections(
         options.ConfigureSiloOutboundConnection(Watch);
     }
 
+    private static IPAddress? HostOf(ConnectionContext connection) =>
+        (connection.RemoteEndPoint as IPEndPoint)?.Address.MapToIPv6();
+
     private void Watch(IConnectionBuilder connections) => connections.Use(next => connection =>
     {
         // A token's callbacks run in reverse order of registration, so this one runs after Orleans' own.
         connection.ConnectionClosed.UnsafeRegister(static watch => ((SiloConnections)watch!).Closed?.Invoke(), this);
-        connection.Transport = new MonitoredPipe(connection.Transport, time, () => Close(connection));
+        var pipe = new MonitoredPipe(connection.Transport, time, () => OnSilent(connection), () => Close(connection));
+        _hosts[pipe] = HostOf(connection);
+        connection.ConnectionClosed.UnsafeRegister(closed => _hosts.TryRemove((MonitoredPipe)closed!, out _), pipe);
+        connection.Transport = pipe;
         return next(connection);
     });
+
+    // Two silos that dial simultaneously keep both connections, and Orleans alternates between them. If a firewall blocks one, a
+    // leader keeps its followers, but most writes and lease renewals time out. Locks would expire before the connection stalls.
+    private void OnSilent(ConnectionContext connection)
+    {
+        if (!OperatingSystem.IsLinux() || HostOf(connection) is not { } host)
+        {
+            return;
+        }
+
+        if (_hosts.Any(other => host.Equals(other.Value) && time.GetElapsedTime(other.Key.LastReceived) < RecentInput))
+        {
+            _ = Task.Run(() => CloseIfBlockedAsync(connection));
+        }
+    }
+
+    // Closing a connection loses the application's messages too, and silence alone can be a pause of one of a host's silos.
+    // The kernel of a paused silo still acknowledges data.
+    private async Task CloseIfBlockedAsync(ConnectionContext connection)
+    {
+        try
+        {
+            if (connection is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote }
+                && await TcpTable.CountRetransmitsAsync(local, remote) >= RetransmitsUntilBlocked)
+            {
+                Close(connection);
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            LogNoTcpTable(logger, exception.Message);
+        }
+    }
 
     private void Close(ConnectionContext connection)
     {
@@ -42,4 +86,7 @@ internal sealed partial class SiloConnections(
         Message = "Closing the connection to {Address}, because it receives nothing while data accumulates. "
             + "If that silo is running, check the network and the firewalls between the two.")]
     private static partial void LogStalled(ILogger logger, EndPoint? address);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "The state of a silent connection could not be read: {Reason}")]
+    private static partial void LogNoTcpTable(ILogger logger, string reason);
 }

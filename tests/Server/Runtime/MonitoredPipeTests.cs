@@ -16,7 +16,9 @@ public sealed class MonitoredPipeTests
         var time = new FakeTimeProvider();
         var input = new Pipe();
         var stalls = 0;
-        var pipe = new MonitoredPipe(new Transport(input.Reader, PipeWriter.Create(Stream.Null)), time, () => stalls++);
+        var isSilent = false;
+        var transport = new Transport(input.Reader, PipeWriter.Create(Stream.Null));
+        var pipe = new MonitoredPipe(transport, time, () => isSilent = true, () => stalls++);
 
         for (var i = 0; i < writes; i++)
         {
@@ -31,6 +33,8 @@ public sealed class MonitoredPipeTests
         }
 
         Assert.Equal(expected, stalls);
+        Assert.Equal(!receives, isSilent);
+        Assert.Equal(receives, pipe.LastReceived == time.GetTimestamp());
     }
 
     private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
