@@ -86,7 +86,12 @@ public sealed class DoozerBadPathException(string message) : DoozerException(Doo
 
 /// <summary>Thrown when the store is unavailable. The request was not applied and can be retried.</summary>
 [GenerateSerializer, Alias("doozer.Unavailable")]
-public sealed class DoozerUnavailableException(string message) : DoozerException(DoozerErrorCode.Unavailable, message);
+public sealed class DoozerUnavailableException(string message) : DoozerException(DoozerErrorCode.Unavailable, message)
+{
+    /// <summary>Gets or sets the address of the calling silo, if a node rejected it because it was declared dead.</summary>
+    [Id(0)]
+    internal string? DeadSilo { get; set; }
+}
 
 /// <summary>Thrown by a silo that does not host the store. The application sees it only if no known silo hosts it.</summary>
 [GenerateSerializer, Alias("doozer.StoreMissing")]

@@ -24,4 +24,12 @@ public static class DoozerCallExtensions
 
         return contract?.Namespace is "Orleans.Doozer.Grains" or "Orleans.Doozer.Runtime.Grains" || GrainTurns.IsTurn(context);
     }
+
+    /// <summary>Determines whether a call uses one of the grain interfaces through which clients reach a store.</summary>
+    internal static bool IsClientRequest(this IGrainCallContext context)
+    {
+        var contract = context.InterfaceMethod?.DeclaringType;
+        return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain) || contract == typeof(IDirectoryGrain)
+            || contract == typeof(IStoreWatchGrain);
+    }
 }

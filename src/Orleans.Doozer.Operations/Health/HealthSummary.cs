@@ -88,6 +88,11 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
             return Warning($"no other node may fail now: {Describe(state, voters)}", FirstRemedy(state, voters));
         }
 
+        if (CutLink.Among(state.VoterNodes).FirstOrDefault() is { } cut)
+        {
+            return Warning($"no other node may fail now: {cut.Describe(state.NameOf)}", CutLink.Remedy);
+        }
+
         if (state.LastWithRoom is { } last)
         {
             return Warning(

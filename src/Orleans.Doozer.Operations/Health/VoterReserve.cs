@@ -52,6 +52,12 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, problems.Length > 0 ? problems : tooFew, []);
         }
 
+        if (reliable.Exists(stopped => !KeepsQuorum(voter => voter.Id != stopped.Id)))
+        {
+            IEnumerable<string> cuts = CutLink.Among(reliable).Select(cut => cut.Describe(voter => state.Short(voter.Id)));
+            return new(false, string.Join(", ", cuts), []);
+        }
+
         // The leader's limits decide whether the store is full.
         if (state.LastWithRoom is { } last)
         {
@@ -60,9 +66,11 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, $"{reason}; restart {others} next, with more", []) { LacksOnlyRoom = true };
         }
 
-        IEnumerable<string> zones = reliable.CountBy(voter => voter.Zone)
-            .Where(zone => zone.Key.Length > 0 && reliable.Count - zone.Value < state.Quorum).Select(zone => zone.Key);
+        IEnumerable<string> zones = reliable.Select(voter => voter.Zone).Distinct()
+            .Where(zone => zone.Length > 0 && !KeepsQuorum(voter => voter.Zone != zone));
         return new(true, "", [.. zones.Order(StringComparer.Ordinal)]);
+
+        bool KeepsQuorum(Predicate<NodeState> remains) => CutLink.HaveConnectedQuorum(reliable.FindAll(remains), state.Quorum);
     }
 
     /// <summary>Returns why the failure of a node could make the membership register unavailable, or null.</summary>

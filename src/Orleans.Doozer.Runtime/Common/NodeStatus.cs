@@ -213,6 +213,10 @@ public sealed record NodeStatus
     [Id(41)]
     internal bool RunsStopHooks { get; init; }
 
+    /// <summary>Gets the IDs of the voters that have not answered this node for several seconds; null from an older node.</summary>
+    [Id(82)]
+    internal string[]? UnreachablePeers { get; init; }
+
     /// <summary>Gets the slots to which <see cref="Checksums"/> belong, or null if the node reports none.</summary>
     [Id(90)]
     internal long[]? ChecksumSlots { get; init; }

@@ -7,8 +7,11 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// Rejects calls from external clients to the store's internal grains. An Orleans gateway lets any client call any grain, and a
 /// forged vote would corrupt the store. The application's own grains are not restricted, unless the silo hosts only the store.
 /// </summary>
-/// <remarks>It also runs the drain, because each filter adds allocations to every grain call of the application.</remarks>
-internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options, ShutdownDrain drain) : IIncomingGrainCallFilter
+/// <remarks>
+/// It also rejects dead silos and runs the drain, because each filter adds allocations to every grain call of the application.
+/// </remarks>
+internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options, DeadSilos deadSilos, ShutdownDrain drain)
+    : IIncomingGrainCallFilter
 {
     private readonly bool _storeOnly = options.Value.RefuseOtherGrains;
 
@@ -22,6 +25,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options, Sh
                     + $"call {nameof(IStoreGrain)}, {nameof(IWatchGrain)} or {nameof(IDirectoryGrain)}");
         }
 
+        deadSilos.RejectCallFromDeadSilo(context);
         return drain.Invoke(context);
     }
 
@@ -35,8 +39,7 @@ internal sealed class PublicGrainsOnlyFilter(IOptions<DoozerOptions> options, Sh
     private bool IsPublic(IIncomingGrainCallContext context)
     {
         var contract = context.InterfaceMethod.DeclaringType;
-        return contract == typeof(IStoreGrain) || contract == typeof(IWatchGrain) || contract == typeof(IDirectoryGrain)
-            || contract == typeof(IStoreWatchGrain)
+        return context.IsClientRequest()
             || contract?.FullName == DoozerCallExtensions.CancellationContract
             || (!_storeOnly && context.TargetContext?.GrainInstance is not (NodeGrain or DirectoryGrain));
     }

@@ -67,6 +67,8 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
         services.AddSingleton(provider => NodeServices.Create(provider, DoozerClock.Of(provider)));
+        services.AddSingleton(NodeServices.CreateCaller);
+        services.AddSingleton<LinkMonitor>();
         services.AddSingleton<StoreFactory>();
         services.AddSingleton<StoreOpener>();
         services.AddSingleton<NodeLifecycle>();
@@ -86,6 +88,7 @@ public static class DoozerSiloBuilderExtensions
         HostSettings.For<SiloOptions>(services).PostConfigure<NodeIdentity, HostSettings>(
             (silo, identity, host) => silo.SiloName = host.ReplaceSiloName(silo.SiloName, identity.Self.Value));
         KubernetesAgentFilter.AddTo(services, _ => true);
+        services.AddSingleton<DeadSilos>();
         services.AddSingleton<IIncomingGrainCallFilter, PublicGrainsOnlyFilter>();
         services.AddSingleton<IGrainReferenceActivatorProvider, UnknownObserverReferences>();
         builder.AddGrainDirectory<NodeGrainDirectory>(

@@ -6,8 +6,8 @@ namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>Starts and stops the node's configured stores at their <see cref="NodeStages"/>.</summary>
 internal sealed class NodeLifecycle(
-    StoreHosts stores, StoreOpener opener, StoreHostServices services, NodeLocator locator, HostHooks? hooks = null,
-    IMembershipRegister? register = null) : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+    StoreHosts stores, StoreOpener opener, StoreHostServices services, NodeLocator locator, LinkMonitor links,
+    HostHooks? hooks = null, IMembershipRegister? register = null) : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private List<OpenStore> _configured = [];
     private RegisterReconciler? _reconciler;
@@ -63,6 +63,7 @@ internal sealed class NodeLifecycle(
     private Task StartAsync(CancellationToken cancellationToken)
     {
         Disk = new(services.Journal, services.Time);
+        links.Start();
         return Task.WhenAll(_configured.Select(async store =>
         {
             await store.Activator.StartAsync(cancellationToken);
@@ -90,6 +91,7 @@ internal sealed class NodeLifecycle(
 
     private async Task LeaveAsync(CancellationToken cancellationToken)
     {
+        links.Dispose();
         await Task.WhenAll(_configured.Select(store => store.Agent.DisposeAsync().AsTask()));
         await Task.WhenAll(_configured.Select(store => store.Host.LeaveAsync(cancellationToken)));
     }

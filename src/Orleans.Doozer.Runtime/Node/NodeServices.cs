@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Paxos;
@@ -26,8 +27,15 @@ internal static class NodeServices
         {
             Ticks = options.Stores.Count > 1 ? new(time, options.Times, HeartbeatBatch.Collect) : null,
             ResumeCheck = silo.GetService<IResumeCheck>(),
+            Silo = silo.GetRequiredService<CallingSilo>(),
         };
     }
+
+    /// <summary>Creates the identity with which the silo calls other nodes.</summary>
+    public static CallingSilo CreateCaller(IServiceProvider silo) => new(
+        silo.GetRequiredService<ILocalSiloDetails>().SiloAddress,
+        () => silo.GetRequiredService<IClusterMembershipService>().Refresh(default, CancellationToken.None).AsTask(),
+        DoozerClock.Of(silo), silo.GetRequiredService<ILogger<CallingSilo>>());
 
     /// <summary>Creates a transport, which caches the grain references of the stores that use it.</summary>
     public static GrainPeers CreatePeers(IServiceProvider silo) =>

@@ -83,6 +83,7 @@ internal sealed class StoreSurveyor(
                 return new(node, StoreAnswer.Silent);
             }
 
+            // The envelope names no silo, because a rejection would look like silence, and hide an existing store.
             var status = await peer.GetStatusAsync(new Envelope(identity.ClusterId, identity.Self));
             return new(node, status.HasJoined || status.IsDiskDamaged ? StoreAnswer.HasStore : StoreAnswer.HasNone, status);
         }

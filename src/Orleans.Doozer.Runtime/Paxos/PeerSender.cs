@@ -113,6 +113,7 @@ internal sealed class PeerSender(string store, ReplicaRunner runner, StoreHostSe
     private void OnFailed(Outgoing[] requests, Exception exception)
     {
         StoreLogMessages.MessageLost(services.Logger, store, requests[0].To, exception.Message);
+        services.Silo?.OnCallFailed(exception);
 
         // These failures are expected of a peer that is down or lacks the store. Others come from a filter or a serializer.
         var isExpected = exception is DoozerException or OrleansException or TimeoutException or OperationCanceledException;

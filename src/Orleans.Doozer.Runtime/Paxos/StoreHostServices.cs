@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
@@ -20,7 +21,13 @@ internal sealed record StoreHostServices(
     public string? ClusterId => Identity.ClusterId;
 
     /// <summary>Gets the envelope that identifies this node to its peers.</summary>
-    public Envelope Envelope => new(ClusterId, Self);
+    public Envelope Envelope => new(ClusterId, Self) { Silo = Silo?.Address };
+
+    /// <summary>Gets the node's silo, or null in a simulation.</summary>
+    public CallingSilo? Silo { get; init; }
+
+    /// <summary>Gets the record of the voters that do not answer this node.</summary>
+    public PeerLinks Links { get; } = new();
 
     /// <summary>Gets the node's memory budget, which all its stores share.</summary>
     public MemoryBudget Memory { get; init; } = new(Options);

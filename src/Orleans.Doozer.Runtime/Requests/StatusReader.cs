@@ -54,6 +54,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             IsDiskFull = services.Journal.IsFull,
             Broken = host.Failure?.Message,
             IsLeaving = host.IsLeaving,
+            UnreachablePeers = services.Links.ListUnreachable(),
             DiskProblem = damage ?? services.Journal.Problem,
             IsDiskDamaged = damage is not null,
             IsDiskHung = services.Journal.CommitTime.TotalMilliseconds >= DiskHealth.HungMs,

@@ -63,6 +63,7 @@ internal static class StatusReports
 
         report.Notice.AddRange(status.Notices ?? []);
         report.Register.AddRange(status.RegisterKeepers ?? []);
+        report.UnreachablePeers.AddRange(status.UnreachablePeers ?? []);
         AddChecksums(status, report);
         return report;
     }

@@ -10,7 +10,12 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// <param name="ClusterId">The sender's cluster; null for a node that has yet to join one.</param>
 /// <param name="From">The sender.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Envelope")]
-public readonly record struct Envelope([property: Id(0)] string? ClusterId, [property: Id(1)] NodeId From);
+public readonly record struct Envelope([property: Id(0)] string? ClusterId, [property: Id(1)] NodeId From)
+{
+    /// <summary>Gets the sender's silo address, including its generation. Older nodes send none.</summary>
+    [Id(2)]
+    public string? Silo { get; init; }
+}
 
 /// <summary>Encoded commands that are forwarded to the leader.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeRequest")]

@@ -1,0 +1,72 @@
+using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Paxos;
+using Orleans.Doozer.Runtime.Placement;
+
+namespace Orleans.Doozer.Runtime.Diagnostics;
+
+/// <summary>
+/// Probes the links between voters that carry no heartbeats. Two followers exchange no messages until their leader stops, so a
+/// cut between them would otherwise be noticed only when it prevents the election.
+/// </summary>
+internal sealed partial class LinkMonitor(StoreHosts stores, StoreHostServices services, NodeLocator locator, IGrainFactory grains)
+    : IDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private readonly PeriodicTimer _timer = new(Interval, services.Time);
+
+    public void Start() => _ = EmptyContext.StartAsync(RunAsync);
+
+    public void Dispose() => _timer.Dispose();
+
+    [LoggerMessage(LogLevel.Debug, "Node {Node} did not answer a probe: {Reason}")]
+    private static partial void LogProbeFailed(ILogger logger, NodeId node, string reason);
+
+    private static IEnumerable<NodeId> ListUntestedVoters(StoreHost host)
+    {
+        var status = host.Status;
+        var leader = host.Leader.Node;
+
+        // The nodes of an earlier format lack the grain that answers the probe.
+        if (!status.IsVoter || leader == host.Self || host.Format < StoreFormat.Handover)
+        {
+            return [];
+        }
+
+        return status.Voters.Where(voter => voter != host.Self && voter != leader);
+    }
+
+    private async Task RunAsync()
+    {
+        while (await _timer.WaitForNextTickAsync())
+        {
+            var voters = stores.All.SelectMany(store => ListUntestedVoters(store.Host)).Distinct();
+            var failed = await Task.WhenAll(voters.Select(ProbeAsync));
+            services.Links.RecordRound(failed.OfType<ProbedPeer>());
+        }
+    }
+
+    /// <summary>Returns the node's silo if it is active but does not answer, and otherwise null.</summary>
+    private async Task<ProbedPeer?> ProbeAsync(NodeId node)
+    {
+        if (locator.Find(node.Value) is not { } silo)
+        {
+            return null;
+        }
+
+        try
+        {
+            // An empty batch takes the route of Paxos messages, but steps no replica. The call has its own timeout.
+            await grains.GetGrain<IHeartbeatGrain>(GrainPeers.HeartbeatKeyOf(node)).Heartbeats(services.Envelope, [], []);
+            return null;
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            LogProbeFailed(services.Logger, node, exception.Message);
+            return new(node, silo);
+        }
+    }
+}
