@@ -12,7 +12,7 @@ internal sealed class NoNetworkException(string reason) : Exception(reason);
 /// </summary>
 /// <remarks>
 /// A direction is blocked by giving the sender a nonexistent MAC address for the receiver. Packets are then dropped silently, as
-/// on a broken link. This requires only iproute2 and root.
+/// on a broken link. This requires only iproute2 and root. Blocking single ports also requires nftables.
 /// </remarks>
 internal sealed class NetworkLab : IDisposable
 {
@@ -72,6 +72,28 @@ internal sealed class NetworkLab : IDisposable
             Ip(In(i), [.. Enumerable.Range(0, _nodes).Where(other => other != i).Select(other => Neighbour(other, HardwareAddress(other)))]);
         }
     }
+
+    /// <summary>
+    /// Drops both directions of the connections that each <c>From</c> opens, or has opened, to some ports of its <c>To</c>. This
+    /// replaces the earlier call's blocks, and is independent of <see cref="Heal"/>.
+    /// </summary>
+    public void BlockPorts(IReadOnlyList<(int From, int To)> connections, int[] ports)
+    {
+        var set = $"{{ {string.Join(", ", ports)} }}";
+        for (var node = 0; node < _nodes; node++)
+        {
+            var requests = connections.Where(each => each.To == node).Select(each => $"{Addresses[each.From].Host} tcp dport");
+            var replies = connections.Where(each => each.From == node).Select(each => $"{Addresses[each.To].Host} tcp sport");
+            var rules = "add table ip lab\nadd chain ip lab ports { type filter hook input priority 0; }\nflush table ip lab\n"
+                + string.Concat(requests.Concat(replies).Select(match => $"add rule ip lab ports ip saddr {match} {set} drop\n"));
+            if (Run("ip", ["netns", "exec", Namespace(node), "nft", "-f", "-"], rules) is { Length: > 0 } error)
+            {
+                throw new NoNetworkException($"ports cannot be blocked here (that needs nftables): {error}");
+            }
+        }
+    }
+
+    public void UnblockPorts() => BlockPorts([], []);
 
     /// <summary>Limits the bandwidth of all traffic to a node until <see cref="Unthrottle"/> is called.</summary>
     public void Throttle(int node, int megabitsPerSecond) =>

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Doozer.SystemTests.Partitions;
 
 namespace Orleans.Doozer.SystemTests.Outages;
 
@@ -22,9 +23,14 @@ internal enum DrillRole
 internal sealed record DrillApplication(string Name, DrillRole Role, string Address, int Port, string[] StorageHosts, string[] Names)
 {
     public const string Command = "drill-application";
+    public const int SiloPortOffset = 10_000;
+    public const int RegisterPortOffset = 15_000;
 
     /// <summary>The delay between the end of a call and the start of the next.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Gets whether the process also runs the <see cref="GrainLoad"/>.</summary>
+    public bool RunsGrains { get; init; }
 
     public static async Task<int> RunAsync(string settings)
     {
@@ -40,15 +46,14 @@ internal sealed record DrillApplication(string Name, DrillRole Role, string Addr
             RepeatAsync(number => HoldAsync(doozer, number, stop), DrillEventKind.CallFailed, stop),
             RepeatAsync(_ => application.WatchAsync(doozer, stop), DrillEventKind.WatchFailed, stop),
             RepeatAsync(_ => TickAsync(), DrillEventKind.CallFailed, stop),
+            application.RunsGrains ? new GrainLoad(application.Name, host.Services).RunAsync(stop) : Task.CompletedTask,
             host.WaitForShutdownAsync());
         return 0;
     }
 
-    private static void Print(DrillEvent happened) => Console.WriteLine(JsonSerializer.Serialize(happened));
+    public static void Print(DrillEvent happened) => Console.WriteLine(JsonSerializer.Serialize(happened));
 
-    private static string FileOf(string name) => $"/drill/{name}";
-
-    private static async Task RepeatAsync(Func<int, Task> step, DrillEventKind failure, CancellationToken stop)
+    public static async Task RepeatAsync(Func<int, Task> step, DrillEventKind failure, CancellationToken stop)
     {
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
@@ -64,6 +69,8 @@ internal sealed record DrillApplication(string Name, DrillRole Role, string Addr
             await Task.Delay(Pause, CancellationToken.None);
         }
     }
+
+    private static string FileOf(string name) => $"/drill/{name}";
 
     private static Task TickAsync()
     {
@@ -121,7 +128,7 @@ internal sealed record DrillApplication(string Name, DrillRole Role, string Addr
 
         builder.UseOrleans(silo =>
         {
-            silo.ConfigureEndpoints(IPAddress.Parse(Address), Port + 10_000, Port + 20_000)
+            silo.ConfigureEndpoints(IPAddress.Parse(Address), Port + SiloPortOffset, Port + 20_000)
                 .UseDoozerClustering(RegisterOf(Address), registers, directory: null);
             if (Role == DrillRole.Storage)
             {
@@ -131,10 +138,15 @@ internal sealed record DrillApplication(string Name, DrillRole Role, string Addr
                     endpoints.Insecure = true;
                 });
             }
+
+            if (RunsGrains)
+            {
+                GrainLoad.Configure(silo);
+            }
         });
         builder.Services.AddDoozerClient();
         return builder.Build();
     }
 
-    private string RegisterOf(string host) => $"{host}:{Port + 15_000}";
+    private string RegisterOf(string host) => $"{host}:{Port + RegisterPortOffset}";
 }

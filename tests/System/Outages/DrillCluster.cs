@@ -4,31 +4,33 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests.Outages;
 
-/// <summary>Three storage silos, two routing silos and an Orleans client, each in a network namespace of its own.</summary>
+/// <summary>The silos and Orleans clients of an application, each in a network namespace of its own.</summary>
 internal sealed class DrillCluster : IAsyncDisposable
 {
-    private static readonly string[] Names = ["s1", "s2", "s3", "r1", "r2", "c1"];
-    private static readonly DrillRole[] Roles =
-        [DrillRole.Storage, DrillRole.Storage, DrillRole.Storage, DrillRole.Routing, DrillRole.Routing, DrillRole.Client];
-
     // After an outage of the register, Orleans can delay an eviction by a minute.
     private static readonly TimeSpan WaitLimit = TimeSpan.FromMinutes(2);
-    private readonly NetworkLab _lab = new(Names.Length);
+    private readonly NetworkLab _lab;
     private readonly MembershipView _membership = new();
     private readonly StatusPoller _status;
     private readonly CancellationToken _stop;
 
-    public DrillCluster(string root, CancellationToken stop)
+    public DrillCluster(string root, (string Name, DrillRole Role)[] processes, bool runsGrains, CancellationToken stop)
     {
         _stop = stop;
-        var storage = _lab.Addresses.Where((_, index) => Roles[index] == DrillRole.Storage).ToList();
+        _lab = new(processes.Length);
+        var names = Array.ConvertAll(processes, process => process.Name);
+        var storage = _lab.Addresses.Where((_, index) => processes[index].Role == DrillRole.Storage).ToList();
         string[] hosts = [.. storage.Select(address => address.Host)];
         _status = new(storage);
         All = [.. _lab.Addresses.Select((address, index) => new DrillProcess(
-            new(Names[index], Roles[index], address.Host, address.Port, hosts, Names), _lab.Wrapper(index), root))];
+            new(names[index], processes[index].Role, address.Host, address.Port, hosts, names) { RunsGrains = runsGrains },
+            _lab.Wrapper(index), root))];
     }
 
     public List<DrillProcess> All { get; }
+
+    /// <summary>Gets the network, whose node numbers are the indexes of <see cref="All"/>.</summary>
+    public NetworkLab Lab => _lab;
 
     public List<DrillProcess> Storage => All.FindAll(process => process.Role == DrillRole.Storage);
 
@@ -47,7 +49,7 @@ internal sealed class DrillCluster : IAsyncDisposable
     {
         processes.ForEach(process => process.Start());
         return UntilAsync(
-            () => Task.FromResult(processes.TrueForAll(process => process.Started is not null)),
+            () => processes.TrueForAll(process => process.Started is not null),
             $"{string.Join(", ", processes)} started");
     }
 
@@ -80,6 +82,8 @@ internal sealed class DrillCluster : IAsyncDisposable
             "all processes serve, and exactly their silos are members");
         await _status.WaitUntilAgreedAsync(WaitLimit, _stop);
     }
+
+    public Task UntilAsync(Func<bool> holds, string expected) => UntilAsync(() => Task.FromResult(holds()), expected);
 
     public async ValueTask DisposeAsync()
     {

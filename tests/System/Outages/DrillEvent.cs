@@ -16,6 +16,14 @@ internal enum DrillEventKind
     LockAcquired,
     LockLost,
 
+    // These are the results of grain calls and reminders.
+    Transfer,
+    Balances,
+    Increment,
+    Holding,
+    ReminderSet,
+    ReminderFired,
+
     /// <summary>A step without a call. A gap between two ticks shows that the machine was too busy to run the process.</summary>
     Tick,
 }
@@ -24,4 +32,7 @@ internal enum DrillEventKind
 internal sealed record DrillEvent(DrillEventKind Kind, string Path = "", string? Value = null, long Began = 0)
 {
     public long Time { get; init; } = Stopwatch.GetTimestamp();
+
+    /// <summary>Gets the numbers that a grain call returned.</summary>
+    public long[] Numbers { get; init; } = [];
 }

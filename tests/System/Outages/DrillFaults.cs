@@ -6,7 +6,11 @@ namespace Orleans.Doozer.SystemTests.Outages;
 /// <summary>The effects that a fault excuses.</summary>
 /// <param name="Victims">The processes that may wait, lose their locks and be declared dead.</param>
 /// <param name="MajorityReturned">The end of the outage, if the fault cost the store its majority.</param>
-internal sealed record FaultScope(List<DrillProcess> Victims, long? MajorityReturned = null);
+internal sealed record FaultScope(List<DrillProcess> Victims, long? MajorityReturned = null)
+{
+    /// <summary>Gets the fault's own check, which runs after the recovery and returns the violations.</summary>
+    public Func<Task<List<string>>> CheckAsync { get; init; } = () => Task.FromResult<List<string>>([]);
+}
 
 /// <summary>A fault, with the function that applies and repairs it.</summary>
 internal sealed record DrillFault(string Name, Func<Task<FaultScope>> ApplyAsync);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using Orleans.Doozer.SystemTests.Partitions;
 
 namespace Orleans.Doozer.SystemTests.Outages;
 
@@ -45,6 +46,9 @@ internal sealed class DrillProcess(DrillApplication application, IReadOnlyList<s
             }
         };
     }
+
+    /// <summary>Replaces the order that the process and its successors follow.</summary>
+    public void Order(GrainOrder order) => order.Write(root, application.Name);
 
     public IEnumerable<DrillEvent> Events(DrillEventKind kind, long since = 0) =>
         _events.Where(happened => happened.Kind == kind && happened.Time >= since);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Orleans.Doozer.Linearizability;
 using Orleans.Doozer.SystemTests.Network;
+using Orleans.Doozer.SystemTests.Partitions;
 using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests.Outages;
@@ -12,10 +13,25 @@ namespace Orleans.Doozer.SystemTests.Outages;
 internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
 {
     private static readonly TimeSpan MaxWait = Deadline.Of(5);
+    private static readonly (string, DrillRole)[] Silos =
+        [("s1", DrillRole.Storage), ("s2", DrillRole.Storage), ("s3", DrillRole.Storage), ("r1", DrillRole.Routing)];
+
     private readonly List<TimeSpan> _waits = [];
     private int _violations;
 
-    public static Task<int> RunAsync(int faults, int? seed, CancellationToken stop) => ScriptRun.RunAsync(
+    /// <summary>Runs the <see cref="DrillFaults"/>, with a second routing silo and an Orleans client.</summary>
+    public static Task<int> RunAsync(int faults, int? seed, CancellationToken stop) => RunAsync(
+        root => new(root, [.. Silos, ("r2", DrillRole.Routing), ("c1", DrillRole.Client)], runsGrains: false, stop),
+        (run, cluster) => new DrillFaults(run, cluster).Draw().Take(faults), seed, stop);
+
+    /// <summary>Runs the <see cref="PartitionFaults"/>, which also judge the application's grains.</summary>
+    public static Task<int> RunPartitionsAsync(int faults, int? seed, CancellationToken stop) => RunAsync(
+        root => new(root, Silos, runsGrains: true, stop),
+        (run, cluster) => new PartitionFaults(run, cluster).Draw().Take(faults), seed, stop);
+
+    private static Task<int> RunAsync(
+        Func<string, DrillCluster> createCluster, Func<ScriptRun, DrillCluster, IEnumerable<DrillFault>> drawFaults, int? seed,
+        CancellationToken stop) => ScriptRun.RunAsync(
         seed,
         async run =>
         {
@@ -24,8 +40,8 @@ internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
             string summary;
             try
             {
-                await using var cluster = new DrillCluster(root, stop);
-                summary = await new OutageDrill(run, cluster).ApplyAsync(faults);
+                await using var cluster = createCluster(root);
+                summary = await new OutageDrill(run, cluster).ApplyAsync(drawFaults(run, cluster));
             }
             catch (NoNetworkException exception)
             {
@@ -53,18 +69,19 @@ internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
         }
     }
 
-    private async Task<string> ApplyAsync(int faults)
+    private async Task<string> ApplyAsync(IEnumerable<DrillFault> faults)
     {
         await cluster.StartAsync();
         var began = Stopwatch.GetTimestamp();
-        foreach (var fault in new DrillFaults(run, cluster).Draw().Take(faults))
+        foreach (var fault in faults)
         {
             run.Print(ScriptRun.Text($"{fault.Name} (at {TimeProvider.System.GetLocalNow():HH:mm:ss.f})"));
             var scope = await fault.ApplyAsync();
             var repaired = Stopwatch.GetTimestamp();
             await cluster.RecoverAsync();
-            var recovered = Stopwatch.GetTimestamp();
             run.Print($"  victims: [{string.Join(", ", scope.Victims)}]; recovered {ScriptRun.Since(repaired)} after the repair");
+            (await scope.CheckAsync()).ForEach(Report);
+            var recovered = Stopwatch.GetTimestamp();
             CheckWaits(scope, began, recovered);
             CheckLosses(scope, began);
             began = recovered;
@@ -78,7 +95,8 @@ internal sealed class OutageDrill(ScriptRun run, DrillCluster cluster)
             Report($"the history is not linearizable: {result.Explanation}");
         }
 
-        var summary = $"{faults} faults, {history.Count} operations; the longest wait in each fault: {ScriptRun.Summary(_waits)}";
+        var summary = $"{_waits.Count} faults, {history.Count} operations; "
+            + $"the longest wait in each fault: {ScriptRun.Summary(_waits)}";
         return _violations == 0 ? summary : throw new ScriptFailure($"{_violations} violations in {summary}");
     }
 

@@ -274,6 +274,7 @@ internal static class ScriptCommands
             ? Silos.UpgradeAsync(Path.GetFullPath(old), Path.GetFullPath(parsed.GetValue(next) ?? Programs.Orders), stop)
             : Silos.RunAsync(parsed.GetValue(deployments), parsed.GetValue(memory), parsed.GetValue(seed), stop));
         command.Add(CreateOutages());
+        command.Add(CreatePartitions());
         return command;
     }
 
@@ -283,6 +284,15 @@ internal static class ScriptCommands
         var seed = Seed();
         var command = new Command("outages", "Kills, pauses and partitions storage and routing silos in sequence.") { faults, seed };
         command.SetAction((parsed, stop) => OutageDrill.RunAsync(parsed.GetValue(faults), parsed.GetValue(seed), stop));
+        return command;
+    }
+
+    private static Command CreatePartitions()
+    {
+        var faults = Number("--faults", "How many faults.", 5);
+        var seed = Seed();
+        var command = new Command("partitions", "Partitions silos, and judges the application's grains.") { faults, seed };
+        command.SetAction((parsed, stop) => OutageDrill.RunPartitionsAsync(parsed.GetValue(faults), parsed.GetValue(seed), stop));
         return command;
     }
 
