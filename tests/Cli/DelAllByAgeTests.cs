@@ -1,10 +1,14 @@
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Tests;
 
 public sealed class DelAllByAgeTests : GatewayTest
 {
+    private const string Owner = "/grain/shop/Default/cart%2F1/owner";
+
     [Fact]
     public async Task DelAll_FilesOfSeveralAges_DeletesOnlyThoseThatStayOld()
     {
@@ -56,6 +60,98 @@ public sealed class DelAllByAgeTests : GatewayTest
 
         Assert.Equal(2, (await RunAsync("delall", "/a", "--older-than", age)).ExitCode);
         Assert.True(Store.Current.Stat("/a").IsFile);
+    }
+
+    [Theory]
+    [InlineData("/grain/shop/Default/cart%2F1/items", "/grain/**", true)]
+    [InlineData("/grain/shop/Default/cart%2F1/items", "/grain/shop/Default/*/owner", true)]
+    [InlineData("/grain/shop/Archive/cart%2F1/items", "/grain/shop/Default/**", true)]
+    [InlineData("/grain/bank/Default/cart%2F1/items", "/grain/**", false)]
+    [InlineData("/grain/shop/Default/cart%2F10/items", "/grain/**", false)]
+    public async Task DelAll_NewerState_KeepsOnlyItsOwnGrain(string newer, string glob, bool isKept)
+    {
+        WriteDaysAgo(31, Owner, "/grain/shop/Default/cart%20x%2F2/owner");
+        WriteDaysAgo(1, newer);
+
+        CommandResult planned = await RunAsync("delall", glob, "--older-than", "30d", "--dry-run");
+        CommandResult result = await RunAsync("delall", glob, "--older-than", "30d");
+
+        Assert.Equal(!isKept, planned.Output.Contains(Owner, StringComparison.Ordinal));
+        Assert.StartsWith(isKept ? "deleted 1 file" : "deleted 2 files", result.Output, StringComparison.Ordinal);
+        Assert.Equal(isKept, Store.Current.Stat(Owner).IsFile);
+    }
+
+    [Theory]
+    [InlineData("/grain/**", "deleted 1 file; kept 2 written meanwhile\n")]
+    [InlineData("/grain/shop/Default/**", "deleted 1 file; kept 1 written meanwhile\n")]
+    public async Task DelAll_GrainWritesAnotherStateMeanwhile_KeepsTheGrain(string glob, string output)
+    {
+        const string Items = "/grain/shop/Archive/cart%2F1/items";
+        WriteDaysAgo(31, Owner, Items, "/grain/shop/Default/cart%2F2/owner");
+        Store.OnWrite = _ =>
+        {
+            Store.OnWrite = null;
+            WriteDaysAgo(0, Items);
+            return Task.FromResult<WriteReply?>(null);
+        };
+
+        Assert.Equal(output, (await RunAsync("delall", glob, "--older-than", "30d")).Output);
+        Assert.True(Store.Current.Stat(Owner).IsFile);
+    }
+
+    [Theory]
+    [InlineData(64, "deleted 65 files\n")]
+    [InlineData(65, "deleted 1 file; kept 65 of grains with too many states")]
+    public async Task DelAll_GrainWithManyStates_IsNeverSplit(int states, string output)
+    {
+        WriteDaysAgo(31, [Owner, .. Enumerable.Range(0, states).Select(state => $"/grain/shop/Default/cart%2F2/{state}")]);
+
+        CommandResult result = await RunAsync("delall", "/grain/**", "--older-than", "30d");
+
+        Assert.StartsWith(output, result.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/grain/shop/Default/**", "/grain/shop/Default/*/owner")]
+    [InlineData("/grain/shop/Default/*1/*", "/grain/shop/Default/*1/*")]
+    public async Task DelAll_TokenForAPartOfTheService_ConsidersTheStatesThatItMayRead(string permitted, string glob)
+    {
+        ClusterIdentity cluster = ClusterIdentity.FromSecret(ClusterSecret.Create());
+        await using GatewayHost host = await GatewayHost.StartAsync(store: Store, listen: options => options.UseTls(cluster));
+        AccessToken token = AccessToken.Create("shop", cluster);
+        WriteDaysAgo(31, Owner, "/grain/shop/Default/cart%2F21/owner");
+        WriteDaysAgo(1, "/grain/shop/Default/cart%2F1/items");
+        Store.Set(AccessEntry.PathOf("shop"), new AccessEntry(token.Key, [permitted], [permitted], false).ToString());
+
+        var run = new CommandRun { Environment = { ["DOOZER_TOKEN"] = token.ToString() } };
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={host.Address}", "delall", glob, "--older-than=30d"], []);
+
+        Assert.Contains("cannot search all states of shop", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("deleted 1 file", result.Output, StringComparison.Ordinal);
+        Assert.True(Store.Current.Stat(Owner).IsFile);
+    }
+
+    [Fact]
+    public async Task DelAll_MoreFilesThanTheHistoryHolds_NamesTheBackupInsteadOfARevision()
+    {
+        WriteDaysAgo(31, [.. Enumerable.Range(0, 2_100).Select(number => $"/a/{number}")]);
+
+        CommandResult result = await RunAsync("delall", "/a/*", "--older-than", "30d");
+
+        Assert.Equal((0, "deleted 2100 files\n"), (result.ExitCode, result.Output));
+        Assert.Contains("doozerd dump BACKUP '/a/*'", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"-r \d+ dump", result.Error);
+    }
+
+    [Fact]
+    public async Task DelAll_DryRunOfAllFiles_ReportsThatTheRealRunNeedsForce()
+    {
+        WriteDaysAgo(31, "/a");
+
+        CommandResult planned = await RunAsync("delall", "/**", "--older-than", "30d", "--dry-run");
+
+        Assert.Equal((0, "/a\n"), (planned.ExitCode, planned.Output));
+        Assert.Contains("add --force, which also deletes old reminders", planned.Error, StringComparison.Ordinal);
     }
 
     private void WriteDaysAgo(int days, params string[] paths)

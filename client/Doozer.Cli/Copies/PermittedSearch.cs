@@ -19,23 +19,28 @@ internal sealed class PermittedSearch(Session session, long revision)
     internal async Task<List<SnapshotFile>> FindAsync(IEnumerable<string> globs, CancellationToken cancellationToken)
     {
         var files = new List<SnapshotFile>();
+        await VisitAsync(globs, files.Add, cancellationToken);
+        return files;
+    }
+
+    /// <summary>Passes each file to an action, without retaining it.</summary>
+    internal async Task VisitAsync(IEnumerable<string> globs, Action<SnapshotFile> visit, CancellationToken cancellationToken)
+    {
         foreach (string glob in globs)
         {
             try
             {
                 await foreach (SnapshotFile file in new SnapshotReader(session, glob, revision).ReadFilesAsync(cancellationToken))
                 {
-                    files.Add(file);
+                    visit(file);
                 }
             }
             catch (ServerErrorException exception) when (IsDenial(exception))
             {
                 IsPartial = true;
-                files.AddRange(await FindAsync(await NarrowAsync(glob, cancellationToken), cancellationToken));
+                await VisitAsync(await NarrowAsync(glob, cancellationToken), visit, cancellationToken);
             }
         }
-
-        return files;
     }
 
     // GETDIR has no code for a denial, which is the only final server error.

@@ -11,6 +11,8 @@ internal sealed class AgeFilter(long cutoffMs, bool isForced)
     private int _newer;
     private int _undated;
     private int _longLived;
+    private int _inUse;
+    private int _oversized;
 
     /// <summary>Gets or sets the number of selected files that were written before they could be deleted.</summary>
     internal int Rewritten { get; set; }
@@ -38,6 +40,24 @@ internal sealed class AgeFilter(long cutoffMs, bool isForced)
         return true;
     }
 
+    /// <summary>Judges selected files together with their guards, because a grain is as old as its newest state.</summary>
+    internal bool Selects(Deletion deletion)
+    {
+        if (deletion.Guards.Any(guard => guard.TimeMs == 0 || guard.TimeMs >= cutoffMs))
+        {
+            _inUse += deletion.Files.Length;
+            return false;
+        }
+
+        if (deletion.Parts > DoozerTransaction.MaxParts)
+        {
+            _oversized += deletion.Files.Length;
+            return false;
+        }
+
+        return true;
+    }
+
     /// <summary>Returns a text such as "; kept 3 newer; kept 1 without a time", which is empty if no file was kept.</summary>
     internal string DescribeKept()
     {
@@ -47,6 +67,8 @@ internal sealed class AgeFilter(long cutoffMs, bool isForced)
             (Rewritten, "written meanwhile"),
             (_undated, "without a time"),
             (_longLived, "of reminders, membership or PubSubStore (--force deletes them)"),
+            (_inUse, "of grains with a newer or undated state"),
+            (_oversized, "of grains with too many states for one transaction (delete those without --older-than)"),
         ];
         return string.Concat(kept.Where(group => group.Count > 0).Select(group => $"; kept {group.Count} {group.Reason}"));
     }

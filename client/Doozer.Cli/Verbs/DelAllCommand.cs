@@ -18,7 +18,7 @@ internal sealed class DelAllCommand : Verb
 
     private static readonly VerbOption<TimeSpan?> OlderThan = VerbOption.Parsed<TimeSpan>(
         "--older-than",
-        "a positive duration with a unit, such as 30d or 12h",
+        "a positive duration with a unit, such as 30d or 12h (write months and years in days; m means minutes)",
         text => GoDuration.TryParse(text, out TimeSpan age) && age > TimeSpan.Zero ? age : null);
 
     internal override string Name => "delall";
@@ -34,8 +34,8 @@ internal sealed class DelAllCommand : Verb
           doozer delall '/config/**'
           deleted 12 files
 
-        It also prints a command that restores them, which works while their revision is
-        still in the history.
+        If their revision is still in the history, it also prints a command that restores
+        them, which works for as long as it stays there.
 
         Files below /ctl and ephemeral files, such as locks, are kept. If a file is modified
         concurrently, it is kept, the command stops, and the exit code is 1.
@@ -44,6 +44,7 @@ internal sealed class DelAllCommand : Verb
         last use: a file that is only read grows old too. It is measured against this
         machine's clock. Reminders, Orleans membership and PubSubStore are kept. A file that
         has no time or is written meanwhile is kept and counted, and the command continues.
+        A grain is as old as its newest state in its service, even one outside the glob.
 
           --older-than AGE  delete only the files last written more than AGE ago, such as 30d
           --dry-run         print the paths and delete nothing
@@ -61,15 +62,7 @@ internal sealed class DelAllCommand : Verb
             throw new CommandException("files below /ctl are reserved for the cluster; 'doozer del' deletes one of them");
         }
 
-        if (!context.Get(Force) && !context.Get(DryRun)
-            && context.Path.Contains('*', StringComparison.Ordinal)
-            && !context.Path.Any(char.IsAsciiLetterOrDigit))
-        {
-            string also = context.Get(OlderThan) is null ? "" : ", which also deletes old reminders, membership and PubSubStore";
-            throw new UsageException(
-                $"{Name}: {context.Path} matches every application's files; to delete them all, add --force{also}", Name);
-        }
-
+        RequireForceForAllFiles(context);
         AgeFilter? age = CreateFilter(context);
         using Session session = await context.OpenSessionAsync(cancellationToken);
         (List<SnapshotFile> files, int ephemeral, long revision) =
@@ -77,6 +70,14 @@ internal sealed class DelAllCommand : Verb
         if (files.Count + ephemeral == 0 && await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
         {
             throw new CommandException(hint);
+        }
+
+        IEnumerable<Deletion> deletions = files.Select(Deletion.Of);
+        if (age is not null)
+        {
+            deletions = (await new GrainDeletions(context, session).GroupAsync(files, cancellationToken)).FindAll(age.Selects);
+            HashSet<string> paths = [.. deletions.SelectMany(deletion => deletion.Files).Select(file => file.Path)];
+            files.RemoveAll(file => !paths.Contains(file.Path));
         }
 
         if (context.Get(DryRun))
@@ -91,11 +92,11 @@ internal sealed class DelAllCommand : Verb
         }
 
         int deleted = 0;
-        foreach (SnapshotFile[] page in files.Chunk(BatchWriter.FilesMax))
+        foreach (List<Deletion> batch in Deletion.Batch(deletions))
         {
             try
             {
-                deleted += await DeleteAsync(session, page, age, cancellationToken);
+                deleted += await DeleteAsync(session, batch, age, cancellationToken);
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
@@ -112,18 +113,62 @@ internal sealed class DelAllCommand : Verb
         context.Output.Write($"deleted {CountFiles(deleted)}{age?.DescribeKept()}{gone}{kept}\n");
         if (files.Count > 0)
         {
-            string program = context.Options.Program;
-            string dump = string.Create(
-                CultureInfo.InvariantCulture, $"{program} -r {revision} dump {CommandHint.Quote(context.Path)}");
-
-            // Loading the whole dump would fail as soon as one of the kept files has changed.
-            context.Console.WriteError(age is null
-                ? $"to restore them: {dump} | {program} load"
-                : $"to save them, together with the kept files: {dump}");
+            context.Console.WriteError(await DescribeUndoAsync(context, revision, cancellationToken));
         }
 
         return ExitCode.Success;
     }
+
+    private void RequireForceForAllFiles(VerbContext context)
+    {
+        bool matchesAll = context.Path.Contains('*', StringComparison.Ordinal) && !context.Path.Any(char.IsAsciiLetterOrDigit);
+        if (!matchesAll || context.Get(Force))
+        {
+            return;
+        }
+
+        string problem = $"{context.Path} matches every application's files; to delete them all, add --force";
+        if (context.Get(OlderThan) is not null)
+        {
+            problem += ", which also deletes old reminders, membership and PubSubStore; to keep those, name a directory instead";
+        }
+
+        if (!context.Get(DryRun))
+        {
+            throw new UsageException($"{Name}: {problem}", Name);
+        }
+
+        context.Console.WriteError($"the real run would be refused: {problem}");
+    }
+
+    /// <summary>Describes how to restore the files. Many deletes can push their own revision out of the history.</summary>
+    private static async Task<string> DescribeUndoAsync(VerbContext context, long revision, CancellationToken cancellationToken)
+    {
+        string glob = CommandHint.Quote(context.Path);
+        try
+        {
+            // A node retains the last snapshot of a connection, so only a new one shows what the undo command would get.
+            using Session session = await context.OpenSessionAsync(cancellationToken);
+            await new SnapshotReader(session, context.Path, revision).ReadChunksAsync(cancellationToken)
+                .FirstAsync(cancellationToken);
+        }
+        catch (CommandException exception)
+        {
+            return $"revision {revision}, which had them, cannot be read now ({exception.Message}); "
+                + $"to restore them from a backup, start with: doozerd dump BACKUP {glob}";
+        }
+
+        string program = context.Options.Program;
+        string dump = string.Create(CultureInfo.InvariantCulture, $"{program} -r {revision} dump {glob}");
+
+        // Loading the whole dump would fail as soon as one of the kept files has changed.
+        return context.Get(OlderThan) is null
+            ? $"to restore them: {dump} | {program} load"
+            : $"to save them, together with the kept files: {dump}";
+    }
+
+    private static Task<Response> StatAsync(Session session, string path, long revision, CancellationToken cancellationToken) =>
+        session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision }, cancellationToken);
 
     private static string CountFiles(int count) => count == 1 ? "1 file" : $"{count} files";
 
@@ -167,19 +212,21 @@ internal sealed class DelAllCommand : Verb
 
     /// <summary>
     /// Deletes the files atomically. A file that is already gone is not an error, because an earlier attempt may have deleted it.
-    /// With an age filter, a file that was written meanwhile is no longer old, so it is skipped.
+    /// With an age filter, a file that was written meanwhile is no longer old, so its whole deletion is skipped.
     /// </summary>
     /// <returns>The number of files that were deleted.</returns>
     private static async Task<int> DeleteAsync(
-        Session session, SnapshotFile[] files, AgeFilter? age, CancellationToken cancellationToken)
+        Session session, List<Deletion> batch, AgeFilter? age, CancellationToken cancellationToken)
     {
-        while (files.Length > 0)
+        while (batch.Count > 0)
         {
+            SnapshotFile[] files = [.. batch.SelectMany(deletion => deletion.Files)];
+            SnapshotFile[] compared = [.. batch.SelectMany(deletion => deletion.Compared)];
             var call = new TransactionCall
             {
                 Compares =
                 {
-                    files.Select(file =>
+                    compared.Select(file =>
                         new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = file.Revision }),
                 },
                 Then = { files.Select(file => new TransactionWrite { Path = file.Path, Kind = (int)WriteKind.Delete }) },
@@ -187,28 +234,30 @@ internal sealed class DelAllCommand : Verb
             TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
             if (answer.Succeeded)
             {
-                break;
+                return files.Length;
             }
 
-            Response[] found = await Task.WhenAll(files.Select(file => session.ReadAsync(
-                new Request { Verb = DoozerVerb.Stat, Path = file.Path, Rev = answer.Revision }, cancellationToken)));
-            IEnumerable<(SnapshotFile File, Response Now)> pairs = files.Zip(found);
-            SnapshotFile[] left = [.. pairs.Where(pair => pair.Now.Rev == pair.File.Revision).Select(pair => pair.File)];
-            int rewritten = found.Count(now => now.Rev != DoozerRevision.Missing) - left.Length;
-            if (left.Length == files.Length || (rewritten > 0 && age is null))
+            Response[] found = await Task.WhenAll(
+                compared.Select(file => StatAsync(session, file.Path, answer.Revision, cancellationToken)));
+            var changed = compared.Zip(found).Where(pair => pair.Second.Rev != pair.First.Revision)
+                .ToDictionary(pair => pair.First.Path, pair => pair.Second.Rev);
+            if (changed.Count == 0 || (age is null && compared.Any(IsRewritten)))
             {
-                string changed = pairs
-                    .Where(pair => pair.Now.Rev != pair.File.Revision)
-                    .Select(pair => pair.File.Path)
-                    .FirstOrDefault(files[0].Path);
-                throw new ExitException(
-                    $"{changed} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
+                string path = compared.FirstOrDefault(IsRewritten, files[0]).Path;
+                throw new ExitException($"{path} was modified concurrently; run the command again", ExitCode.RevisionMismatch);
             }
 
-            age?.Rewritten += rewritten;
-            files = left;
+            var revived = batch.FindAll(deletion => deletion.Compared.Any(IsRewritten));
+            age?.Rewritten += revived.Sum(deletion => deletion.Files.Length);
+            batch = [.. batch.Except(revived).Select(WithoutMissing).Where(deletion => deletion.Files.Length > 0)];
+
+            bool IsRewritten(SnapshotFile file) => changed.TryGetValue(file.Path, out long now) && now != DoozerRevision.Missing;
+
+            Deletion WithoutMissing(Deletion deletion) => new(
+                Array.FindAll(deletion.Files, file => !changed.ContainsKey(file.Path)),
+                Array.FindAll(deletion.Guards, file => !changed.ContainsKey(file.Path)));
         }
 
-        return files.Length;
+        return 0;
     }
 }

@@ -46,6 +46,20 @@ internal static class OrleansFiles
     /// <summary>Returns the glob of a grain's states in all services and storages.</summary>
     public static string StateGlob(string grain) => $"{States}/*/*/{Escape(grain)}/*";
 
+    /// <summary>Returns the escaped names of the service and the grain that own a state, or null for another file.</summary>
+    public static (string Service, string Grain)? FindOwner(string path)
+    {
+        if (DoozerPath.IsAtOrBelow(path, States) && path.Split('/') is [_, _, var service, _, var grain, _])
+        {
+            return (service, grain);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the glob of a service's states in all storages, for the grains whose escaped name has a prefix.</summary>
+    public static string StateGlob(string escapedService, string grainPrefix) => $"{States}/{escapedService}/*/{grainPrefix}*/*";
+
     /// <summary>Returns the glob of a grain's reminders in all services.</summary>
     public static string ReminderGlob(string grain) => $"{Reminders}/*/{AnyHash}{Escape(grain)}/*";
 
