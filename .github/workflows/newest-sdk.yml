@@ -1,4 +1,4 @@
-# Tries the newest .NET 10 SDK. No other workflow depends on this one, so a failure blocks nothing.
+# Tries the newest .NET 10 SDK and the newest Orleans 10. No other workflow depends on this one, so a failure blocks nothing.
 name: Newest SDK
 on:
   schedule:
@@ -18,3 +18,14 @@ jobs:
       - run: dotnet test Orleans.Doozer.sln -c Release
       - if: ${{ !cancelled() }}
         run: .ci/gc-workaround/check
+  orleans:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      NEWEST: -p:OrleansVersion=10.* -p:CentralPackageFloatingVersionsEnabled=true
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/sdk
+      - run: dotnet test Orleans.Doozer.sln -c Release ${{ env.NEWEST }}
+      - if: ${{ !cancelled() }}
+        run: dotnet test tests/Integration -c Release -p:Tier=Ci ${{ env.NEWEST }}

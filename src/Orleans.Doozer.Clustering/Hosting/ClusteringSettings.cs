@@ -12,6 +12,7 @@ internal static class ClusteringSettings
 
     public static void AddTo(IServiceCollection services, Func<IServiceProvider, (NodeId Node, string Cluster)> getNames)
     {
+        OrleansVersionCheck.AddTo(services);
         HostSettings.For<SiloOptions>(services).Configure<HostSettings, IServiceProvider>(
             (options, host, silo) => options.SiloName = host.ReplaceSiloName(options.SiloName, getNames(silo).Node.Value));
         KubernetesAgentFilter.AddTo(

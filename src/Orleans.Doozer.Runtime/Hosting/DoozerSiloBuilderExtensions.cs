@@ -47,6 +47,7 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver>(
             provider => new StoreGrainDirectory(StoreTypeOf(provider), provider.GetRequiredService<NodeLocator>()));
         GrainNameMonitor.AddTo(services);
+        OrleansVersionCheck.AddTo(services);
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>()
             .Configure<SiloConnections>((options, connections) => connections.Watch(options));

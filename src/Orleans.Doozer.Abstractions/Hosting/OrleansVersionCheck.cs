@@ -1,0 +1,33 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Doozer;
+
+/// <summary>Warns at startup about a later minor version of Orleans, which can change behavior that Doozer relies on.</summary>
+internal sealed partial class OrleansVersionCheck(ILogger<OrleansVersionCheck> logger) : IConfigurationValidator
+{
+    /// <summary>The tested minor version. <c>RequireOneVersion.targets</c> reports the same versions during a build.</summary>
+    public static readonly Version Tested = new(10, 4);
+
+    /// <summary>Gets the running version. Orleans' assembly and file versions have only the major number.</summary>
+    public string? Running { get; init; } =
+        typeof(IClusterClient).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
+
+    public static void AddTo(IServiceCollection services) =>
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, OrleansVersionCheck>());
+
+    public void ValidateConfiguration()
+    {
+        if (Running?.Split('.') is [var major, var minor, ..] && Version.TryParse($"{major}.{minor}", out var running)
+            && running > Tested)
+        {
+            LogUntested(logger, Tested, running);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Orleans.Doozer is tested with Orleans {Tested}, but this application runs {Running}. "
+        + "Test a restart and a failover before you rely on it, or update Orleans.Doozer.")]
+    private static partial void LogUntested(ILogger logger, Version tested, Version running);
+}

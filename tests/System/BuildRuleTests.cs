@@ -1,0 +1,83 @@
+using Microsoft.Extensions.Logging;
+
+namespace Orleans.Doozer.SystemTests;
+
+/// <summary>Runs the repository's MSBuild rules on small projects.</summary>
+public sealed class BuildRuleTests : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("doozer-build-").FullName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task Lint_AfterAPlainBuild_RejectsABannedSymbolAStyleViolationAndACompilerWarning()
+    {
+        string[] settings = ["Directory.*", "BannedSymbols*", ".editorconfig", "global.json"];
+        foreach (var file in settings.SelectMany(pattern => Directory.GetFiles(Programs.Root, pattern)))
+        {
+            File.Copy(file, Path.Combine(_root, Path.GetFileName(file)));
+        }
+
+        var project = Write("Faulty.csproj", """
+            <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><IsPureCore>true</IsPureCore></PropertyGroup></Project>
+            """);
+        Write("Clock.cs", """
+            internal static class Clock
+            {
+                public static long Read(bool isStopped)
+                {
+                    int unused;
+                    if (isStopped) return 0;
+                    return DateTime.UtcNow.Ticks;
+                }
+            }
+            """);
+
+        var plain = await RunDotnetAsync("build", project);
+        var lint = await RunDotnetAsync("build", project, "-p:Lint=true");
+
+        Assert.True(plain.ExitCode == 0, plain.Output);
+        Assert.DoesNotContain("RS0030", plain.Output, StringComparison.Ordinal);
+        Assert.All(["RS0030", "IDE0011", "CS0168"], id => Assert.Contains($"error {id}", lint.Output, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Orleans_LaterMinorVersion_IsReportedByTheBuildAndAtStartup(int minorsAhead, bool isReported)
+    {
+        using var log = new LogLines();
+        var logger = new Logger<OrleansVersionCheck>(log);
+        var referenced = Version.Parse(string.Join('.', new OrleansVersionCheck(logger).Running!.Split('.')[..2]));
+        var version = $"{referenced.Major}.{referenced.Minor + minorsAhead}.9";
+        var project = Write("application.proj", $"""
+            <Project>
+              <Import Project="{Path.Combine(Programs.Root, "src/RequireOneVersion.targets")}" />
+              <ItemGroup>
+                <RuntimeCopyLocalItems Include="a.dll" NuGetPackageId="Microsoft.Orleans.Core" NuGetPackageVersion="{version}" />
+              </ItemGroup>
+              <Target Name="CoreCompile" />
+            </Project>
+            """);
+
+        var build = await RunDotnetAsync("msbuild", project, "-t:CoreCompile", "-warnaserror");
+        new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
+
+        Assert.True(build.ExitCode == 0, build.Output);
+        Assert.Equal(isReported, build.Output.Contains("DOOZER003", StringComparison.Ordinal));
+        Assert.Equal(isReported, log.Of(typeof(OrleansVersionCheck).FullName!).Any());
+    }
+
+    // The CI scripts set the variable Lint, which a user's build does not have.
+    private static Task<ProgramResult> RunDotnetAsync(params string[] arguments) =>
+        Programs.RunAsync("dotnet", arguments, environment: new Dictionary<string, string> { ["Lint"] = "" }, seconds: 180);
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_root, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}
