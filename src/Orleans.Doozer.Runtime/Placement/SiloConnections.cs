@@ -15,7 +15,7 @@ namespace Orleans.Doozer.Runtime.Placement;
 internal sealed partial class SiloConnections(
     [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time, ILogger<SiloConnections> logger)
 {
-    private const int RetransmitsUntilBlocked = 2;
+    private static readonly TimeSpan RetransmitWindow = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecentInput = TimeSpan.FromMilliseconds(750);
     private readonly ConcurrentDictionary<MonitoredPipe, IPAddress?> _hosts = [];
 
@@ -46,25 +46,25 @@ internal sealed partial class SiloConnections(
     // leader keeps its followers, but most writes and lease renewals time out. Locks would expire before the connection stalls.
     private void OnSilent(ConnectionContext connection)
     {
-        if (!OperatingSystem.IsLinux() || HostOf(connection) is not { } host)
+        if (OperatingSystem.IsLinux() && connection is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote }
+            && ReceivesFromHostOf(connection))
         {
-            return;
-        }
-
-        if (_hosts.Any(other => host.Equals(other.Value) && time.GetElapsedTime(other.Key.LastReceived) < RecentInput))
-        {
-            _ = Task.Run(() => CloseIfBlockedAsync(connection));
+            _ = Task.Run(() => CloseIfBlockedAsync(connection, local, remote));
         }
     }
 
-    // Closing a connection loses the application's messages too, and silence alone can be a pause of one of a host's silos.
-    // The kernel of a paused silo still acknowledges data.
-    private async Task CloseIfBlockedAsync(ConnectionContext connection)
+    private bool ReceivesFromHostOf(ConnectionContext connection) =>
+        _hosts.Any(other => Equals(other.Value, HostOf(connection)) && time.GetElapsedTime(other.Key.LastReceived) < RecentInput);
+
+    // Closing a connection loses the application's messages too, so a retransmission must fail while the host is reachable.
+    // Silence alone can be a pause of one of the host's silos, and earlier failures can be from an outage that has just ended.
+    private async Task CloseIfBlockedAsync(ConnectionContext connection, IPEndPoint local, IPEndPoint remote)
     {
         try
         {
-            if (connection is { LocalEndPoint: IPEndPoint local, RemoteEndPoint: IPEndPoint remote }
-                && await TcpTable.CountRetransmitsAsync(local, remote) >= RetransmitsUntilBlocked)
+            var before = await TcpTable.CountRetransmitsAsync(local, remote);
+            await Task.Delay(RetransmitWindow, time);
+            if (before > 0 && await TcpTable.CountRetransmitsAsync(local, remote) > before && ReceivesFromHostOf(connection))
             {
                 Close(connection);
             }

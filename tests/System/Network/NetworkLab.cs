@@ -95,6 +95,15 @@ internal sealed class NetworkLab : IDisposable
 
     public void UnblockPorts() => BlockPorts([], []);
 
+    /// <summary>Aborts a node's ends of its TCP connections with another node.</summary>
+    public void ResetConnections(int node, int peer)
+    {
+        if (Run("ss", ["--net", Namespace(node), "--kill", "--tcp", "dst", Addresses[peer].Host]) is { Length: > 0 } error)
+        {
+            throw new NoNetworkException($"connections cannot be reset here: {error}");
+        }
+    }
+
     /// <summary>Limits the bandwidth of all traffic to a node until <see cref="Unthrottle"/> is called.</summary>
     public void Throttle(int node, int megabitsPerSecond) =>
         Tc($"qdisc add dev {_name}v{node} root tbf rate {megabitsPerSecond}mbit burst 64kb latency 100ms");

@@ -4,7 +4,7 @@ using Orleans.Doozer.SystemTests.Outages;
 
 namespace Orleans.Doozer.SystemTests.Partitions;
 
-/// <summary>The grain calls of one silo. It always increments the counters, and also follows its <see cref="GrainOrder"/>.</summary>
+/// <summary>The grain calls of one silo. It always increments the counters, and follows its <see cref="GrainOrder"/>.</summary>
 internal sealed class GrainLoad(string silo, IServiceProvider services)
 {
     /// <summary>The keys of the counters and the reminders. Each round also has one pair of accounts for each key.</summary>

@@ -5,7 +5,7 @@ using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests.Partitions;
 
-/// <summary>Defines the faults of <c>silos partitions</c>. Each has a <see cref="GrainRound"/>, and heals one port late.</summary>
+/// <summary>The faults of <c>silos partitions</c>. Each has a <see cref="GrainRound"/>, and heals one port late.</summary>
 internal sealed class PartitionFaults(ScriptRun run, DrillCluster cluster)
 {
     // This exceeds the allowed wait and a lock's validity.
@@ -14,13 +14,14 @@ internal sealed class PartitionFaults(ScriptRun run, DrillCluster cluster)
     // A dead silo whose register heals this late has time to reconnect to the store, and to reload its grains' state.
     private static readonly TimeSpan LateRegister = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MaxPortDelay = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan DialTime = TimeSpan.FromSeconds(1.5);
     private int _rounds;
 
     private int SiloPort => cluster.Lab.Addresses[0].Port + DrillApplication.SiloPortOffset;
 
     private int RegisterPort => cluster.Lab.Addresses[0].Port + DrillApplication.RegisterPortOffset;
 
-    /// <summary>Returns an endless sequence in which every five faults are all different, in random order.</summary>
+    /// <summary>Returns an endless sequence in which every six faults are all different, in random order.</summary>
     public IEnumerable<DrillFault> Draw()
     {
         DrillFault[] faults =
@@ -29,6 +30,7 @@ internal sealed class PartitionFaults(ScriptRun run, DrillCluster cluster)
             new("drop one direction of a silo's packets until it is evicted", () => EvictAsync(DropOneWay, DrawLatePort())),
             new("pause a silo until it is evicted", () => EvictAsync(Pause, DrawLatePort())),
             new("block the connections into the leader", BlockInboundAsync),
+            new("block one of the leader's two connections to each follower", BlockDuplicatesAsync),
             new("cut one link between storage silos", CutLinkAsync),
         ];
         while (true)
@@ -88,6 +90,23 @@ internal sealed class PartitionFaults(ScriptRun run, DrillCluster cluster)
         await Task.Delay(Brief, run.Stop);
         await HealAsync(round, Inbound(leader), DrawLatePort());
         return new([leader]) { CheckAsync = round.JudgeAsync };
+    }
+
+    // Two silos that lose their connection during a short cut both dial, and keep both new connections.
+    private async Task<FaultScope> BlockDuplicatesAsync()
+    {
+        var leader = cluster.All.IndexOf(await cluster.FindLeaderAsync());
+        foreach (var follower in cluster.Storage.Select(silo => cluster.All.IndexOf(silo)).Except([leader]))
+        {
+            cluster.Lab.Cut([(leader, follower), (follower, leader)]);
+            cluster.Lab.ResetConnections(leader, follower);
+            cluster.Lab.ResetConnections(follower, leader);
+            await Task.Delay(DialTime, run.Stop);
+            cluster.Heal();
+            await Task.Delay(2 * DialTime, run.Stop);
+        }
+
+        return await BlockInboundAsync();
     }
 
     private async Task<FaultScope> CutLinkAsync()

@@ -289,7 +289,7 @@ internal static class ScriptCommands
 
     private static Command CreatePartitions()
     {
-        var faults = Number("--faults", "How many faults.", 5);
+        var faults = Number("--faults", "How many faults.", 6);
         var seed = Seed();
         var command = new Command("partitions", "Partitions silos, and judges the application's grains.") { faults, seed };
         command.SetAction((parsed, stop) => OutageDrill.RunPartitionsAsync(parsed.GetValue(faults), parsed.GetValue(seed), stop));
