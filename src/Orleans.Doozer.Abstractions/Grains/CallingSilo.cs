@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Grains;
 /// </summary>
 internal sealed partial class CallingSilo(SiloAddress self, Func<Task> rereadMembership, TimeProvider time, ILogger logger)
 {
-    /// <summary>The request-context key of the caller's address. Calls between nodes have the address in their envelope.</summary>
+    /// <summary>The request-context key of the caller's address. Calls between nodes have it in their envelope.</summary>
     public const string ContextKey = "doozer.silo";
 
     private static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);

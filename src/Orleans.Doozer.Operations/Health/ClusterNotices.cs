@@ -21,7 +21,8 @@ internal static class ClusterNotices
     internal static IEnumerable<string> Of(ClusterState state)
     {
         IEnumerable<string> notices = state.Nodes.SelectMany(node => Of(state, node)).Distinct(StringComparer.Ordinal);
-        notices = notices.Concat(CutLink.Among(state.VoterNodes).Select(cut => $"{cut.Describe(state.NameOf)}. {CutLink.Remedy}"));
+        notices = notices.Concat(
+            CutLink.Among(state.VoterNodes).Select(cut => $"{cut.Describe(state.NameOf)}. {CutLink.Remedy}"));
         if (DependsOnMemory(state))
         {
             notices = notices.Append(QuorumInMemory);

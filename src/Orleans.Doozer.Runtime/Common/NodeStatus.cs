@@ -213,7 +213,7 @@ public sealed record NodeStatus
     [Id(41)]
     internal bool RunsStopHooks { get; init; }
 
-    /// <summary>Gets the IDs of the voters that have not answered this node for several seconds; null from an older node.</summary>
+    /// <summary>Gets the voters that have not answered this node for several seconds; null from an older node.</summary>
     [Id(82)]
     internal string[]? UnreachablePeers { get; init; }
 

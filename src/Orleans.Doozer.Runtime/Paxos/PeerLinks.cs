@@ -2,10 +2,10 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Paxos;
 
-/// <summary>One incarnation of a node. A restarted node does not inherit the failures of its predecessor.</summary>
+/// <summary>One incarnation of a node. The first round after its restart begins a new count.</summary>
 internal sealed record ProbedPeer(NodeId Node, SiloAddress Silo);
 
-/// <summary>Decides from rounds of probes which peers this node cannot reach. It has one writer, and any number of readers.</summary>
+/// <summary>Decides from rounds of probes which peers this node cannot reach. It has one writer and many readers.</summary>
 internal sealed class PeerLinks
 {
     // Rounds are counted instead of time, so that a pause of this process cuts no link.

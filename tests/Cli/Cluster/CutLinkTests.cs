@@ -60,7 +60,8 @@ public sealed class CutLinkTests
             reports[cut[0] - '0'].UnreachablePeers.Add(States.Id(cut[1] - '0'));
         }
 
-        var members = new MemberFiles(States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
+        var members = new MemberFiles(
+            States.Now, [.. all.Select(node => States.Slot(node, node))], [.. all.Select(States.Entry)]);
         return ClusterState.From(members, [.. reports.Values.Select(States.Answers)], States.Now);
     }
 }

@@ -90,7 +90,7 @@ public class RegisterNodeOptions
     /// <summary>Gets or sets the storage of the node's votes.</summary>
     public IRegisterStorage Storage { get; set; } = new MemoryRegisterStorage();
 
-    /// <summary>Gets or sets the connection timeout.</summary>
+    /// <summary>Gets or sets the connection timeout. A TLS handshake may then take four times as long.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Gets or sets the timeout of one call to a peer.</summary>

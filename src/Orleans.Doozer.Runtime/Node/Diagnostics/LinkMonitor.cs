@@ -10,9 +10,11 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>
 /// Probes the links between voters that carry no heartbeats. Two followers exchange no messages until their leader stops, so a
-/// cut between them would otherwise be noticed only when it prevents the election.
+/// cut between them would otherwise be noticed only when it prevents the election. A link also fails if only the membership
+/// register cannot use it.
 /// </summary>
-internal sealed partial class LinkMonitor(StoreHosts stores, StoreHostServices services, NodeLocator locator, IGrainFactory grains)
+internal sealed partial class LinkMonitor(
+    StoreHosts stores, StoreHostServices services, NodeLocator locator, IGrainFactory grains, HostHooks? hooks = null)
     : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -25,32 +27,32 @@ internal sealed partial class LinkMonitor(StoreHosts stores, StoreHostServices s
     [LoggerMessage(LogLevel.Debug, "Node {Node} did not answer a probe: {Reason}")]
     private static partial void LogProbeFailed(ILogger logger, NodeId node, string reason);
 
-    private static IEnumerable<NodeId> ListUntestedVoters(StoreHost host)
+    private static bool NeedsProbe(StoreHost host, NodeId voter)
     {
-        var status = host.Status;
         var leader = host.Leader.Node;
 
         // The nodes of an earlier format lack the grain that answers the probe.
-        if (!status.IsVoter || leader == host.Self || host.Format < StoreFormat.Handover)
-        {
-            return [];
-        }
-
-        return status.Voters.Where(voter => voter != host.Self && voter != leader);
+        return leader != host.Self && leader != voter && host.Format >= StoreFormat.Handover;
     }
 
     private async Task RunAsync()
     {
         while (await _timer.WaitForNextTickAsync())
         {
-            var voters = stores.All.SelectMany(store => ListUntestedVoters(store.Host)).Distinct();
-            var failed = await Task.WhenAll(voters.Select(ProbeAsync));
+            var checks =
+                from store in stores.All
+                where store.Host.Status.IsVoter
+                from voter in store.Host.Status.Voters
+                where voter != stores.Self
+                group store.Host by voter into shared
+                select CheckAsync(shared.Key, probes: shared.Any(host => NeedsProbe(host, shared.Key)));
+            var failed = await Task.WhenAll(checks);
             services.Links.RecordRound(failed.OfType<ProbedPeer>());
         }
     }
 
     /// <summary>Returns the node's silo if it is active but does not answer, and otherwise null.</summary>
-    private async Task<ProbedPeer?> ProbeAsync(NodeId node)
+    private async Task<ProbedPeer?> CheckAsync(NodeId node, bool probes)
     {
         if (locator.Find(node.Value) is not { } silo)
         {
@@ -59,9 +61,13 @@ internal sealed partial class LinkMonitor(StoreHosts stores, StoreHostServices s
 
         try
         {
-            // An empty batch takes the route of Paxos messages, but steps no replica. The call has its own timeout.
-            await grains.GetGrain<IHeartbeatGrain>(GrainPeers.HeartbeatKeyOf(node)).Heartbeats(services.Envelope, [], []);
-            return null;
+            if (probes)
+            {
+                // An empty batch takes the route of Paxos messages, but steps no replica. The call has its own timeout.
+                await grains.GetGrain<IHeartbeatGrain>(GrainPeers.HeartbeatKeyOf(node)).Heartbeats(services.Envelope, [], []);
+            }
+
+            return hooks?.IsUnresponsive(node) == true ? new(node, silo) : null;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
