@@ -70,9 +70,8 @@ internal static partial class DataDirectories
         var previousPorts = MatchPorts(clusters, unowned);
         foreach (var cluster in clusters.Where(cluster => cluster.Ports.Exists(previousPorts.ContainsKey)))
         {
-            var temporary = $"{ListOf(cluster)}.tmp";
-            File.WriteAllLines(temporary, cluster.Ports.Select(port => previousPorts.GetValueOrDefault(port, "")));
-            File.Move(temporary, ListOf(cluster), overwrite: true);
+            var lines = cluster.Ports.Select(port => previousPorts.GetValueOrDefault(port, "") + Environment.NewLine);
+            DurableFile.Write(ListOf(cluster), string.Concat(lines), isPrivate: false);
         }
     }
 

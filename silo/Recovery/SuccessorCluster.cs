@@ -52,6 +52,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         }
 
         DataDirectory.EnsureCreated(settings.DataDirectory!);
+        DiskSync.SyncParent(settings.DataDirectory!);
         var written = await WriteAsync(staging, stores, cancellationToken);
         if (replaced is { IsDamaged: true })
         {

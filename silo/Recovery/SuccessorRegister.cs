@@ -48,7 +48,8 @@ internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? 
 
         if (replaced is not null)
         {
-            File.Copy(Path.Combine(directory, DatabaseFile), Path.Combine(directory, replaced.File));
+            var old = await File.ReadAllBytesAsync(Path.Combine(directory, DatabaseFile), cancellationToken);
+            DurableFile.Write(Path.Combine(directory, replaced.File), old, isPrivate: false);
         }
 
         using var storage = SqliteRegisterStorage.Open(directory);

@@ -24,9 +24,9 @@ internal sealed class SavedRollback(CliConsole console, StatusReport? node, stri
         {
             string name = FileOf(revision) ?? throw new IOException("there is no home directory; set XDG_STATE_HOME");
             Directory.CreateDirectory(Path.GetDirectoryName(name)!);
-            using var file = new AtomicLocalFile(name);
-            await file.WriteAsync(TcpMessages.ToCall(new WriteRequest(default, writes)).ToByteArray(), cancellationToken);
-            file.Complete();
+            using var file = new DurableFile(name + ".partial");
+            await file.Content.WriteAsync(TcpMessages.ToCall(new WriteRequest(default, writes)).ToByteArray(), cancellationToken);
+            file.Commit(name);
             console.WriteError($"the values of revision {revision} are kept in {name} until the rollback is complete");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -1,5 +1,6 @@
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -145,9 +146,9 @@ internal sealed class BackupCommand : Verb
     {
         // Backups of several stores may run at the same time, so each needs a partial file of its own.
         DateTimeOffset started = context.Console.Time.GetUtcNow();
-        using var file = new AtomicLocalFile(Path.Combine(context.Path, $"doozer-{Path.GetRandomFileName()}"));
-        await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
-        string path = file.CompleteAsNew(() => BackupDirectory.NameIn(context.Path, started, backup.Stores));
+        using var file = new DurableFile(Path.Combine(context.Path, $"doozer-{Path.GetRandomFileName()}.partial"));
+        await backup.WriteAsync(bytes => file.Content.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+        string path = file.Commit(() => BackupDirectory.NameIn(context.Path, started, backup.Stores));
         context.Output.Write($"{string.Join('\n', backup.Summary)}\nsaved {path}\n");
         BackupDirectory.DeleteOlder(path, backup.Stores, keep, context.Console);
     }
@@ -167,8 +168,13 @@ internal sealed class BackupCommand : Verb
         }
 
         string path = BackupTarget.Resolve(context.Path);
-        using var file = new AtomicLocalFile(path);
-        await backup.WriteAsync(bytes => file.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
+        if (Directory.Exists(path))
+        {
+            throw new IOException("it is a directory; name a file, or add --keep");
+        }
+
+        using var file = new DurableFile(path + ".partial");
+        await backup.WriteAsync(bytes => file.Content.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
         bool hasContent = new FileInfo(path) is { Exists: true, Length: > 0 };
         if (hasContent && BackupTarget.TryReadStores(path)?.IsSubsetOf(backup.Stores) == false)
         {
@@ -176,7 +182,7 @@ internal sealed class BackupCommand : Verb
             await context.ConfirmAsync(warning, isForced: false, cancellationToken);
         }
 
-        file.Complete();
+        file.Commit(path);
         context.Output.Write(string.Join('\n', backup.Summary) + "\n");
     }
 }

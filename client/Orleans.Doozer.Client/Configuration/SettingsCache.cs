@@ -57,23 +57,12 @@ internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<s
 
     private void Save(Dictionary<string, string?> settings)
     {
-        var temporaryPath = $"{path}.{Environment.ProcessId}";
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            using (var file = new FileStream(temporaryPath, options))
-            {
-                var stored = new Dictionary<string, string?>(settings) { [OriginKey] = origin.ToString() };
-                JsonSerializer.Serialize(file, stored, SettingsJson.Default.DictionaryStringString);
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(temporaryPath, path, overwrite: true);
+            using var file = new DurableFile($"{path}.{Environment.ProcessId}");
+            var stored = new Dictionary<string, string?>(settings) { [OriginKey] = origin.ToString() };
+            JsonSerializer.Serialize(file.Content, stored, SettingsJson.Default.DictionaryStringString);
+            file.Commit(path);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

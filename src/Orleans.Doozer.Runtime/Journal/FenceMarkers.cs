@@ -46,12 +46,8 @@ public static class FenceMarkers
         var file = PathIn(directory);
         try
         {
-            DataDirectory.EnsureCreated(directory);
-
-            // The file's existence is the marker, so a crash that truncates its text still leaves the node fenced.
-            await using var stream =
-                new FileStream(file, FileMode.Create, FileAccess.Write, FileShare.Read, 0, FileOptions.WriteThrough);
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(reason));
+            await Task.Factory.StartNew(
+                () => Write(directory, reason), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             return Describe(reason, directory);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -85,6 +81,15 @@ public static class FenceMarkers
     /// <summary>Writes the marker record.</summary>
     internal static Task WriteAsync(IJournal journal, string reason) =>
         journal.PutRecordAsync(Record, Encoding.UTF8.GetBytes(reason), CancellationToken.None);
+
+    private static void Write(string directory, string reason)
+    {
+        DataDirectory.EnsureCreated(directory);
+
+        // The file's existence is the marker, so the node stays fenced even if the disk has no room for the text.
+        File.Open(PathIn(directory), FileMode.OpenOrCreate).Dispose();
+        DurableFile.Write(PathIn(directory), reason, isPrivate: false);
+    }
 
     private static string Describe(string reason, string directory) => !JournalFile.Exists(directory) ? reason
         : $"{reason} {DescribeExport(directory)} To resume with this data instead, stop the other cluster permanently, "

@@ -33,7 +33,6 @@ public static class JournalFile
         // The next start writes the identity of whichever journal is in place.
         IdentityFile.Delete(to);
 
-        // The first commit in the new journal syncs the directory, because it creates a WAL file.
         if (backupName is null)
         {
             File.Move(next, file);
@@ -44,6 +43,7 @@ public static class JournalFile
         }
 
         File.Move(Path.Combine(from, BoundFile.Name), Path.Combine(to, BoundFile.Name), overwrite: true);
+        DiskSync.SyncDirectory(to);
         Directory.Delete(from, recursive: true);
     }
 

@@ -45,15 +45,10 @@ internal sealed class FileRegisterStorage(string directory) : IRegisterStorage
 
     public RegisterVotes? Load() => File.Exists(Path) ? RegisterVotesCodec.Decode(File.ReadAllBytes(Path)) : null;
 
-    public async Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken)
+    public Task SaveAsync(RegisterVotes votes, CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(directory);
-        await using (var file = File.Create(Path + ".new"))
-        {
-            await file.WriteAsync(RegisterVotesCodec.Encode(votes), cancellationToken);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(Path + ".new", Path, overwrite: true);
+        DurableFile.Write(Path, RegisterVotesCodec.Encode(votes));
+        return Task.CompletedTask;
     }
 }

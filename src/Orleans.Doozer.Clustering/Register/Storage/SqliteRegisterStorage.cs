@@ -59,7 +59,7 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
             Execute(connection, "COMMIT");
             if (expected is null)
             {
-                WriteNodeFile(nodeFile, node);
+                DurableFile.Write(nodeFile, node.Value, isPrivate: false);
             }
 
             return new SqliteRegisterStorage(connection, node);
@@ -155,20 +155,6 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
         Execute(connection, "CREATE TABLE IF NOT EXISTS record(name TEXT PRIMARY KEY, value BLOB NOT NULL)");
         Put(connection, NodeKey, Encoding.UTF8.GetBytes(node.Value));
         return node;
-    }
-
-    // A crash must not leave a partial file, which would look like damage.
-    private static void WriteNodeFile(string path, NodeId node)
-    {
-        var temporary = path + ".new";
-        File.Delete(temporary);
-        using (var file = new FileStream(temporary, FileMode.CreateNew))
-        {
-            file.Write(Encoding.UTF8.GetBytes(node.Value));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, path);
     }
 
     private static InvalidDataException Damaged(string directory, string cause) =>

@@ -35,15 +35,15 @@ internal static class DamagedCopy
         var staging = Path.Combine(directory, StagingName);
         yield return () => JoinMarker.Write(directory);
         yield return () => DataDirectory.EnsureCreated(staging);
-        yield return () => DurableFile.SyncDirectory(directory);
+        yield return () => DiskSync.SyncDirectory(directory);
         foreach (var name in Files.Where(name => File.Exists(Path.Combine(directory, name))))
         {
             yield return () => File.Move(Path.Combine(directory, name), Path.Combine(staging, name));
         }
 
-        yield return () => DurableFile.SyncDirectory(staging);
-        yield return () => DurableFile.SyncDirectory(directory);
+        yield return () => DiskSync.SyncDirectory(staging);
+        yield return () => DiskSync.SyncDirectory(directory);
         yield return () => Directory.Move(staging, PathIn(directory));
-        yield return () => DurableFile.SyncDirectory(directory);
+        yield return () => DiskSync.SyncDirectory(directory);
     }
 }

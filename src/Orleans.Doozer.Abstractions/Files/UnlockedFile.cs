@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 
-namespace Orleans.Doozer.Runtime.Journal;
+namespace Orleans.Doozer;
 
 /// <summary>
 /// Opens files for reading without the <c>flock</c> that .NET takes on Unix. On NFS, SMB and macOS, that lock conflicts with
