@@ -1,45 +1,32 @@
-using Orleans.Doozer.Consensus;
-
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Decides what a node does when its memory contradicts the state's checksum. It reloads the replica from the journal once. If
-/// that does not help or is impossible, it adopts the recomputed sum, because a bug in the sum must not stop every node.
+/// Decides what a node does when its memory contradicts the state's checksum. It reloads the replica from the journal. If
+/// that is impossible, or the fresh state is wrong too, it adopts the recomputed sum: a bug in the sum must not stop every node.
 /// </summary>
 public sealed class MismatchPolicy
 {
-    private Slot _mismatchAt;
-    private bool _wasInSnapshot;
-    private bool _hasReloaded;
+    private bool _isReloadFutile;
 
     /// <summary>Gets how the last mismatch is being handled.</summary>
     public MismatchStage Stage { get; private set; }
 
-    /// <summary>Records that a snapshot or a backup of the state after a slot did not match the checksum.</summary>
-    public void OnMismatch(Slot slot, bool isSnapshot, bool hasIntactJournal)
-    {
-        _mismatchAt = Slot.Max(_mismatchAt, slot);
-        _wasInSnapshot |= isSnapshot;
-        Stage = _hasReloaded || !hasIntactJournal ? MismatchStage.Adopted : MismatchStage.ReloadDue;
-    }
+    /// <summary>Determines whether a freshly loaded state contradicts its checksum. It reads the whole state.</summary>
+    /// <remarks>
+    /// A backup takes the latest state, and a snapshot an older one. A bug that shows in only one would cause endless reloads.
+    /// </remarks>
+    public static bool HasMismatch(StateMachine fresh) => new[] { fresh.Applied, fresh.SnapshotCandidate }.Distinct()
+        .Any(slot => !SnapshotCodec.MatchesChecksum(fresh.CaptureAt(slot)));
 
-    /// <summary>Records that the replica was loaded from the journal.</summary>
-    public void OnLoaded()
+    /// <summary>Records that a snapshot or a backup did not match the checksum.</summary>
+    public void OnMismatch(bool hasIntactJournal) =>
+        Stage = _isReloadFutile || !hasIntactJournal ? MismatchStage.Adopted : MismatchStage.ReloadDue;
+
+    /// <summary>Records that the replica was loaded from the journal, with the result of <see cref="HasMismatch"/>.</summary>
+    public void OnLoaded(bool hasMismatch)
     {
-        _hasReloaded |= Stage != MismatchStage.None;
+        _isReloadFutile = hasMismatch;
         Stage = MismatchStage.None;
-    }
-
-    /// <summary>Records a matching checksum. If it shows that the mismatch is gone, the next one is a new one.</summary>
-    public void OnVerified(Slot slot, bool isSnapshot)
-    {
-        // A backup omits the remembered requests, so it cannot clear a mismatch that a snapshot found.
-        if (Stage != MismatchStage.ReloadDue && slot >= _mismatchAt && (isSnapshot || !_wasInSnapshot))
-        {
-            _hasReloaded = false;
-            _wasInSnapshot = false;
-            Stage = MismatchStage.None;
-        }
     }
 }
 

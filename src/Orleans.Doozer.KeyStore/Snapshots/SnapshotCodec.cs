@@ -74,6 +74,16 @@ public static class SnapshotCodec
     public static long EstimateSize(StoreView view, long requests) =>
         view.SizeBytes + (view.FileCount * FileBytes) + view.VersionBytes + (requests * RequestBytes);
 
+    /// <summary>Recomputes a state's checksum as <see cref="Encode"/> does, without producing chunks.</summary>
+    internal static bool MatchesChecksum(CapturedState state)
+    {
+        var matches = false;
+
+        // The enumeration reports the drift after its last record.
+        _ = Records(state, [], drift => matches = drift == 0).LongCount();
+        return matches;
+    }
+
     private static IEnumerable<byte[]> EncodeLazily(IEnumerable<IMessage> records, int chunkBytes)
     {
         var writer = new ChunkWriter(chunkBytes);

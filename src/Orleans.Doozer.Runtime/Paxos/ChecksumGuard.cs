@@ -4,14 +4,6 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Paxos;
 
-/// <summary>What an encoding contains, and therefore verifies.</summary>
-internal enum EncodedParts
-{
-    Files,
-    FilesAndVersions,
-    WholeState,
-}
-
 /// <summary>Applies the <see cref="MismatchPolicy"/> to the snapshots and backups of one store, on any thread.</summary>
 internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
 {
@@ -30,25 +22,17 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
 
     /// <summary>Judges the difference between the recomputed checksum of a view and the maintained one.</summary>
     /// <exception cref="DoozerUnavailableException">The view must not be saved.</exception>
-    public void Verify(StoreView view, ulong drift, EncodedParts parts)
+    public void Verify(StoreView view, ulong drift)
     {
+        if (drift == 0)
+        {
+            return;
+        }
+
         lock (_gate)
         {
             // A slow backup can outlive a reload. Its result says nothing about the new state.
-            var machine = host.Machine;
-            var isCurrent = machine?.Owns(view) == true;
-            var isSnapshot = parts == EncodedParts.WholeState;
-            if (drift == 0)
-            {
-                if (isCurrent && parts != EncodedParts.Files)
-                {
-                    _policy.OnVerified(view.Position, isSnapshot);
-                }
-
-                return;
-            }
-
-            if (isCurrent && TryAdopt(machine!, view.Position, drift, isSnapshot))
+            if (host.Machine is { } machine && machine.Owns(view) && TryAdopt(machine, view.Position, drift))
             {
                 return;
             }
@@ -59,19 +43,21 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
             + "try again after it has reloaded the store, which it cannot do while its disk is full");
     }
 
-    /// <inheritdoc cref="MismatchPolicy.OnLoaded"/>
-    public void OnLoaded()
+    /// <summary>Verifies a reloaded state before it runs. Only after a mismatch is that worth the delay.</summary>
+    /// <param name="fresh">The state, or null if the replica must first get one from its peers.</param>
+    public void OnLoaded(StateMachine? fresh)
     {
+        var hasMismatch = Mismatches > 0 && fresh is not null && MismatchPolicy.HasMismatch(fresh);
         lock (_gate)
         {
-            _policy.OnLoaded();
+            _policy.OnLoaded(hasMismatch);
         }
     }
 
-    private bool TryAdopt(StateMachine machine, Slot slot, ulong drift, bool isSnapshot)
+    private bool TryAdopt(StateMachine machine, Slot slot, ulong drift)
     {
         var before = _policy.Stage;
-        _policy.OnMismatch(slot, isSnapshot, host.Holder.HasIntactJournal);
+        _policy.OnMismatch(host.Holder.HasIntactJournal);
         if (_policy.Stage == MismatchStage.Adopted)
         {
             HasAdopted = true;

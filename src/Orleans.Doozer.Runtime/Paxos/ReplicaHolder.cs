@@ -131,7 +131,7 @@ internal sealed class ReplicaHolder(
         var restored = replica.IsRebuilding ? replica.Decided : replica.Applied;
         Invariant.Require(
             restored >= before.Applied, $"the journal restored slot {restored}, but the node had applied slot {before.Applied}");
-        host.Checksum.OnLoaded();
+        host.Checksum.OnLoaded(replica.Machine);
         Hold(replica, isRestart: true);
         StoreLogMessages.Reloaded(services.Logger, host.Store, replica.Applied);
     }

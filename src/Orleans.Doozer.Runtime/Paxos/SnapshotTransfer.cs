@@ -185,8 +185,7 @@ internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, Sto
 
     private async Task SaveAsync(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
-        var chunks = SnapshotCodec.Encode(
-            state, configurations, ChunkBytes, drift => host.Checksum.Verify(state.View, drift, EncodedParts.WholeState));
+        var chunks = SnapshotCodec.Encode(state, configurations, ChunkBytes, drift => host.Checksum.Verify(state.View, drift));
         await services.Journal.SaveSnapshotAsync(host.Store, state.Slot, chunks, host.Stopping);
         StoreLogMessages.SnapshotSaved(services.Logger, host.Store, state.Slot);
         runner.Post(new ActionInput((replica, nowMs, effects) => replica.SnapshotSaved(state.Slot, nowMs, effects)));

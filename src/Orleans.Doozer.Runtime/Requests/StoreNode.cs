@@ -137,11 +137,8 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 
     public Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request) => _leases.SendAsync(token, request);
 
-    public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions)
-    {
-        var parts = withVersions ? EncodedParts.FilesAndVersions : EncodedParts.Files;
-        return Backup.Encode(view, glob, withVersions, drift => host.Checksum.Verify(view, drift, parts));
-    }
+    public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
+        Backup.Encode(view, glob, withVersions, drift => host.Checksum.Verify(view, drift));
 
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) => _admission.HasRoomAsync(transaction, bytes);
 

@@ -116,18 +116,15 @@ public sealed class StateChecksumTests
     }
 
     [Theory]
-    [InlineData(9, true, MismatchStage.Adopted)]
-    [InlineData(10, false, MismatchStage.Adopted)]
-    [InlineData(10, true, MismatchStage.ReloadDue)]
-    public void MismatchPolicy_SecondMismatch_ReloadsOnlyIfASnapshotHasClearedTheFirst(
-        long saved, bool isSnapshot, MismatchStage expected)
+    [InlineData(true, MismatchStage.Adopted)]
+    [InlineData(false, MismatchStage.ReloadDue)]
+    public void MismatchPolicy_SecondMismatch_AdoptsOnlyIfTheReloadedStateWasWrongToo(bool wasWrong, MismatchStage expected)
     {
         var policy = new MismatchPolicy();
-        policy.OnMismatch(new(10), isSnapshot: true, hasIntactJournal: true);
-        policy.OnLoaded();
-        policy.OnVerified(new(saved), isSnapshot);
+        policy.OnMismatch(hasIntactJournal: true);
+        policy.OnLoaded(wasWrong);
 
-        policy.OnMismatch(new(20), isSnapshot: true, hasIntactJournal: true);
+        policy.OnMismatch(hasIntactJournal: true);
 
         Assert.Equal(expected, policy.Stage);
     }

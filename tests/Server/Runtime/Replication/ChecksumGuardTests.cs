@@ -52,12 +52,15 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Backup_MismatchRecurs_AdoptsTheSumAndReportsItOnce()
+    public void Backup_ReloadedStateIsWrongToo_AdoptsTheSumAndReportsItOnce()
     {
         var intact = StatusReports.Of(_store.Node.Status).Checksums[1];
         DamageAndReload();
+        var fresh = Damage();
 
-        Assert.Equal("b", BackUp(Damage()));
+        _store.Host.Checksum.OnLoaded(_store.Host.Machine);
+
+        Assert.Equal("b", BackUp(fresh));
         Assert.Equal("b", BackUp(_store.Node.Current));
 
         Assert.True(_store.Node.Status is { ChecksumMismatches: 2, HasAdoptedChecksum: true });
@@ -78,10 +81,9 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Backup_NewDamageAfterAVerifiedBackup_ReloadsAgain()
+    public void Backup_NewDamageRightAfterTheReload_ReloadsAgain()
     {
         DamageAndReload();
-        Assert.Equal("a", BackUp(_store.Node.Current));
 
         DamageAndReload();
 
