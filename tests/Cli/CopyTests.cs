@@ -272,7 +272,15 @@ public sealed class CopyTests : IAsyncLifetime
     public async Task Load_RejectedMidway_ReportsHowMuchWasWritten()
     {
         string half = new('x', 600_000);
-        string text = string.Concat(Enumerable.Range(0, 100).Select(number => $"/d/{number} {number}\n")) + $"/e/1 {half}\n/e/2 {half}\n/d/1/x y\n";
+        string text = string.Concat(Enumerable.Range(0, 100).Select(number => $"/d/{number} {number}\n"))
+            + $"/e/1 {half}\n/e/2 {half}\n/f/x y\n";
+        _host.Store.OnWrite = _ =>
+        {
+            // Another client creates a file in the place of the last directory, after the input was checked.
+            _host.Store.OnWrite = null;
+            _host.Store.Set("/f", "");
+            return Task.FromResult<WriteReply?>(null);
+        };
 
         CommandResult result = await RunAsync(text, "load");
 
@@ -300,6 +308,29 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal((2, ""), (result.ExitCode, result.Output));
         Assert.StartsWith($"Error: {expected}", result.Error, StringComparison.Ordinal);
         Assert.Equal(6, _host.Store.Current.Revision.Value);
+    }
+
+    [Theory]
+    [InlineData("/config/Größe", "U+00F6")]
+    [InlineData("/config//a", "empty name")]
+    [InlineData("/", "is a directory")]
+    [InlineData("/ctl", "reserved")]
+    [InlineData("/config/7/a", "a file on line 8")]
+    [InlineData("/stored/file/a/b", "a file in the cluster")]
+    [InlineData("/stored", "is a directory")]
+    [InlineData("/LONG", "at most 1024")]
+    public async Task Load_BadPathAfterTheFirstTransaction_NamesItsLineAndWritesNothing(string path, string expected)
+    {
+        _host.Store.Set("/stored/file", "");
+        string good = string.Concat(Enumerable.Range(0, 200).Select(number => $"/config/{number} {number}\n"));
+        string bad = path.Replace("LONG", new string('x', DoozerPath.DefaultMaxLength), StringComparison.Ordinal);
+
+        CommandResult result = await RunAsync($"{good}{bad} 1\n", "load", "--overwrite");
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.StartsWith("Error: line 201: ", result.Error, StringComparison.Ordinal);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.Equal(7, _host.Store.Current.Revision.Value);
     }
 
     /// <summary>Covers the formats in which Notepad, PowerShell and spreadsheets save text.</summary>

@@ -19,6 +19,18 @@ internal sealed record TreeFile(string Path, ByteString Value)
 
         """;
 
+    /// <summary>Gets the number of its line in the input of <c>doozer load</c>.</summary>
+    internal int Line { get; init; }
+
+    /// <summary>Returns the directories above a path, nearest first, without the root.</summary>
+    internal static IEnumerable<string> AncestorsOf(string path)
+    {
+        for (path = DoozerPath.Parent(path); path != DoozerPath.Root; path = DoozerPath.Parent(path))
+        {
+            yield return path;
+        }
+    }
+
     /// <summary>Determines whether a file is meaningful only in its own cluster: a control file or an ephemeral file.</summary>
     internal static bool IsClusterLocal(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
 
@@ -29,13 +41,16 @@ internal sealed record TreeFile(string Path, ByteString Value)
 /// <summary>Parses the input of <c>doozer load</c>.</summary>
 internal static class TreeText
 {
+    // No cluster can be configured for longer paths. LoadChecks asks the cluster about its own limit.
+    private const int PathLengthMax = 16_384;
+
     /// <summary>Reads all lines.</summary>
     /// <exception cref="CommandException">A line is invalid. The message gives its number and the cause.</exception>
     internal static List<TreeFile> Parse(ReadOnlyMemory<byte> input)
     {
         ReadOnlySpan<byte> text = InputText.Read(input).Span;
         var files = new List<TreeFile>();
-        var paths = new HashSet<string>(StringComparer.Ordinal);
+        var lines = new Dictionary<string, int>(StringComparer.Ordinal);
         for (int number = 1; !text.IsEmpty; number++)
         {
             int end = text.IndexOf((byte)'\n');
@@ -48,11 +63,8 @@ internal static class TreeText
 
             int space = line.IndexOf((byte)' ');
             string path = Encoding.UTF8.GetString(space < 0 ? line : line[..space]);
-            string? problem = path[0] != '/' ? "expected a path at the start of the line"
-                : ControlPaths.Contains(path) ? "files below /ctl are reserved for the cluster"
-                : path.Any(char.IsWhiteSpace) ? "the path and the value must be separated by one space"
-                : null;
-            problem ??= paths.Add(path) ? null : $"{path} appears twice";
+            string? problem = DescribePath(path);
+            problem ??= lines.TryAdd(path, number) ? null : $"{path} appears twice";
             ByteString value = ByteString.Empty;
             problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
             problem ??= end < 0 && number > 1
@@ -60,12 +72,38 @@ internal static class TreeText
                 : null;
             if (problem is not null)
             {
-                throw new CommandException($"line {number}: {problem}; nothing was written; see 'doozer help load'");
+                throw Reject(number, problem);
             }
 
-            files.Add(new TreeFile(path, value));
+            files.Add(new TreeFile(path, value) { Line = number });
         }
 
+        RequireNoOverlap(files, lines);
         return files;
+    }
+
+    /// <summary>Creates the error for a line that cannot be loaded.</summary>
+    internal static CommandException Reject(int line, string problem) =>
+        new($"line {line}: {problem}; nothing was written; see 'doozer help load'");
+
+    private static string? DescribePath(string path) => path switch
+    {
+        [not '/', ..] => "expected a path at the start of the line",
+        DoozerPath.Root => "/ is a directory, and cannot have a value",
+        _ when TreeFile.IsControl(path) => "files below /ctl are reserved for the cluster",
+        _ when path.Any(char.IsWhiteSpace) => "the path and the value must be separated by one space",
+        _ when DoozerPath.Describe(path, PathLengthMax) is { } problem => ServerError.Printable(problem),
+        _ => null,
+    };
+
+    private static void RequireNoOverlap(List<TreeFile> files, Dictionary<string, int> lines)
+    {
+        foreach (TreeFile file in files)
+        {
+            if (TreeFile.AncestorsOf(file.Path).FirstOrDefault(lines.ContainsKey) is { } other)
+            {
+                throw Reject(file.Line, $"{file.Path} needs the directory {other}, which is a file on line {lines[other]}");
+            }
+        }
     }
 }

@@ -113,25 +113,16 @@ internal sealed class ImportPlan
     /// </summary>
     internal List<TreeEdit> ToEdits(bool overwrite)
     {
-        HashSet<string> newDirectories = [.. Changes.SelectMany(change => AncestorsOf(change.Path))];
-        HashSet<string> oldDirectories = [.. Deletions.SelectMany(old => AncestorsOf(old.Path))];
+        HashSet<string> newDirectories = [.. Changes.SelectMany(change => TreeFile.AncestorsOf(change.Path))];
+        HashSet<string> oldDirectories = [.. Deletions.SelectMany(old => TreeFile.AncestorsOf(old.Path))];
         ILookup<bool, TreeEdit> deletions = Deletions.ToLookup(
-            old => newDirectories.Contains(old.Path) || AncestorsOf(old.Path).Any(targets.ContainsKey),
+            old => newDirectories.Contains(old.Path) || TreeFile.AncestorsOf(old.Path).Any(targets.ContainsKey),
             old => new TreeEdit(old.Path, null, old.Revision));
 
         // A path that is still a directory when the conditions are checked does not count as missing.
         IEnumerable<TreeEdit> writes = Changes.Select(change => new TreeEdit(
             change.Path, change.Value, overwrite || oldDirectories.Contains(change.Path) ? null : DoozerRevision.Missing));
         return [.. deletions[true], .. writes, .. deletions[false]];
-    }
-
-    /// <summary>Returns the directories above a path, nearest first, without the root.</summary>
-    internal static IEnumerable<string> AncestorsOf(string path)
-    {
-        for (path = DoozerPath.Parent(path); path != DoozerPath.Root; path = DoozerPath.Parent(path))
-        {
-            yield return path;
-        }
     }
 
     private static bool IsBelow(string directory, string path) =>
@@ -223,7 +214,7 @@ internal sealed class ImportPlan
         var reported = new HashSet<string>(StringComparer.Ordinal);
         foreach ((string path, ImportEntry entry) in targets)
         {
-            foreach (string directory in AncestorsOf(path))
+            foreach (string directory in TreeFile.AncestorsOf(path))
             {
                 if (targets.TryGetValue(directory, out ImportEntry? parent) && reported.Add(directory))
                 {
@@ -242,7 +233,7 @@ internal sealed class ImportPlan
             }
         }
 
-        foreach (string directory in stored.Keys.SelectMany(AncestorsOf))
+        foreach (string directory in stored.Keys.SelectMany(TreeFile.AncestorsOf))
         {
             if (targets.TryGetValue(directory, out ImportEntry? entry) && reported.Add(directory))
             {

@@ -183,7 +183,7 @@ internal sealed class ImportCommand : Verb
             files.Add(new(file.Path, file.Value, file.Revision, IsDeletable: !TreeFile.IsClusterLocal(file)));
         }
 
-        foreach (string path in files.Count > 0 ? [] : ImportPlan.AncestorsOf(directory).Prepend(directory))
+        foreach (string path in files.Count > 0 ? [] : TreeFile.AncestorsOf(directory).Prepend(directory))
         {
             // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
             var stat = new Request { Verb = DoozerVerb.Stat, Path = path };

@@ -26,6 +26,7 @@ internal sealed class LoadCommand : Verb
           doozer load < config.txt
           wrote 12 files
 
+        The whole input is checked before the first write, and an error names its line.
         If a file exists with a different value, nothing is written and the exit code is 1.
         Files that already have their value are skipped, so an interrupted load can be rerun.
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.
@@ -57,11 +58,12 @@ internal sealed class LoadCommand : Verb
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         if (files.Find(file => file.Value.Length > bytesMax) is { } large)
         {
-            throw new CommandException(
-                $"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}; nothing was written");
+            throw TreeText.Reject(large.Line, $"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}");
         }
 
         List<TreeFile> missing = await FindAsync(session, files, context.Get(Overwrite), cancellationToken);
+        await LoadChecks.RequireLengthAsync(session, missing, cancellationToken);
+        await LoadChecks.RequireDirectoriesAsync(session, missing, cancellationToken);
         var writer = new BatchWriter(session, bytesMax, context.Console);
         await writer.WriteAsync(missing, context.Get(Overwrite), cancellationToken);
         int written = missing.Count;
@@ -73,6 +75,18 @@ internal sealed class LoadCommand : Verb
     private static bool LooksLikeUnescapedWindowsPath(TreeFile file) =>
         file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..];
 
+    private static async Task<Response> ReadAsync(Session session, TreeFile file, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken);
+        }
+        catch (ServerErrorException error) when (error.Code == ServerError.IsDirectory)
+        {
+            throw TreeText.Reject(file.Line, error.Message);
+        }
+    }
+
     /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
         Session session, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
@@ -81,8 +95,7 @@ internal sealed class LoadCommand : Verb
         var others = new List<string>();
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
-            Response[] found = await Task.WhenAll(page.Select(
-                file => session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken)));
+            Response[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
             foreach ((TreeFile file, Response there) in page.Zip(found))
             {
                 if (there.Rev == DoozerRevision.Missing || there.Value != file.Value)

@@ -1,0 +1,58 @@
+using Doozer.Cli.Calls;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>Finds the paths that the cluster would reject, before <c>doozer load</c> writes its first file.</summary>
+internal static class LoadChecks
+{
+    /// <summary>Verifies that the cluster has raised its limit, if a path is longer than the default allows.</summary>
+    internal static async Task RequireLengthAsync(Session session, List<TreeFile> files, CancellationToken cancellationToken)
+    {
+        if (files.MaxBy(file => file.Path.Length) is not { Path.Length: > DoozerPath.DefaultMaxLength } longest)
+        {
+            return;
+        }
+
+        try
+        {
+            // Unlike a plain read, a transaction's read is subject to the limit.
+            await session.CommitAsync(new TransactionCall { Reads = { longest.Path } }, null, cancellationToken);
+        }
+        catch (ServerErrorException error) when (error.Code == ServerError.BadPath)
+        {
+            throw TreeText.Reject(longest.Line, error.Message);
+        }
+    }
+
+    /// <summary>Verifies that no stored file is in the place of a directory. Each round ascends from the missing ones.</summary>
+    internal static async Task RequireDirectoriesAsync(Session session, List<TreeFile> files, CancellationToken cancellationToken)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal) { DoozerPath.Root };
+        while (files.Count > 0)
+        {
+            List<TreeFile> parents = files.ConvertAll(file => file with { Path = DoozerPath.Parent(file.Path) });
+            files = [];
+            foreach (TreeFile[] page in parents.Where(parent => seen.Add(parent.Path)).Chunk(BatchWriter.FilesMax))
+            {
+                bool[] areMissing = await Task.WhenAll(page.Select(parent => IsMissingAsync(session, parent, cancellationToken)));
+                files.AddRange(page.Where((_, index) => areMissing[index]));
+            }
+        }
+    }
+
+    private static async Task<bool> IsMissingAsync(Session session, TreeFile directory, CancellationToken cancellationToken)
+    {
+        // An access token may not cover the directory. If that is a file, the write fails instead.
+        var stat = new Request { Verb = DoozerVerb.Stat, Path = directory.Path };
+        Response found = await session.SendAsync(stat, cancellationToken);
+        if (found is { HasErrCode: false, Rev: > 0 })
+        {
+            throw TreeText.Reject(directory.Line, $"it needs the directory {directory.Path}, which is a file in the cluster");
+        }
+
+        return !found.HasErrCode && found.Rev == DoozerRevision.Missing;
+    }
+}
