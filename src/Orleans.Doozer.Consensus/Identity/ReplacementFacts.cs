@@ -41,7 +41,7 @@ internal sealed record StoreVote(
 /// <param name="ClusterId">The cluster of its stores, or an empty string if it has none yet.</param>
 /// <param name="CanWrite">Whether its journal accepts votes.</param>
 /// <param name="Stores">The stores that it is configured to host.</param>
-/// <param name="Intact">Those of them in which it can vote.</param>
+/// <param name="Intact">Those of them in which it can vote and has caught up.</param>
 internal sealed record VotingReport(
     NodeId Node, string ClusterId, bool CanWrite, IReadOnlyList<string> Stores, IReadOnlyList<StoreVote> Intact);
 

@@ -10,8 +10,8 @@ public sealed record VoterOptions
     public int Count { get; init; } = 3;
 
     /// <summary>
-    /// Gets how long a voter may be unresponsive before it loses its vote. With 0, no voter is replaced, and a stopping
-    /// node hands over only an in-memory vote. The default is 60,000.
+    /// Gets how long a voter may be unresponsive before it loses its vote. With 0, only a new node at its address replaces it,
+    /// and a stopping node hands over only an in-memory vote. The default is 60,000.
     /// </summary>
     public long SilenceMs { get; init; } = 60_000;
 

@@ -121,6 +121,11 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             .Where(node => VoteEligibility.IsCandidate(view, node) && VoteEligibility.IsAvailable(view, node))
             .Where(node => IsReady(view, node, silent, SteadyMs(voters.Count), nowMs))
             .ToList();
+        if (options.SilenceMs == 0)
+        {
+            KeepVotesInPlace(view, silent, candidates);
+        }
+
         var stay = voters.Except(silent).ToList();
         var planner = new QuorumPlanner(view);
         var ordered = candidates.GroupBy(node => VoteEligibility.IsInMemory(view, node)).OrderBy(group => group.Key)
@@ -169,6 +174,19 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         }
 
         return writes;
+    }
+
+    /// <summary>Restricts a plan without a voter timeout, in which a vote passes only to a new node at its address.</summary>
+    private static void KeepVotesInPlace(StoreView view, List<NodeId> replaced, List<NodeId> candidates)
+    {
+        replaced.RemoveAll(voter => !candidates.Exists(node => Succeeds(node, voter)));
+        if (replaced.Count > 0)
+        {
+            candidates.RemoveAll(node => !replaced.Exists(voter => Succeeds(node, voter)));
+        }
+
+        bool Succeeds(NodeId node, NodeId voter) =>
+            ControlFiles.Address(view, node) == ControlFiles.Address(view, voter) && VoteEligibility.MayTake(view, node, voter);
     }
 
     private bool AreSteady(IReadOnlyList<NodeId> members, NodeId self, long nowMs) =>
@@ -227,7 +245,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
     /// wait for the timeout, during which no other voter could fail safely.
     /// </summary>
     private bool IsReplaced(StoreView view, NodeId gone, IReadOnlyList<NodeId> registered, long nowMs) =>
-        options.SilenceMs > 0 && !IsAnswering(gone, nowMs) && ControlFiles.Address(view, gone) is { } address
+        !IsAnswering(gone, nowMs) && ControlFiles.Address(view, gone) is { } address
         && registered.Any(node => node != gone && IsAnswering(node, nowMs) && ControlFiles.Address(view, node) == address);
 
     private bool ShouldDeregister(StoreView view, NodeId node, long nowMs)

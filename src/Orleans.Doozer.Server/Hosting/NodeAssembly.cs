@@ -46,8 +46,8 @@ internal sealed class NodeAssembly : IAsyncDisposable
         _register = register;
         _clients = new(settings, host.Logging);
         IsNew = host.IsRestored || identity.ClusterId is null;
-        register?.Options.DescribeVoting =
-            () => VotingReports.Create(identity, journal.Journal, settings.Stores, _serving?.All ?? []);
+        register?.Options.DescribeVoting = stop =>
+            VotingReports.CreateAsync(identity, journal.Journal, settings.Stores, _serving?.All ?? [], TimeProvider.System, stop);
         if (identity.Directory is { } directory)
         {
             _damage = new(host, settings, directory, journal.Journal, fault);

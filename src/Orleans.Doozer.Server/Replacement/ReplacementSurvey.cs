@@ -15,9 +15,10 @@ internal sealed class ReplacementSurvey : IDisposable
     /// <summary>The pause between two surveys.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private const int MaxUnlistedPeers = 256;
+    /// <summary>How long a peer may take to answer.</summary>
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private const int MaxUnlistedPeers = 256;
 
     private readonly RegisterClient _client;
     private readonly ConcurrentQueue<ReplacementPeer> _answers = [];

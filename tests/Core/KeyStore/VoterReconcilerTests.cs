@@ -7,7 +7,7 @@ public sealed class VoterReconcilerTests
 {
     private const long BeatMs = 100;
     private static readonly VoterOptions Options = new() { Count = 3, SilenceMs = 10_000, SteadyMs = 1_000, DeregisterMs = 60_000 };
-    private readonly VoterReconciler _keeper = new(Options, new ConsensusTimes());
+    private VoterReconciler _keeper = new(Options, new ConsensusTimes());
     private readonly StateMachine _store = NewMachine();
     private long _nowMs;
 
@@ -123,6 +123,21 @@ public sealed class VoterReconcilerTests
         _store.Apply(Set("/ctl/node/B/addr", "B"));
         Run(3_000, "B", "C");
         Assert.Equal("ABC", Voters());
+    }
+
+    [Fact]
+    public void Voter_ReplacedWithoutAVoterTimeout_PassesItsVoteOnlyToTheNodeAtItsAddress()
+    {
+        _keeper = new(Options with { SilenceMs = 0, DeregisterMs = 0 }, new ConsensusTimes());
+        Run(2_000, "B", "C");
+        Run(60_000, "C", "D");
+        Assert.Equal("ABC", Voters());
+
+        _store.Apply(Set("/ctl/node/E/addr", "B"));
+        Run(3_000, "C", "D", "E");
+
+        Assert.Equal("AEC", Voters());
+        Assert.DoesNotContain(Node("B"), ControlFiles.Nodes(_store.Current));
     }
 
     [Fact]

@@ -511,7 +511,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 return _heartbeats.Record(clusterId.Length > 0 ? heartbeat.Alive : []);
 
             case VotingRequest when _options.DescribeVoting is { } describe:
-                return describe();
+                return await describe(cancellationToken);
             case VotingRequest:
                 return new RejectedReply($"node {Self} does not report its stores");
             case ReadRequest when !_monitor.ReportsQuorum:

@@ -55,7 +55,7 @@ public class RegisterNodeOptions
     internal Func<TimeSpan?>? ClusterAge { get; set; }
 
     /// <summary>Gets or sets the source of the reply to a <see cref="VotingRequest"/>, or null if the silo has none.</summary>
-    internal Func<VotingReply>? DescribeVoting { get; set; }
+    internal Func<CancellationToken, Task<VotingReply>>? DescribeVoting { get; set; }
 
     /// <summary>Gets or sets the function that formats a register address for messages to the operator.</summary>
     public Func<string, string> NameOf { get; set; } = address => address;
