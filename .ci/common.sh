@@ -71,7 +71,7 @@ has_tool() { [ -e "$1" ] || command -v "$1" >/dev/null; }
 # build PROGRAM:PACKAGE... builds the solution while it installs these tools, and those of the native build and the second tier.
 build() {
   [ "$(id -u)" = 0 ] || fail "$0 needs root, because its tests create network namespaces and mount disks; run it with sudo"
-  start tools require_tools chromium:chromium ip:iproute2 cc:gcc /usr/include/stdio.h:libc6-dev ps:procps "$@"
+  start tools require_tools chromium:chromium ip:iproute2 cc:gcc /usr/include/stdio.h:libc6-dev ps:procps strace:strace "$@"
   dotnet build Orleans.Doozer.sln -c Release -v q || fail "the build failed"
   finish tools || fail "a required tool is missing; see above"
 }

@@ -17,8 +17,11 @@ internal static class Programs
     /// <summary>Gets the published server named in the environment, or else the one in the build output.</summary>
     public static string Doozerd { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZERD") ?? BuiltDoozerd;
 
+    /// <summary>The command line client in the build output, which always runs under the JIT.</summary>
+    public static string BuiltDoozer { get; } = Find("client/Doozer.Cli", "doozer");
+
     /// <summary>The command line client.</summary>
-    public static string Doozer { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? Find("client/Doozer.Cli", "doozer");
+    public static string Doozer { get; } = Environment.GetEnvironmentVariable("DOOZER_TEST_DOOZER") ?? BuiltDoozer;
 
     /// <summary>The sample application.</summary>
     public static string Shop { get; } = Find("client/Samples/Shop", "shop");

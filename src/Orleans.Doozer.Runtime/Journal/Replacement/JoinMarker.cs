@@ -7,7 +7,8 @@ internal static class JoinMarker
 
     public static bool Exists(string directory) => File.Exists(Path.Combine(directory, FileName));
 
-    public static void Write(string directory) => DurableFile.Write(Path.Combine(directory, FileName), Describe(directory) + "\n");
+    public static void Write(string directory) =>
+        DurableFile.Write(Path.Combine(directory, FileName), Describe(directory) + "\n");
 
     public static void Delete(string directory) => File.Delete(Path.Combine(directory, FileName));
 
