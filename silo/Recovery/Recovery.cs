@@ -12,8 +12,8 @@ namespace Doozer.Silo;
 internal static class Recovery
 {
     private const string NoDataMessage = "cannot recover: this node had joined a cluster, but has none of its data; "
-        + "recover another node. If none has any, the disk of the first node was lost before the others had a copy: "
-        + "delete the data directories of all nodes, and start them normally";
+        + "recover another node. If none has any, not even in a damaged-copy, the disk of the first node was lost "
+        + "before the others had a copy: delete the data directories of all nodes, and start them normally";
 
     /// <summary>Prints the consequences, asks for confirmation, and recovers all stores.</summary>
     /// <param name="input">The operator's input, or null without a terminal.</param>
@@ -39,8 +39,13 @@ internal static class Recovery
             return DescribeDone(data.Node);
         }
 
+        foreach (var omitted in Survivors.DescribeOmittedCopies(data, settings))
+        {
+            await Console.Error.WriteLineAsync($"doozerd: WARNING: {omitted}");
+        }
+
         var journal = new StoppedJournal(data);
-        if (journal.ListStores().Count == 0 || data.ClusterId is null)
+        if ((journal.Damage is null && journal.ListStores().Count == 0) || data.ClusterId is null)
         {
             throw new SettingsException(NoDataMessage);
         }
@@ -76,6 +81,11 @@ internal static class Recovery
             surviving.ToDictionary(store => store.Name, store => store.View), cancellationToken);
         var result = SuccessorCluster.Describe(
             stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
+        if (survivors.LossWarning is { } loss)
+        {
+            result += $". {loss}";
+        }
+
         var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";
         return $"{result}. {successor.DescribeNextStep(stores, names)}. Never start a node with its old data"
             + (settings.IsOffline ? "" : ". Remove --recover from this node's command");

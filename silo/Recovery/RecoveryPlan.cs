@@ -33,14 +33,21 @@ internal static class RecoveryPlan
         }
 
         text.Append("Kept:     the access tokens ('doozer access').\n");
-        text.Append("Missing:  in each store, all writes from the first one that these directories lack, even acknowledged ones.\n");
-        text.Append("          If another node's disk survives, answer no, and add a copy of its directory with --survivor.\n");
-        if (survivors.IsAnyDamaged)
+        var storeDamage = stores.SelectMany(store => store.Damage, (store, clause) => $"store {store.Name}: {clause}");
+        foreach (var clause in survivors.Damage.Concat(storeDamage))
         {
-            text.Append("          A journal is damaged, and was read only up to the damage.\n");
+            text.Append(CultureInfo.InvariantCulture, $"Damaged:  {clause}.\n");
         }
 
-        if (SuccessorCluster.DescribeMissing(settings, stores.Select(store => store.Name)) is { } missing)
+        text.Append("Missing:  in each store, all writes from the first one that these directories lack, even acknowledged ones.\n");
+        text.Append("          If another node's disk survives, answer no, and add a copy of its directory with --survivor.\n");
+        if (survivors.LossWarning is { } loss)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"          {loss}.\n");
+        }
+
+        var known = stores.Select(store => store.Name).Concat(survivors.LostStores);
+        if (SuccessorCluster.DescribeMissing(settings, known) is { } missing)
         {
             text.Append(CultureInfo.InvariantCulture, $"          {missing}.\n");
         }

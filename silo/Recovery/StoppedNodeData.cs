@@ -10,6 +10,9 @@ namespace Doozer.Silo;
 /// <param name="Decided">The last revision that a survivor knows to be decided.</param>
 internal sealed record SurvivingStore(string Name, StoreView View, Revision Decided)
 {
+    /// <inheritdoc cref="StoreSalvage.Damage"/>
+    public IReadOnlyList<string> Damage { get; init; } = [];
+
     /// <summary>Gets the files that belong to neither the cluster nor a lease.</summary>
     public IEnumerable<DoozerEntry> Files => OfflineDump.FilesOf(View, Glob.Everything);
 }
@@ -21,13 +24,20 @@ internal static class StoppedNodeData
     /// <exception cref="JournalException">A journal is damaged, and no intact prefix is wanted or found.</exception>
     public static SurvivingStore Read(IReadOnlyList<StoppedJournal> journals, string store, bool acceptsPrefix)
     {
-        var (view, decided) = StoppedJournal.Replay(journals, store);
+        var salvage = StoreSalvage.Read(journals, store);
+        var view = salvage.View ?? throw JournalErrors.NoSnapshot(store, salvage.Damage);
+        RequireAccepted(journals, acceptsPrefix);
+        return new(store, view, salvage.Decided) { Damage = salvage.Damage };
+    }
+
+    /// <summary>Verifies that the journals have shown no damage, unless the operator accepts a loss.</summary>
+    /// <exception cref="JournalException">A journal is damaged.</exception>
+    public static void RequireAccepted(IEnumerable<StoppedJournal> journals, bool acceptsPrefix)
+    {
         if (journals.FirstOrDefault(journal => journal.Damage is not null)?.Damage is { } damage && !acceptsPrefix)
         {
             throw damage;
         }
-
-        return new(store, view, decided);
     }
 
     /// <summary>Prints the files in the format that 'doozer load' reads.</summary>
@@ -53,6 +63,11 @@ internal static class StoppedNodeData
         using var data = DataDirectory.OpenForReading(directory);
         var journal = new StoppedJournal(data);
         var stores = journal.ListStores();
+        if (stores.Count == 0 && journal.Damage is { } damage)
+        {
+            throw JournalErrors.NoIntactPrefix(data.Path, damage);
+        }
+
         if (stores.Count == 0)
         {
             throw new SettingsException(
@@ -66,7 +81,12 @@ internal static class StoppedNodeData
         if (journal.Damage is not null)
         {
             await Console.Error.WriteLineAsync($"doozerd: warning: the journal is damaged; printing the files as of revision "
-                + $"{chosen.View.Revision}. Later writes are missing, even acknowledged ones");
+                + $"{chosen.View.Revision}. Any later writes are missing, even acknowledged ones");
+        }
+
+        foreach (var clause in chosen.Damage)
+        {
+            await Console.Error.WriteLineAsync($"doozerd: warning: store {name}: {clause}");
         }
 
         if (store is null && stores.Count > 1)

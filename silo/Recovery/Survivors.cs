@@ -4,34 +4,60 @@ using Orleans.Doozer.Runtime.Journal;
 namespace Doozer.Silo;
 
 /// <summary>The data that a recovery finds in the node's directory, and in copies of the other survivors' directories.</summary>
-/// <param name="Stores">Every store that one of the directories has.</param>
+/// <param name="Stores">Every store of which a directory has a readable snapshot.</param>
 /// <param name="Copies">The directory of each other node that was read.</param>
-/// <param name="IsAnyDamaged">Whether one of the journals is damaged.</param>
+/// <param name="Damage">What could not be read, apart from the damage of <paramref name="Stores"/>.</param>
+/// <param name="LostStores">The stores without a readable snapshot.</param>
 internal sealed record Survivors(
-    IReadOnlyList<SurvivingStore> Stores, IReadOnlyDictionary<NodeId, string> Copies, bool IsAnyDamaged)
+    IReadOnlyList<SurvivingStore> Stores, IReadOnlyDictionary<NodeId, string> Copies, IReadOnlyList<string> Damage,
+    IReadOnlyList<string> LostStores)
 {
+    /// <summary>Gets the warning about <see cref="LostStores"/>, or null if there is none.</summary>
+    public string? LossWarning => LostStores.Count == 0 ? null
+        : $"WARNING: no directory has a readable snapshot of these stores, which start empty: {string.Join(", ", LostStores)}";
+
+    /// <summary>Names each damaged copy of this cluster that lies in one of the directories, but is not among them.</summary>
+    public static IEnumerable<string> DescribeOmittedCopies(DataDirectory own, SiloSettings settings)
+    {
+        var given = settings.Survivors.Prepend(own.Path).Select(Normalize).ToList();
+        foreach (var copy in given.Where(DamagedCopy.Exists).Select(DamagedCopy.PathIn).Except(given))
+        {
+            // A node that has not joined again knows no cluster, and a copy may have lost its identity file.
+            var cluster = IdentityFile.Read(copy)?.ClusterId;
+            if (cluster is null || own.ClusterId is null || cluster == own.ClusterId)
+            {
+                yield return $"'{copy}' is not read, although that old journal may have writes that the others lack; "
+                    + $"to include it, give 'doozerd recover' the options --intact-prefix --survivor '{copy}'";
+            }
+        }
+    }
+
     /// <summary>Reads and merges the directories.</summary>
     /// <exception cref="SettingsException">A copy is not that of another node of the same cluster.</exception>
     /// <exception cref="JournalException">A journal is in use, or is damaged and no intact prefix is wanted or found.</exception>
     public static Survivors Read(DataDirectory own, StoppedJournal journal, SiloSettings settings)
     {
         var copies = new List<DataDirectory>();
+        var damage = new List<string>();
         try
         {
             // A directory that is named twice, or is the node's own, cannot be locked again.
             foreach (var path in settings.Survivors.Select(Normalize).Except([Normalize(own.Path)]))
             {
-                copies.Add(Open(path));
-                RequireSameCluster(own, copies[^1]);
+                try
+                {
+                    copies.Add(Open(path));
+                    RequireSameCluster(own, copies[^1]);
+                }
+                catch (JournalException error) when (settings.AcceptsPrefix && error.Cause == JournalFailure.Damage)
+                {
+                    damage.Add($"'{path}' is not used, because its database is missing or its identity cannot be read");
+                }
             }
 
             RequireDistinctNodes([own, .. copies]);
             List<StoppedJournal> journals = [journal, .. copies.Select(copy => new StoppedJournal(copy))];
-            var stores = journals.SelectMany(holder => holder.ListStores(), (holder, store) => (Holder: holder, Store: store))
-                .GroupBy(found => found.Store, found => found.Holder).OrderBy(holders => holders.Key, StringComparer.Ordinal)
-                .Select(holders => Merge([.. holders], holders.Key, settings.AcceptsPrefix)).ToList();
-            var paths = copies.ToDictionary(copy => copy.Node, copy => copy.Path);
-            return new(stores, paths, journals.Exists(read => read.Damage is not null));
+            return MergeAll(journals, damage, settings.AcceptsPrefix);
         }
         finally
         {
@@ -66,11 +92,43 @@ internal sealed record Survivors(
         }
     }
 
-    private static SurvivingStore Merge(List<StoppedJournal> holders, string store, bool acceptsPrefix)
+    private static Survivors MergeAll(List<StoppedJournal> journals, List<string> damage, bool acceptsPrefix)
+    {
+        var stores = new List<SurvivingStore>();
+        var lost = new List<string>();
+        var holdersByStore = journals.SelectMany(holder => holder.ListStores(), (holder, store) => (Holder: holder, Store: store))
+            .GroupBy(found => found.Store, found => found.Holder).OrderBy(holders => holders.Key, StringComparer.Ordinal);
+        foreach (var holders in holdersByStore)
+        {
+            var salvage = Merge([.. holders], holders.Key);
+            if (salvage.View is { } view)
+            {
+                stores.Add(new(holders.Key, view, salvage.Decided) { Damage = salvage.Damage });
+            }
+            else
+            {
+                lost.Add(holders.Key);
+                damage.AddRange(salvage.Damage.Select(clause => $"store {holders.Key}: {clause}"));
+            }
+        }
+
+        damage.AddRange(journals.Where(journal => journal.Directory.Damage is not null)
+            .Select(journal => $"the journal in '{journal.Directory.Path}' failed its verification"));
+        if (stores.Count == 0)
+        {
+            throw JournalErrors.NoSnapshot(lost.FirstOrDefault(SiloSettings.DefaultStore), damage);
+        }
+
+        StoppedNodeData.RequireAccepted(journals, acceptsPrefix);
+        var copies = journals.Skip(1).ToDictionary(journal => journal.Directory.Node, journal => journal.Directory.Path);
+        return new(stores, copies, damage, lost);
+    }
+
+    private static StoreSalvage Merge(List<StoppedJournal> holders, string store)
     {
         try
         {
-            return StoppedNodeData.Read(holders, store, acceptsPrefix);
+            return StoreSalvage.Read(holders, store);
         }
         catch (InvariantViolationException exception) when (holders.Count > 1)
         {

@@ -16,37 +16,37 @@ public static class SurvivingReplica
     /// unacknowledged change has an unknown outcome for its client, so it may take effect. Nothing after a missing slot is kept,
     /// because that would produce a state that never existed.
     /// </remarks>
-    /// <param name="snapshot">The newest base snapshot of the survivors.</param>
+    /// <param name="snapshot">The newest readable snapshot of the survivors.</param>
     /// <param name="logs">The log of each survivor.</param>
     /// <exception cref="InvariantViolationException">An entry cannot be read, or two logs have different decisions.</exception>
-    public static (StoreView Store, Revision Decided) Replay(StoreSnapshot snapshot, params IReadOnlyList<PersistedState> logs)
+    public static (StoreView Store, Revision Decided) Replay(StoreSnapshot snapshot, params IReadOnlyList<SurvivingLog> logs)
     {
         var machine = StateMachine.Restore(snapshot, new() { History = 1 });
         var decided = machine.Current.Revision;
-        var cursors = logs.Select(log => new Cursor(log)).ToList();
-        try
+        while (Choose(logs, machine.Applied.Next) is { } vote)
         {
-            while (Choose(cursors, machine.Applied.Next) is { } vote)
+            machine.Apply(vote.Entry.Slot, vote.Entry.Batch);
+            machine.ReleaseOldStates();
+            if (vote.IsDecided)
             {
-                machine.Apply(vote.Entry.Slot, vote.Entry.Batch);
-                machine.ReleaseOldStates();
-                if (vote.IsDecided)
-                {
-                    decided = machine.Current.Revision;
-                }
+                decided = machine.Current.Revision;
             }
-        }
-        finally
-        {
-            cursors.ForEach(cursor => cursor.Dispose());
         }
 
         return (machine.Current, decided);
     }
 
-    private static Vote? Choose(List<Cursor> cursors, Slot slot)
+    private static Vote? Choose(IReadOnlyList<SurvivingLog> logs, Slot slot)
     {
-        var votes = cursors.Select(cursor => cursor.Find(slot)).OfType<Vote>().ToList();
+        var votes = new List<Vote>();
+        foreach (var log in logs)
+        {
+            if (log.Find(slot) is { } entry)
+            {
+                votes.Add(new(entry, IsDecided: slot <= log.DecidedTo));
+            }
+        }
+
         if (votes.Find(vote => vote.IsDecided) is { } decision)
         {
             var agree = votes.TrueForAll(vote => !vote.IsDecided || vote.Entry.Batch.AsSpan().SequenceEqual(decision.Entry.Batch));
@@ -54,30 +54,14 @@ public static class SurvivingReplica
             return decision;
         }
 
-        // A log that has decided this slot has lost it to damage, and the decision may have superseded every remaining vote.
-        return cursors.Exists(cursor => cursor.HasDecided(slot)) ? null : votes.MaxBy(vote => vote.Entry.Ballot);
+        var highest = votes.MaxBy(vote => vote.Entry.Ballot);
+        if (highest is null || logs.Any(log => log.MaySupersede(highest.Entry)))
+        {
+            return null;
+        }
+
+        return highest;
     }
 
     private sealed record Vote(AcceptedEntry Entry, bool IsDecided);
-
-    private sealed class Cursor(PersistedState log) : IDisposable
-    {
-        private readonly IEnumerator<AcceptedEntry> _entries = log.Entries.GetEnumerator();
-        private AcceptedEntry? _current;
-
-        public bool HasDecided(Slot slot) => slot <= log.DecidedTo;
-
-        /// <summary>Finds the vote for a slot. The slots of successive calls must increase.</summary>
-        public Vote? Find(Slot slot)
-        {
-            while ((_current is null || _current.Slot < slot) && _entries.MoveNext())
-            {
-                _current = _entries.Current;
-            }
-
-            return _current?.Slot == slot ? new(_current, HasDecided(slot)) : null;
-        }
-
-        public void Dispose() => _entries.Dispose();
-    }
 }

@@ -20,16 +20,15 @@ public sealed class DataDirectory : IDisposable
     private bool _disposed;
     private volatile bool _hasDamagedCopy;
 
-    private DataDirectory(string path, DirectoryLock @lock, SqliteConnection connection)
+    private DataDirectory(string path, DirectoryLock @lock, NodeId node, string? clusterId)
     {
         Path = path;
         _lock = @lock;
         _hasDamagedCopy = DamagedCopy.Exists(path);
-        var reader = new SqliteReader(connection, path);
-        Node = ReadNode(reader, path);
-        if (reader.Record(JournalRecords.Cluster) is { } cluster)
+        Node = node;
+        if (clusterId is not null)
         {
-            _adoption = Task.FromResult(Encoding.UTF8.GetString(cluster));
+            _adoption = Task.FromResult(clusterId);
         }
     }
 
@@ -219,6 +218,9 @@ public sealed class DataDirectory : IDisposable
             : throw JournalErrors.Damaged(path, $"record(name '{JournalRecords.Node}')");
     }
 
+    private static string? ReadCluster(SqliteReader reader) =>
+        reader.Record(JournalRecords.Cluster) is { } cluster ? Encoding.UTF8.GetString(cluster) : null;
+
     private static void FinishMove(string path, bool isReadOnly)
     {
         if (!DamagedCopy.IsMoving(path))
@@ -250,8 +252,9 @@ public sealed class DataDirectory : IDisposable
             JournalDatabase.Pragma(connection, "wal_checkpoint(TRUNCATE)");
         }
 
-        var fence = FenceMarkers.Read(new SqliteReader(connection, path));
-        return new(path, directoryLock, connection) { WasMigrated = wasMigrated, Fence = fence };
+        var reader = new SqliteReader(connection, path);
+        var fence = FenceMarkers.Read(reader);
+        return new(path, directoryLock, ReadNode(reader, path), ReadCluster(reader)) { WasMigrated = wasMigrated, Fence = fence };
     }
 
     private static DataDirectory OpenDamaged(string path, DirectoryLock directoryLock, JournalException damage)
@@ -265,11 +268,14 @@ public sealed class DataDirectory : IDisposable
         try
         {
             using var connection = JournalDatabase.OpenReader(path, isDamaged: true);
-            return new(path, directoryLock, connection) { Damage = damage };
+            var reader = new SqliteReader(connection, path);
+            var cluster = ReadCluster(reader) ?? IdentityFile.Read(path)?.ClusterId;
+            return new(path, directoryLock, ReadNode(reader, path), cluster) { Damage = damage };
         }
         catch (Exception error) when (error is SqliteException or JournalException)
         {
-            throw JournalErrors.NoIntactPrefix(path, error);
+            var copy = IdentityFile.Read(path) ?? throw JournalErrors.NoIntactPrefix(path, error);
+            return new(path, directoryLock, copy.Node, copy.ClusterId) { Damage = damage };
         }
     }
 

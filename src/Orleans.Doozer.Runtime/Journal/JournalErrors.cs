@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 internal static class JournalErrors
 {
     public const string SalvageAdvice =
-        "restore a backup, or run 'doozerd recover' or 'doozerd --dump' with --intact-prefix, which loses the later writes.";
+        "restore a backup, or run 'doozerd recover' or 'doozerd --dump' with --intact-prefix, which can lose writes.";
 
     public const string ReplaceNodeAdvice =
         "If 'doozer status' shows a quorum without this node, move the data directory away and join again as a new node; never "
@@ -43,6 +43,11 @@ internal static class JournalErrors
     public static JournalException NoIntactPrefix(string path, Exception cause) =>
         new($"The journal in '{path}' is damaged, and has no intact prefix: its identity, its membership data or a snapshot "
             + "cannot be read. Use another node's data directory, or restore a backup.", cause)
+        { Cause = JournalFailure.Damage };
+
+    public static JournalException NoSnapshot(string store, IEnumerable<string> causes) =>
+        new($"Store '{store}' is damaged, and has no intact prefix: {string.Join("; ", causes)}. "
+            + "Use another node's data directory, or restore a backup.")
         { Cause = JournalFailure.Damage };
 
     /// <summary>Determines whether damage can cause an error. A failed read causes some of these too.</summary>

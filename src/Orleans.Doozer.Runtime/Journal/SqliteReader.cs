@@ -107,15 +107,20 @@ internal sealed class SqliteReader(SqliteConnection connection, string path, Act
     }
 
     /// <summary>Lists the visible snapshot of each store.</summary>
-    public IEnumerable<SnapshotHead> Heads()
+    public IEnumerable<SnapshotHead> Heads(bool skipsDamaged = false)
     {
         using var heads = Prepare("SELECT store, generation, slot, chunks, checksum FROM snapshot_head");
         while (heads.Step())
         {
             var head = new SnapshotHead(heads.Text(0), heads.Long(1), new Slot(heads.Long(2)), heads.Long(3));
-            yield return _hash.Head(heads.Bytes(0), head.Generation, head.Slot.Value, head.Chunks) == heads.Long(4)
-                ? head
-                : throw JournalErrors.Damaged(path, $"snapshot_head(store '{head.Store}', slot {head.Slot})");
+            if (_hash.Head(heads.Bytes(0), head.Generation, head.Slot.Value, head.Chunks) == heads.Long(4))
+            {
+                yield return head;
+            }
+            else if (!skipsDamaged)
+            {
+                throw JournalErrors.Damaged(path, $"snapshot_head(store '{head.Store}', slot {head.Slot})");
+            }
         }
     }
 
@@ -201,22 +206,27 @@ internal sealed class SqliteReader(SqliteConnection connection, string path, Act
         AcceptorRows().FirstOrDefault(row => row.Store == store) is { } found ? WithNewest(found) : null;
 
     /// <summary>Reads the rows of the acceptor table without consulting the log.</summary>
-    public IEnumerable<AcceptorRow> AcceptorRows()
+    public IEnumerable<AcceptorRow> AcceptorRows(bool skipsDamaged = false)
     {
         using var rows = Prepare("SELECT store, number, round, node, truncated, decided, checksum FROM acceptor ORDER BY number");
         while (rows.Step())
         {
             var (name, number, round) = (rows.Text(0), rows.Long(1), rows.Long(2));
             var (truncated, decided) = (rows.Long(4), rows.Long(5));
-            if (_hash.Acceptor(rows.Bytes(0), number, round, rows.Bytes(3), truncated, decided) != rows.Long(6))
+            if (_hash.Acceptor(rows.Bytes(0), number, round, rows.Bytes(3), truncated, decided) == rows.Long(6))
+            {
+                var marks = new StoreMarks(new Ballot(round, Node(rows.Text(3))), new Slot(truncated), new Slot(decided));
+                yield return new AcceptorRow(name, (int)number, marks, Slot.Zero);
+            }
+            else if (!skipsDamaged)
             {
                 throw JournalErrors.Damaged(path, $"acceptor(store '{name}')");
             }
-
-            var marks = new StoreMarks(new Ballot(round, Node(rows.Text(3))), new Slot(truncated), new Slot(decided));
-            yield return new AcceptorRow(name, (int)number, marks, Slot.Zero);
         }
     }
+
+    /// <summary>Reads the log's rows from a slot on, including the damaged ones.</summary>
+    public IEnumerable<LogRow> Rows(AcceptorRow store, Slot from) => Log(store, from, LogKey.LastSlot);
 
     // The newest log row may carry a higher decided mark than the acceptor row.
     private AcceptorRow WithNewest(AcceptorRow row)
@@ -249,10 +259,10 @@ internal sealed class SqliteReader(SqliteConnection connection, string path, Act
     }
 
     private SqliteStatement Prepare(string sql) => new(connection, sql);
-
-    /// <summary>A row of the log, with the decided mark that it carries. A damaged row has no entry.</summary>
-    private readonly record struct LogRow(Slot Slot, AcceptedEntry? Entry, Slot Decided);
 }
+
+/// <summary>A row of the log, with the decided mark that it carries. A damaged row has no entry.</summary>
+internal readonly record struct LogRow(Slot Slot, AcceptedEntry? Entry, Slot Decided);
 
 /// <summary>Identifies the visible snapshot of a store.</summary>
 internal sealed record SnapshotHead(string Store, long Generation, Slot Slot, long Chunks);

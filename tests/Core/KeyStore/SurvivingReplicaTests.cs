@@ -26,7 +26,7 @@ public sealed class SurvivingReplicaTests
         var entries = log.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(slot => new AcceptedEntry(new(long.Parse(slot, null)), ballot, Batch(Set($"/{slot}")))).ToList();
 
-        var (store, known) = SurvivingReplica.Replay(snapshot, new PersistedState(ballot, Slot.Zero, new(decidedTo), entries));
+        var (store, known) = SurvivingReplica.Replay(snapshot, LogOf(entries, decidedTo));
 
         Assert.Equal(kept, string.Join(' ', store.Walk(Glob.Parse("/?")).Select(file => file.Path)));
         Assert.Equal(decided, known.Value);
@@ -48,7 +48,7 @@ public sealed class SurvivingReplicaTests
     public void Replay_TwoSurvivors_KeepsDecisionsAndThenTheHighestBallots(
         string one, long oneDecided, string other, long otherDecided, string expected)
     {
-        PersistedState[] logs = [Log(one, oneDecided), Log(other, otherDecided)];
+        SurvivingLog[] logs = [Log(one, oneDecided), Log(other, otherDecided)];
 
         Assert.Equal(expected, Merge(logs[0], logs[1]));
         Assert.Equal(expected, Merge(logs[1], logs[0]));
@@ -68,14 +68,29 @@ public sealed class SurvivingReplicaTests
         Assert.True(Backup.CreateEmptySuccessor(Epoch, microseconds, [Set("/ctl/name")]).Revision.Value > Epoch);
     }
 
-    private static PersistedState Log(string rounds, long decided) => PersistedState.Empty with
-    {
-        DecidedTo = new(decided),
-        Entries = rounds.Index().Where(vote => vote.Item != '.').Select(vote => new AcceptedEntry(
-            new(vote.Index + 1), new(vote.Item - '0', NodeId.Parse("LEADER")), Batch(Set($"/{vote.Index}", $"{vote.Item}")))),
-    };
+    [Fact]
+    public void Replay_UnreadableSnapshotCoversAVote_EndsBeforeIt() =>
+        Assert.Equal("1", Merge(Log("111", 1), Log("", 0) with { SnapshotAt = new(2) }));
 
-    private static string Merge(params PersistedState[] logs)
+    [Theory]
+    [InlineData(1, "111")]
+    [InlineData(2, "1")]
+    public void Replay_OnlyABoundShowsTheDecision_KeepsOnlyTheLastLeadersVote(int promised, string expected)
+    {
+        var bound = new StoreBound(new(promised, NodeId.Parse("LEADER")), new(3), []);
+
+        Assert.Equal(expected, Merge(Log("111", 1), Log("", 0) with { Bound = bound }));
+    }
+
+    private static SurvivingLog Log(string rounds, long decided) => LogOf(
+        rounds.Index().Where(vote => vote.Item != '.').Select(vote => new AcceptedEntry(
+            new(vote.Index + 1), new(vote.Item - '0', NodeId.Parse("LEADER")), Batch(Set($"/{vote.Index}", $"{vote.Item}")))),
+        decided);
+
+    private static SurvivingLog LogOf(IEnumerable<AcceptedEntry> entries, long decided) =>
+        new(new(decided), slot => entries.FirstOrDefault(entry => entry.Slot == slot));
+
+    private static string Merge(params SurvivingLog[] logs)
     {
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(NewMachine().CaptureAt(Slot.Zero), []));
         return string.Concat(SurvivingReplica.Replay(snapshot, logs).Store.Walk(Glob.Parse("/?")).Select(file => file.Text));
