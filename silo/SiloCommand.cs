@@ -65,6 +65,12 @@ internal static class SiloCommand
             }
 
             var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
+            if (RecoveryCommandLine.WantsCopyDeleted(result))
+            {
+                Report(DamagedCopyRemoval.Run(SiloCommandLine.ReadData(result, external)));
+                return 0;
+            }
+
             if (RecoveryCommandLine.WantsDump(result))
             {
                 var directory = SiloCommandLine.ReadData(result, external);
@@ -79,8 +85,8 @@ internal static class SiloCommand
             if (settings.IsOffline)
             {
                 var variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
-                var application = new ApplicationSettings(result, variables, Report);
-                await DirectoryPreparation.RunOfflineAsync(application.ApplyTo(settings, external), stop);
+                var application = new ApplicationSettings(result, variables, Environment.CurrentDirectory, Report);
+                await DirectoryPreparation.RunOfflineAsync(await application.ApplyAsync(settings, external, stop), stop);
                 return 0;
             }
 

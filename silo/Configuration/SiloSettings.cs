@@ -90,6 +90,9 @@ internal sealed record SiloSettings(
     /// <summary>Gets how long --recover and --restore wait for another node before they consider it stopped.</summary>
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Gets where the settings come from, which a restore or a recovery prints.</summary>
+    public string Source { get; init; } = "doozerd's own options, DOOZER_ variables, Doozer section and defaults";
+
     /// <summary>Gets the path of the backup to bootstrap a cluster from, or null.</summary>
     public string? Restore { get; init; }
 

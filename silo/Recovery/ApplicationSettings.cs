@@ -8,13 +8,16 @@ namespace Doozer.Silo;
 /// <summary>Gives a restore or a recovery the directory, addresses and credentials that <c>UseEmbeddedDoozer</c> uses.</summary>
 /// <param name="result">The command line, which overrides the application's settings.</param>
 /// <param name="variables">All environment variables.</param>
+/// <param name="workingDirectory">The directory in which the command runs.</param>
 /// <param name="report">Receives the messages for the operator.</param>
-internal sealed class ApplicationSettings(ParseResult result, IConfiguration variables, Action<string> report)
+internal sealed class ApplicationSettings(
+    ParseResult result, IConfiguration variables, string workingDirectory, Action<string> report)
 {
     public static readonly Option<string> SettingsFile = new("--settings")
     {
         Description = "For UseEmbeddedDoozer: the application's appsettings.json. As in the application, "
-            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override it.",
+            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override it. "
+            + "An environment's file is read with the appsettings.json beside it.",
         HelpName = "file",
     };
 
@@ -29,11 +32,15 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
     private static readonly Setting[] NodeKeys =
         [Setting.Listen, Setting.Advertise, Setting.Attach, Setting.BootUri, Setting.Data];
 
+    private string SectionName => result.GetValue(Section) ?? DefaultSection;
+
     /// <summary>Applies the application's settings, if there are any and the command describes no other node.</summary>
     /// <exception cref="SettingsException">The options conflict, or the settings are not those of a storage silo.</exception>
     /// <exception cref="OrleansConfigurationException">The silo would reject its settings.</exception>
-    public SiloSettings ApplyTo(SiloSettings settings, ExternalSettings external)
+    public async Task<SiloSettings> ApplyAsync(
+        SiloSettings settings, ExternalSettings external, CancellationToken cancellationToken)
     {
+        WarnAboutUnreadFile();
         var hasNodeOptions = settings.Embedded is not null
             || Array.Exists(NodeOptions, name => result.GetResult(FindOption(name)) is { Implicit: false });
         if ((result.GetValue(SettingsFile) ?? result.GetValue(Section)) is not null)
@@ -44,7 +51,7 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
                     + $"{string.Join(", ", NodeOptions)}; describe the node in one way");
             }
 
-            return Read(settings);
+            return Apply(settings, ReadSilo());
         }
 
         if (!variables.GetSection(DefaultSection).Exists())
@@ -53,15 +60,29 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
         }
 
         // A command that describes its node keeps its meaning, because earlier versions did not read them.
-        if (hasNodeOptions || NamesAnotherDirectory() || Array.Exists(NodeKeys, key => external[key] is not null))
+        var isRestore = settings.Restore is not null;
+        if (hasNodeOptions || NamesAnotherDirectory(isRestore) || Array.Exists(NodeKeys, key => external[key] is not null))
         {
             report("warning: the Orleans__Doozer__ variables are not used, because doozerd's own options describe the node; "
                 + $"to use the variables, omit the addresses and add --section {DefaultSection}");
             return settings;
         }
 
-        return Read(settings);
+        var silo = ReadSilo();
+        if (isRestore && Given("-d") is not null && await IsRunningAsync(silo.Plan.Self, settings, cancellationToken))
+        {
+            report($"warning: the Orleans__Doozer__ variables are not used, because a silo is running at {silo.Plan.Self}; "
+                + "to restore that silo, stop all silos first");
+            return settings;
+        }
+
+        return Apply(settings, silo);
     }
+
+    // A routing silo has no register, and a storage silo that waits for its peers has not opened its silo port.
+    private static async Task<bool> IsRunningAsync(SiloAddresses silo, SiloSettings settings, CancellationToken stop) =>
+        await ListenerProbe.AnswersAsync(silo.Register, settings.ProbeTimeout, stop)
+        || await ListenerProbe.AnswersAsync($"{silo.Host}:{silo.SiloPort}", settings.ProbeTimeout, stop);
 
     private static string? FindAbsoluteDirectory(SiloSection section)
     {
@@ -69,30 +90,69 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
         return Path.IsPathFullyQualified(directory) ? directory : null;
     }
 
-    private bool NamesAnotherDirectory() => Given("-d") is { } given
-        && FindAbsoluteDirectory(new(variables, DefaultSection)) is { } own
-        && Path.GetRelativePath(own, given) != ".";
+    private void WarnAboutUnreadFile()
+    {
+        if (result.GetValue(SettingsFile) is null
+            && SiloConfiguration.ReadFile(workingDirectory).GetSection(SectionName).Exists())
+        {
+            var file = Path.Combine(workingDirectory, SiloConfiguration.FileName);
+            report($"warning: the section {SectionName} of {file} is not used; to act on that silo, add --settings '{file}'");
+        }
+    }
 
-    private SiloSettings Read(SiloSettings settings)
+    private bool NamesAnotherDirectory(bool isRestore)
+    {
+        if (Given("-d") is not { } given || new SiloSection(variables, DefaultSection).DataDirectory is not { } written)
+        {
+            return false;
+        }
+
+        var own = SettingText.Unquote(written);
+        var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(given, workingDirectory));
+        if (Path.GetRelativePath(Path.GetFullPath(own, workingDirectory), target) == ".")
+        {
+            return false;
+        }
+
+        if (Path.IsPathFullyQualified(own))
+        {
+            return true;
+        }
+
+        // The content root is unknown, so any directory that ends with the relative path may be the silo's.
+        var root = Path.GetPathRoot(target)!;
+        var ending = Path.GetRelativePath(root, Path.TrimEndingDirectorySeparator(Path.GetFullPath(own, root)));
+        return isRestore && !target.EndsWith(Path.DirectorySeparatorChar + ending, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private DescribedSilo ReadSilo()
     {
         var file = FindFile();
-        var section = new SiloSection(ReadConfiguration(file), result.GetValue(Section) ?? DefaultSection);
+        var files = ListFiles(file).Where(File.Exists).ToList();
+        var section = new SiloSection(ReadConfiguration(files), SectionName);
         if (Given("-d") is { } directory)
         {
             section.Find(nameof(section.DataDirectory)).Value = Path.GetFullPath(directory);
         }
 
-        var plan = CreatePlan(section, file?.DirectoryName);
+        var source = $"the section {SectionName} of {string.Join(", ", files.Append("the environment variables"))}";
+        return new(section, CreatePlan(section, file?.DirectoryName), source);
+    }
+
+    private SiloSettings Apply(SiloSettings settings, DescribedSilo silo)
+    {
+        var section = silo.Settings;
+        var plan = silo.Plan;
         settings = settings with
         {
+            Source = silo.Source,
             DataDirectory = plan.DataDirectory,
             ClusterName = Given("-c") ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
             Identity = plan.Identity,
             Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)),
             Warnings = [.. DoubtfulSettings.Find(section), .. plan.Doubts],
         };
-        report($"using the application's settings: Address {plan.Self}, Peers [{string.Join(", ", section.Peers)}], "
-            + $"DataDirectory {plan.DataDirectory}, ClusterId {settings.ClusterName}");
+        report($"using the application's settings: Address {plan.Self}, Peers [{string.Join(", ", section.Peers)}]");
         foreach (var warning in plan.Warnings.Concat(settings.Warnings))
         {
             report($"warning: {warning}");
@@ -129,14 +189,30 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
         var file => throw new SettingsException($"--settings: there is no file '{file}'; name the silo's appsettings.json"),
     };
 
-    private IConfigurationRoot ReadConfiguration(FileInfo? file)
+    /// <summary>Lists the files that the application would read with this one. Later files override earlier ones.</summary>
+    private IEnumerable<string> ListFiles(FileInfo? file)
+    {
+        if (file is null)
+        {
+            yield break;
+        }
+
+        if (file.Name.ToUpperInvariant().Split('.') is ["APPSETTINGS", _, .., "JSON"])
+        {
+            yield return Path.Combine(file.DirectoryName!, SiloConfiguration.FileName);
+        }
+
+        yield return file.FullName;
+        var environment = variables["DOTNET_ENVIRONMENT"] ?? variables["ASPNETCORE_ENVIRONMENT"] ?? Environments.Production;
+        yield return Path.ChangeExtension(file.FullName, $"{environment}.json");
+    }
+
+    private IConfigurationRoot ReadConfiguration(List<string> files)
     {
         var sources = new ConfigurationBuilder();
-        if (file is not null)
+        foreach (var file in files)
         {
-            var environment = variables["DOTNET_ENVIRONMENT"] ?? variables["ASPNETCORE_ENVIRONMENT"] ?? Environments.Production;
-            Add(SiloConfiguration.ReadFile(file.DirectoryName!, file.Name));
-            Add(SiloConfiguration.ReadFile(file.DirectoryName!, Path.ChangeExtension(file.Name, $"{environment}.json")));
+            Add(SiloConfiguration.ReadFile(Path.GetDirectoryName(file)!, Path.GetFileName(file)));
         }
 
         Add(variables);
@@ -163,4 +239,6 @@ internal sealed class ApplicationSettings(ParseResult result, IConfiguration var
     private string? Given(string name) => result.GetValue((Option<string>)FindOption(name));
 
     private Option FindOption(string name) => result.RootCommandResult.Command.Options.Single(option => option.Name == name);
+
+    private sealed record DescribedSilo(SiloSection Settings, SiloPlan Plan, string Source);
 }

@@ -9,6 +9,7 @@ internal static class RecoveryCommandLine
     private const string RestoreCommand = "restore";
     private const string RecoverCommand = "recover";
     private const string DumpCommand = "dump";
+    private const string DeleteCopyCommand = "delete-damaged-copy";
     private const string Usage = "For doozerd, give the node's usual options. For UseEmbeddedDoozer, give the silo's variables, "
         + "its --settings, or both. For another embedded silo, give -d, and either --silo and --silos, or --external-membership. "
         + "Afterward, start the node normally.";
@@ -50,7 +51,8 @@ internal static class RecoveryCommandLine
 
     private static readonly Option<bool> IntactPrefix = new("--intact-prefix")
     {
-        Description = "With --dump or 'doozerd recover': read a damaged journal up to the damage. Later writes are lost.",
+        Description = "With --dump or 'doozerd recover': accept damaged journals. Each store loses its writes from the first "
+            + "one that no directory can supply.",
     };
 
     private static readonly Argument<string> Backup = new("file") { Description = "The backup." };
@@ -110,9 +112,13 @@ internal static class RecoveryCommandLine
         {
             Backup, Selection, Store,
         },
+        new(DeleteCopyCommand, "Delete the old journal that a self-replacement left in the data directory (-d). The node may be "
+            + "running. Wait until 'doozer status' shows all voters healthy."),
     ];
 
     public static bool IsOffline(ParseResult result) => result.CommandResult.Command is not RootCommand;
+
+    public static bool WantsCopyDeleted(ParseResult result) => result.CommandResult.Command.Name == DeleteCopyCommand;
 
     public static bool WantsDump(ParseResult result) => result.GetValue(Dump) && !IsOffline(result);
 

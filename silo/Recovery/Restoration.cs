@@ -38,6 +38,7 @@ internal static class Restoration
 
         var backup = BackupReader.Read(file);
         await RequireOldClusterStoppedAsync(settings, cancellationToken);
+        await RequireSiloStoppedAsync(settings, cancellationToken);
         await RequireConfirmationAsync(settings, input, cancellationToken);
         var successor = new SuccessorCluster(settings, replaced: null, loggers);
         var stores = await successor.CreateAsync(backup, cancellationToken);
@@ -65,6 +66,17 @@ internal static class Restoration
         {
             throw new SettingsException($"a restore needs an empty data directory, but '{directory}' is not empty; "
                 + "to use the existing data, start the node normally; to restore the backup, move that data away first");
+        }
+    }
+
+    /// <summary>Checks the silo's own address. A restored node that records it would fence the silo that runs there.</summary>
+    private static async Task RequireSiloStoppedAsync(SiloSettings settings, CancellationToken cancellationToken)
+    {
+        if (settings.Embedded?.Address is { } address
+            && await ListenerProbe.AnswersAsync(address, settings.ProbeTimeout, cancellationToken))
+        {
+            throw new SettingsException($"nothing has changed: the restored node would take the address {address}, where a silo "
+                + "is still running. Stop all silos first. To verify a backup beside them, give only -d and an unused -l");
         }
     }
 

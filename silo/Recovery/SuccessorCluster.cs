@@ -51,8 +51,12 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             Directory.Delete(staging, recursive: true);
         }
 
-        DataDirectory.EnsureCreated(settings.DataDirectory!);
-        DiskSync.SyncParent(settings.DataDirectory!);
+        if (!Directory.Exists(settings.DataDirectory))
+        {
+            DataDirectory.EnsureCreated(settings.DataDirectory!);
+            DiskSync.SyncParent(settings.DataDirectory!);
+        }
+
         var written = await WriteAsync(staging, stores, cancellationToken);
         if (replaced is { IsDamaged: true })
         {

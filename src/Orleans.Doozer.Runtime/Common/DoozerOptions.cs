@@ -81,7 +81,8 @@ public sealed class DoozerOptions
     public int? FirstVoters { get; set; }
 
     /// <summary>Gets or sets how long a voter may be unresponsive before the leader reassigns its vote. Zero disables
-    /// reassignment. Use the same value on all nodes. The default is 60 seconds.</summary>
+    /// reassignment, except to a new node at the voter's address. Use the same value on all nodes.
+    /// The default is 60 seconds.</summary>
     public TimeSpan VoterTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Gets or sets whether a graceful stop first moves votes to other nodes, for up to 15 seconds, if a quorum would

@@ -25,8 +25,8 @@ internal sealed class DamageMonitor(
         if (directory.HasDamagedCopy)
         {
             yield return $"{settings.Name} has replaced itself after disk damage. Check its disk. Once 'doozer status' shows "
-                + $"all voters healthy, delete '{DamagedCopy.PathIn(directory.Path)}'; until then, the node does not replace "
-                + "itself again.";
+                + $"all voters healthy, delete '{DamagedCopy.PathIn(directory.Path)}', as 'doozerd delete-damaged-copy' does; "
+                + "until then, the node does not replace itself again.";
         }
 
         if (host.Replacement is not null && directory.IdentityFileError is { } error)

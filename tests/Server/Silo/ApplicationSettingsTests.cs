@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Security;
 
@@ -8,36 +10,39 @@ public sealed class ApplicationSettingsTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-application-").FullName;
     private readonly List<string> _messages = [];
-    private readonly Dictionary<string, string> _variables = new()
+    private readonly Dictionary<string, string> _variables = [];
+    private readonly int _port = TestPorts.TakeForDoozerd(1)[0];
+
+    public ApplicationSettingsTests()
     {
-        ["Orleans__Doozer__Address"] = "127.0.0.1:8052",
-        ["Orleans__Doozer__Peers"] = "127.0.0.1:8051; 127.0.0.1:8052",
-    };
+        _variables["Orleans__Doozer__Address"] = $"127.0.0.1:{_port}";
+        _variables["Orleans__Doozer__Peers"] = $"127.0.0.1:8051; 127.0.0.1:{_port}";
+    }
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
     [InlineData("restore backup")]
     [InlineData("recover")]
-    public void Command_OnlyVariables_UsesTheSilosDirectoryRegistersAndName(string command)
+    public async Task Command_OnlyVariables_UsesTheSilosDirectoryRegistersAndName(string command)
     {
         _variables["Orleans__Doozer__DataDirectory"] = $"\"{_root}\"";
         _variables["Orleans__ClusterId"] = "blue";
 
-        var settings = Read(command.Split(' '));
+        var settings = await ReadAsync(command.Split(' '));
 
         Assert.Equal((_root, "blue"), (settings.DataDirectory, settings.ClusterName));
-        Assert.Equal("127.0.0.1:23052", settings.Embedded!.Address);
-        Assert.Equal(["127.0.0.1:23051", "127.0.0.1:23052"], settings.Embedded.Peers);
+        Assert.Equal($"127.0.0.1:{_port + 15_000}", settings.Embedded!.Address);
+        Assert.Equal(["127.0.0.1:23051", $"127.0.0.1:{_port + 15_000}"], settings.Embedded.Peers);
     }
 
     [Fact]
-    public void Command_SecretIsInTheSection_UsesItWithoutAWarning()
+    public async Task Command_SecretIsInTheSection_UsesItWithoutAWarning()
     {
         var secret = ClusterSecret.Create();
         _variables["Orleans__Doozer__Secret"] = secret;
 
-        var settings = Read("restore", "backup", "-d", _root);
+        var settings = await ReadAsync("restore", "backup", "-d", _root);
 
         Assert.Equal(secret, settings.ClusterIdentity!.Secret);
         Assert.Empty(settings.Warnings);
@@ -45,7 +50,7 @@ public sealed class ApplicationSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Command_SeveralSources_AppliesThemInTheApplicationsOrder()
+    public async Task Command_SeveralSources_AppliesThemInTheApplicationsOrder()
     {
         var file = Path.Combine(_root, "appsettings.json");
         File.WriteAllText(file, """{"Orleans":{"ClusterId":"test"},"Store":{"Address":"127.0.0.1:1","DataDirectory":"own"}}""");
@@ -53,8 +58,8 @@ public sealed class ApplicationSettingsTests : IDisposable
         _variables.Clear();
         _variables["Store__Address"] = "127.0.0.1:2";
 
-        var settings = Read("recover", "--settings", file, "--section", "Store");
-        var overridden = Read("recover", "--settings", file, "--section", "Store", "-d", _root, "-c", "green");
+        var settings = await ReadAsync("recover", "--settings", file, "--section", "Store");
+        var overridden = await ReadAsync("recover", "--settings", file, "--section", "Store", "-d", _root, "-c", "green");
 
         Assert.Equal((Path.Combine(_root, "own"), "blue"), (settings.DataDirectory, settings.ClusterName));
         Assert.Equal("127.0.0.1:15002", settings.Embedded!.Address);
@@ -67,14 +72,15 @@ public sealed class ApplicationSettingsTests : IDisposable
     [InlineData("--external-membership", null)]
     [InlineData("-l 127.0.0.1:9000", "127.0.0.1:24000")]
     [InlineData("--all-stopped", "127.0.0.1:23046")]
-    public void Command_ReleasedOptions_KeepTheirMeaning(string options, string? register)
+    public async Task Command_ReleasedOptions_KeepTheirMeaning(string options, string? register)
     {
         if (options == "--all-stopped")
         {
             _variables["Orleans__Doozer__DataDirectory"] = Path.Combine(_root, "other");
         }
 
-        Assert.Equal(register, Read(["restore", "backup", "-d", _root, .. options.Split(' ')]).Membership.Address);
+        var settings = await ReadAsync(["restore", "backup", "-d", _root, .. options.Split(' ')]);
+        Assert.Equal(register, settings.Membership.Address);
         Assert.Contains("are not used", Assert.Single(_messages), StringComparison.Ordinal);
     }
 
@@ -82,47 +88,108 @@ public sealed class ApplicationSettingsTests : IDisposable
     [InlineData("recover", "DataDirectory is not set")]
     [InlineData("recover --settings missing.json", "there is no file")]
     [InlineData("recover --settings missing.json --external-membership", "in one way")]
-    public void Command_DescribesNoSingleStorageSilo_IsRefused(string command, string expected)
+    public async Task Command_DescribesNoSingleStorageSilo_IsRefused(string command, string expected)
     {
         _variables["Orleans__Doozer__Address"] = "127.0.0.1:8054";
 
-        var refusal = Assert.Throws<SettingsException>(() => Read(command.Split(' ')));
+        var refusal = await Assert.ThrowsAsync<SettingsException>(() => ReadAsync(command.Split(' ')));
 
         Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Restore_ConfirmedForTheSilosOwnDirectory_StillUsesTheVariables()
+    public async Task Restore_ConfirmedForTheSilosOwnDirectory_StillUsesTheVariables()
     {
         _variables["Orleans__Doozer__DataDirectory"] = _root;
 
-        Assert.NotNull(Read("restore", "backup", "-d", _root + Path.DirectorySeparatorChar, "--all-stopped").Embedded);
+        var settings = await ReadAsync("restore", "backup", "-d", _root + Path.DirectorySeparatorChar, "--all-stopped");
+        Assert.NotNull(settings.Embedded);
     }
 
     [Fact]
-    public void Restore_RelativeDirectory_NeverStartsAtTheWorkingDirectory()
+    public async Task Restore_RelativeDirectory_NeverStartsAtTheWorkingDirectory()
     {
         var file = Path.Combine(_root, "appsettings.json");
         File.WriteAllText(file, "{}");
         _variables["Orleans__Doozer__DataDirectory"] = ".";
 
-        var refusal = Assert.Throws<SettingsException>(() => Read("restore", "backup"));
+        var refusal = await Assert.ThrowsAsync<SettingsException>(() => ReadAsync("restore", "backup"));
 
         Assert.Contains("is relative", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(_root, Read("restore", "backup", "--settings", file).DataDirectory);
+        var settings = await ReadAsync("restore", "backup", "--settings", file);
+        Assert.Equal(_root, settings.DataDirectory);
     }
 
     [Fact]
-    public void Restore_DoubtfulSetting_CreatesNoCluster()
+    public async Task Restore_DoubtfulSetting_CreatesNoCluster()
     {
         _variables["ORLEANS_DOOZER_PEERS"] = "127.0.0.1:8053";
 
-        var refusal = Assert.Throws<SettingsException>(Read("restore", "backup", "-d", _root).CheckWarnings);
+        var settings = await ReadAsync("restore", "backup", "-d", _root);
+        var refusal = Assert.Throws<SettingsException>(settings.CheckWarnings);
 
         Assert.Contains("ORLEANS_DOOZER_PEERS is not read", refusal.Message, StringComparison.Ordinal);
     }
 
-    private SiloSettings Read(params string[] arguments)
+    [Theory]
+    [InlineData("store", "scratch", false)]
+    [InlineData("store", "restore", false)]
+    [InlineData(".", "scratch", false)]
+    [InlineData("store", "store", true)]
+    [InlineData("../data/store/", "elsewhere/data/store", true)]
+    public async Task Restore_VariablesNameARelativeDirectory_UsesThemOnlyIfItMayBeTheTarget(string own, string given, bool uses)
+    {
+        _variables["Orleans__Doozer__DataDirectory"] = own;
+
+        var restore = await ReadAsync("restore", "backup", "-d", Path.Combine(_root, given));
+        var recovery = await ReadAsync("recover", "-d", Path.Combine(_root, given));
+
+        Assert.Equal(uses, restore.Embedded is not null);
+        Assert.NotNull(recovery.Embedded);
+    }
+
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(15_000)]
+    public async Task Restore_SiloRunsAtTheAddressOfTheVariables_IgnoresThem(int offset)
+    {
+        using var silo = new TcpListener(IPAddress.Loopback, _port + offset);
+        silo.Start();
+
+        var settings = await ReadAsync("restore", "backup", "-d", _root);
+
+        Assert.Null(settings.Embedded);
+        Assert.Contains("a silo is running", Assert.Single(_messages), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_FileOfAnEnvironment_IsReadWithItsBaseFile()
+    {
+        var file = Path.Combine(_root, "appsettings.Staging.json");
+        var basis = Path.Combine(_root, "appsettings.json");
+        File.WriteAllText(basis, """{"Orleans":{"ClusterId":"blue","Doozer":{"DataDirectory":"base"}}}""");
+        File.WriteAllText(file, """{"Orleans":{"Doozer":{"DataDirectory":"staging"}}}""");
+        File.WriteAllText(Path.Combine(_root, "appsettings.Production.json"), """{"Orleans":{"ClusterId":"wrong"}}""");
+
+        var settings = await ReadAsync("restore", "backup", "--settings", file);
+
+        Assert.Equal((Path.Combine(_root, "staging"), "blue"), (settings.DataDirectory, settings.ClusterName));
+        Assert.Contains($"{basis}, {file}", settings.Source, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_ApplicationsFileIsNotNamed_WarnsThatItIsNotUsed()
+    {
+        File.WriteAllText(Path.Combine(_root, "appsettings.json"), """{"Orleans":{"Doozer":{"DataDirectory":"store"}}}""");
+        _variables.Clear();
+
+        var settings = await ReadAsync("restore", "backup");
+
+        Assert.Null(settings.Embedded);
+        Assert.Contains("appsettings.json is not used", Assert.Single(_messages), StringComparison.Ordinal);
+    }
+
+    private async Task<SiloSettings> ReadAsync(params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(arguments);
         Assert.Empty(parsed.Errors);
@@ -130,7 +197,8 @@ public sealed class ApplicationSettingsTests : IDisposable
         var keys = _variables.ToDictionary(
             variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), string? (variable) => variable.Value);
         var variables = new ConfigurationBuilder().AddInMemoryCollection(keys).Build();
-        var application = new ApplicationSettings(parsed, variables, _messages.Add);
-        return application.ApplyTo(SiloCommandLine.Read(parsed, external), external);
+        var application = new ApplicationSettings(parsed, variables, _root, _messages.Add);
+        var settings = SiloCommandLine.Read(parsed, external) with { ProbeTimeout = TestTimes.Hang };
+        return await application.ApplyAsync(settings, external, default);
     }
 }

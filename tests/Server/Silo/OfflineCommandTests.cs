@@ -7,6 +7,7 @@ using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Tests.Journal;
 
 namespace Doozer.Silo.Tests;
 
@@ -130,6 +131,64 @@ public sealed class OfflineCommandTests : IDisposable
         await other.StartAsync();
 
         Assert.Contains("stop all silos first", await RefusalAsync(["recover", .. SiloOptions], "yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_SiloRunsAtItsOwnAddress_IsRefused()
+    {
+        await WriteBackupAsync();
+        using var silo = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, _ports[0]);
+        silo.Start();
+
+        var refusal = await RefusalAsync(["restore", BackupFile, "--all-stopped", .. SiloOptions]);
+
+        Assert.Contains("a silo is still running", refusal, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Data));
+    }
+
+    [Theory]
+    [InlineData("old", false, 1)]
+    [InlineData("old", true, 0)]
+    [InlineData("foreign", false, 0)]
+    public async Task Recover_SurvivorHasADamagedCopy_NamesAnOmittedOneOfItsCluster(string cluster, bool isGiven, int named)
+    {
+        await MakeSurvivorAsync();
+        var other = await MakeCopyAsync(cluster);
+        DamagedCopy.Move(other);
+        var copy = DamagedCopy.PathIn(other);
+        var parsed = SiloCommandLine.Create().Parse(["recover", "--survivor", other, "--survivor", isGiven ? copy : other]);
+        using var own = DataDirectory.OpenForReading(Data);
+
+        var warnings = Survivors.DescribeOmittedCopies(own, SiloCommandLine.Read(parsed, TestSettings.Of()));
+
+        Assert.Equal(named, warnings.Count(warning => warning.EndsWith($"--survivor '{copy}'", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Recover_OneStoreHasNoReadableSnapshot_KeepsTheOtherOnlyOnRequest()
+    {
+        await MakeSurvivorAsync();
+        JournalTesting.Sql(Data, "UPDATE snapshot SET checksum = 0 WHERE store = 'prices'");
+
+        var refusal = await Assert.ThrowsAsync<JournalException>(() => RunAsync(["recover", .. SiloOptions], "yes"));
+        var message = await RunAsync(["recover", "--intact-prefix", .. SiloOptions], "yes");
+
+        Assert.Contains("the snapshot of store 'prices'", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("has the 1 files", message, StringComparison.Ordinal);
+        Assert.Contains("which start empty: prices", message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task DeleteDamagedCopy_NodeHasNoCopyOrHasNotJoinedAgain_DeletesNothing()
+    {
+        await MakeSurvivorAsync();
+        Assert.Throws<SettingsException>(() => DamagedCopyRemoval.Run(Data));
+        DamagedCopy.Move(Data);
+        DataDirectory.Open(Data).Dispose();
+
+        Assert.Throws<SettingsException>(() => DamagedCopyRemoval.Run(Data));
+
+        Assert.True(JournalFile.Exists(DamagedCopy.PathIn(Data)));
     }
 
     [Fact]

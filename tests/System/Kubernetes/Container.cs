@@ -13,6 +13,7 @@ internal sealed partial record Container(
     {
         ["doozerd"] = [Programs.Doozerd],
         ["doozer"] = [Programs.Doozer],
+        ["rm"] = ["rm"],
         ["sleep"] = ["sleep"],
         ["orders"] = [Programs.EmbeddedSample, $"--contentRoot={Path.GetDirectoryName(Programs.EmbeddedSample)}"],
     };

@@ -225,7 +225,8 @@ internal sealed class DamageDrill(ScriptRun run, DoozerdCluster cluster, ScriptL
     {
         using var client = new NodeClient(load.Nodes[index]);
         Require(await ReportsCopyAsync(), $"node {index} does not report its damaged copy");
-        Directory.Delete(Path.Combine(cluster.DataOf(index), CopyName), recursive: true);
+        var deletion = await Programs.RunAsync(Programs.Doozerd, ["delete-damaged-copy", "-d", cluster.DataOf(index)]);
+        Require(deletion.ExitCode == 0, $"the copy of node {index} was not deleted: {deletion.Error}");
         Require(!await ReportsCopyAsync(), $"node {index} still reports the deleted copy");
         _replacements++;
 
