@@ -22,8 +22,8 @@ internal static class DirectoryPreparation
             SiloProcess.AddLogging(logging);
             logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
         });
-        await Console.Error.WriteLineAsync($"doozerd: data directory {Path.GetFullPath(settings.DataDirectory!)}, "
-            + $"cluster name {settings.ClusterName}; the settings come from {settings.Source}");
+        await Console.Error.WriteLineAsync($"Using the data directory {Path.GetFullPath(settings.DataDirectory!)} and the "
+            + $"cluster name {settings.ClusterName}. The settings come from {settings.Source}.");
         var input = Console.IsInputRedirected ? null : Console.In;
         var result = settings.Restore is { } backup
             ? await Restoration.RunAsync(backup, settings, input, loggers, cancellationToken)
