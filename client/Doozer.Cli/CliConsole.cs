@@ -1,4 +1,5 @@
 using System.Text;
+using Doozer.Cli.Locks;
 
 namespace Doozer.Cli;
 
@@ -28,6 +29,9 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     /// <summary>Opens the terminal at which a user answers questions. It returns null in a script.</summary>
     internal Func<TextReader?> OpenTerminal { get; init; } = () => null;
 
+    /// <summary>Gets the reaper of a command's orphans. It reaps all children, so only a whole process can have one.</summary>
+    internal Lazy<OrphanReaper?> Orphans { get; init; } = new(() => null);
+
     internal void WriteWarning(string warning) => WriteError($"doozer: warning: {warning}");
 
     /// <summary>Prints one sanitized line on standard error. It does not fail if the stream has no reader.</summary>
@@ -49,5 +53,6 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
         new(StandardStreams.OpenInput(), StandardStreams.OpenOutput(), StandardStreams.OpenError())
         {
             OpenTerminal = StandardStreams.OpenTerminal,
+            Orphans = new(OrphanReaper.TryCreate),
         };
 }

@@ -47,7 +47,7 @@ internal static class BoundCommand
     }
 
     [DllImport("libc", EntryPoint = "prctl")]
-    private static extern int SetProcess(int option, nuint value, nuint third, nuint fourth, nuint fifth);
+    internal static extern int SetProcess(int option, nuint value, nuint third, nuint fourth, nuint fifth);
 
     [DllImport("libc", EntryPoint = "getppid")]
     private static extern int GetParent();

@@ -8,7 +8,7 @@ namespace Doozer.Cli.Locks;
 /// </summary>
 internal sealed class CommandSignals : IDisposable
 {
-    private const int HangUp = 1;
+    internal const int HangUp = 1;
     internal const int Interrupt = 2;
     internal const int Quit = 3;
 

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
@@ -16,10 +15,31 @@ internal sealed class LockedCommand : IDisposable
     internal const int Terminate = 15;
     private const int Kill = 9;
 
-    private readonly Process process;
-    private readonly Task<int> exited;
+    // Shells and the runtime report a death by signal N as 128 + N.
+    private const int FirstSignalExitCode = 129;
+    private const int LastSignalExitCode = 192;
 
-    private LockedCommand(Process process, Task<int> exited) => (this.process, this.exited) = (process, exited);
+    // A process of another user, or one that waits for a disk, can survive SIGKILL.
+    private const int MaxKillRounds = 20;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan SignalDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(5);
+
+    private readonly TaskCompletionSource _stopSignaled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Process _process;
+    private readonly Task<int> _exited;
+    private readonly CliConsole _console;
+    private readonly CommandProcesses _work;
+    private volatile bool _isStopping;
+
+    private LockedCommand(Process process, Task<int> exited, CliConsole console)
+    {
+        _process = process;
+        _exited = exited;
+        _console = console;
+        _work = new(process, exited, console.Orphans.Value);
+    }
 
     /// <summary>Runs the command while a lock is held.</summary>
     /// <param name="context">Provides the command, and the command line that starts this program.</param>
@@ -54,26 +74,32 @@ internal sealed class LockedCommand : IDisposable
                 _ = started.Task.ContinueWith(task => task.Result.Send(signal), TaskScheduler.Default);
             }
         };
-        using LockedCommand command = await StartAsync(context.Console.SelfCommandLine, context.Command, variables);
+        using LockedCommand command = await StartAsync(context.Console, context.Command, variables);
         signals.Receiver = command.Send;
         started.SetResult(command);
         if (interrupted.IsCancellationRequested)
         {
-            command.Stop();
+            // The signal arrived before the command could receive it.
+            command.Send(Terminate);
         }
 
+        // Ctrl-C is not forwarded, so only this token reports it.
+        await using CancellationTokenRegistration registration = interrupted.Register(command.RecordStopSignal);
         return await command.WaitAsync(grace, lost);
     }
 
+    /// <inheritdoc/>
+    public void Dispose() => _process.Dispose();
+
     /// <summary>Starts the command.</summary>
-    /// <param name="self">The command line that starts this program.</param>
+    /// <param name="console">Provides the command line that starts this program.</param>
     /// <param name="command">The program to run and its arguments.</param>
     /// <param name="variables">The variables to add to the inherited environment.</param>
-    internal static async Task<LockedCommand> StartAsync(
-        IReadOnlyList<string> self, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
+    private static async Task<LockedCommand> StartAsync(
+        CliConsole console, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
         // The runtime would look for a program beside doozer and in the current directory first.
-        ProcessStartInfo start = OperatingSystem.IsLinux() ? BoundCommand.CreateStartInfo(self, command)
+        ProcessStartInfo start = OperatingSystem.IsLinux() ? BoundCommand.CreateStartInfo(console.SelfCommandLine, command)
             : OperatingSystem.IsWindows() ? new(command[0], command.Skip(1))
             : new(BoundCommand.Launcher, command);
         foreach ((string name, string value) in variables)
@@ -83,7 +109,7 @@ internal sealed class LockedCommand : IDisposable
 
         try
         {
-            return await StartAsync(start);
+            return await StartAsync(start, console);
         }
         catch (Win32Exception exception)
         {
@@ -91,38 +117,8 @@ internal sealed class LockedCommand : IDisposable
         }
     }
 
-    /// <summary>Waits for the command to exit, and terminates it if the lock is lost.</summary>
-    /// <param name="grace">Returns the time between SIGTERM and SIGKILL.</param>
-    /// <param name="lost">Canceled when the lock is lost.</param>
-    /// <returns>The exit code, or null if the lock was lost first.</returns>
-    internal async Task<int?> WaitAsync(Func<TimeSpan> grace, CancellationToken lost)
-    {
-        await ((Task)exited).WaitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (exited.IsCompleted)
-        {
-            return await exited;
-        }
-
-        // A terminated shell leaves its children running, so the whole process tree is signaled.
-        int[] tree = ProcessTree.Of(process.Id);
-        Array.ForEach(tree, member => Send(member, Terminate));
-        await ((Task)exited).WaitAsync(grace(), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Array.ForEach(exited.IsCompleted ? tree[1..] : tree, member => Send(member, Kill));
-        await exited;
-        return null;
-    }
-
-    /// <summary>Sends SIGTERM, for a stop signal that arrived before the command could receive it.</summary>
-    internal void Stop() => Send(Terminate);
-
-    /// <summary>Forwards a signal to the command.</summary>
-    internal void Send(int signal) => Send(process.Id, signal);
-
-    /// <inheritdoc/>
-    public void Dispose() => process.Dispose();
-
     /// <summary>Starts the process on a dedicated thread that waits for its exit (<see cref="BoundCommand.CreateStartInfo"/>).</summary>
-    private static Task<LockedCommand> StartAsync(ProcessStartInfo start)
+    private static Task<LockedCommand> StartAsync(ProcessStartInfo start, CliConsole console)
     {
         var started = new TaskCompletionSource<LockedCommand>(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(Run) { IsBackground = true }.Start();
@@ -133,8 +129,8 @@ internal sealed class LockedCommand : IDisposable
             try
             {
                 var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-                Process process = Process.Start(start)!;
-                started.SetResult(new LockedCommand(process, exited.Task));
+                Process process = console.Orphans.Value?.Start(start) ?? Process.Start(start)!;
+                started.SetResult(new LockedCommand(process, exited.Task, console));
                 process.WaitForExit();
                 exited.SetResult(process.ExitCode);
             }
@@ -145,18 +141,105 @@ internal sealed class LockedCommand : IDisposable
         }
     }
 
-    private void Send(int member, int signal)
+    /// <summary>Waits for the command. If a signal or a lost lock stops it, its descendants are stopped too.</summary>
+    /// <returns>The exit code, or null if the lock was lost before the work had ended.</returns>
+    private async Task<int?> WaitAsync(Func<TimeSpan> grace, CancellationToken lost)
     {
-        if (!OperatingSystem.IsWindows())
+        await ((Task)_exited).WaitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool hasExited = _exited.IsCompleted;
+        if (hasExited && !await HasInterruptedWorkAsync())
         {
-            _ = SendSignal(member, signal);
+            return await _exited;
         }
-        else if (!process.HasExited)
+
+        _isStopping = true;
+        _work.SignalAll(Terminate);
+        if (hasExited && await WaitWhileHeldAsync(lost))
         {
-            process.Kill(entireProcessTree: true);
+            return await _exited;
+        }
+
+        using var gracePeriod = new CancellationTokenSource(grace());
+        await WaitForWorkAsync(gracePeriod.Token);
+        for (int round = 0; round < MaxKillRounds && _work.SignalAll(Kill); round++)
+        {
+            await Task.Delay(PollInterval, CancellationToken.None);
+        }
+
+        await _exited;
+        return null;
+    }
+
+    /// <summary>Determines whether a signal made the command leave processes behind. Otherwise, they are daemons.</summary>
+    private async Task<bool> HasInterruptedWorkAsync()
+    {
+        if (_work.Refresh().Length == 0)
+        {
+            return false;
+        }
+
+        if (await _exited is >= FirstSignalExitCode and <= LastSignalExitCode)
+        {
+            return true;
+        }
+
+        // A command that handles Ctrl-C can exit before this process has handled the same signal.
+        await _stopSignaled.Task.WaitAsync(SignalDelay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _stopSignaled.Task.IsCompleted;
+    }
+
+    private async Task<bool> WaitWhileHeldAsync(CancellationToken lost)
+    {
+        Task<bool> ending = WaitForWorkAsync(lost);
+        await Task.WhenAny(ending, Task.Delay(NoticeDelay, CancellationToken.None));
+        if (!ending.IsCompleted)
+        {
+            _console.WriteError("doozer: the lock is still held, because processes of the command have not exited after "
+                + $"SIGTERM; wait for them, or kill them: {string.Join(' ', _work.Refresh())}");
+        }
+
+        return await ending;
+    }
+
+    /// <summary>Returns true when all processes have exited, or false if the token is canceled first.</summary>
+    private async Task<bool> WaitForWorkAsync(CancellationToken limit)
+    {
+        while (_work.Refresh().Length > 0)
+        {
+            if (limit.IsCancellationRequested)
+            {
+                return false;
+            }
+
+            await Task.Delay(PollInterval, limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return true;
+    }
+
+    /// <summary>Forwards a signal to the command, or to the processes that are awaited in its place.</summary>
+    private void Send(int signal)
+    {
+        if (signal is CommandSignals.HangUp or CommandSignals.Interrupt or CommandSignals.Quit or Terminate)
+        {
+            RecordStopSignal();
+        }
+
+        if (!_exited.IsCompleted)
+        {
+            _work.SignalCommand(signal);
+        }
+        else if (_isStopping)
+        {
+            _work.SignalAll(signal);
         }
     }
 
-    [DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
+    private void RecordStopSignal()
+    {
+        _stopSignaled.TrySetResult();
+
+        // Where orphans are not adopted, this is the last chance to find the descendants.
+        _work.Refresh();
+    }
 }

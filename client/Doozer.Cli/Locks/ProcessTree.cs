@@ -3,53 +3,88 @@ using System.Globalization;
 
 namespace Doozer.Cli.Locks;
 
-/// <summary>
-/// Finds the descendants of a process. This must happen before it is signaled, because orphans get a new parent.
-/// </summary>
+/// <summary>Finds the descendants of processes.</summary>
 internal static class ProcessTree
 {
+    // The fields of /proc/PID/stat are counted from the state, which follows the program's name.
+    private const int ThreadCountField = 17;
+
     /// <summary>
-    /// Lists a process, followed by its descendants. On Windows the runtime finds them when it kills the process.
+    /// Lists the given processes that still run, followed by their descendants. On Windows, the list is empty, because the
+    /// runtime finds the descendants when it kills a process.
     /// </summary>
-    internal static int[] Of(int root) =>
-        OperatingSystem.IsWindows() ? [root] : OperatingSystem.IsLinux() ? [.. Walk(root, ReadChildren)] : FromPs(root);
+    internal static int[] Of(params IEnumerable<int> roots)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return [];
+        }
+
+        if (OperatingSystem.IsLinux())
+        {
+            return [.. Walk(roots, ReadChildren).Where(IsRunning)];
+        }
+
+        return FromPs(roots);
+    }
 
     /// <summary>Asks <c>ps</c>, for systems without /proc, such as macOS.</summary>
-    internal static int[] FromPs(int root)
+    internal static int[] FromPs(params IEnumerable<int> roots)
     {
         var start = new ProcessStartInfo("/bin/ps", ["-A", "-o", "pid=", "-o", "ppid="]) { RedirectStandardOutput = true };
         using Process ps = Process.Start(start)!;
         ILookup<int, int> children = Parse(ps.StandardOutput.ReadToEnd()).Chunk(2).ToLookup(pair => pair[1], pair => pair[0]);
         ps.WaitForExit();
-        return [.. Walk(root, parent => children[parent])];
+        return [.. Walk(roots, parent => children[parent]).Intersect(children.SelectMany(siblings => siblings))];
     }
 
-    private static IEnumerable<int> Walk(int parent, Func<int, IEnumerable<int>> childrenOf) =>
-        childrenOf(parent).SelectMany(child => Walk(child, childrenOf)).Prepend(parent);
-
-    private static IEnumerable<int> ReadChildren(int parent)
+    /// <summary>Lists the children of a process on Linux.</summary>
+    internal static IEnumerable<int> ReadChildren(int parent)
     {
         try
         {
             return [.. Directory.GetDirectories($"/proc/{parent}/task").SelectMany(ReadChildrenOfThread)];
         }
-        catch (IOException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The process has just exited.
+            // The process has just exited, or /proc hides it because it belongs to another user.
             return [];
         }
     }
 
-    private static IEnumerable<int> ReadChildrenOfThread(string thread)
+    private static List<int> Walk(IEnumerable<int> roots, Func<int, IEnumerable<int>> childrenOf)
+    {
+        HashSet<int> seen = [];
+        List<int> found = [.. roots.Where(seen.Add)];
+        for (int index = 0; index < found.Count; index++)
+        {
+            found.AddRange(childrenOf(found[index]).Where(seen.Add));
+        }
+
+        return found;
+    }
+
+    private static bool IsRunning(int process)
+    {
+        string status = ReadOrEmpty($"/proc/{process}/stat");
+        string[] fields = status[(status.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+        // A process whose main thread has exited is shown as a zombie while its other threads work.
+        return fields.Length > ThreadCountField && (fields[0] != "Z" || fields[ThreadCountField] != "1");
+    }
+
+    private static IEnumerable<int> ReadChildrenOfThread(string thread) => Parse(ReadOrEmpty($"{thread}/children"));
+
+    private static string ReadOrEmpty(string path)
     {
         try
         {
-            return Parse(File.ReadAllText($"{thread}/children"));
+            return File.ReadAllText(path);
         }
-        catch (IOException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The thread has just exited.
-            return [];
+            // The thread has just exited, or /proc hides it.
+            return "";
         }
     }
 

@@ -15,13 +15,14 @@ internal abstract class LockingVerb : Verb
 
         The lock is lost if the cluster is unreachable for most of the TTL. It is lost
         immediately if the lease is revoked, the lock's file is deleted, or the cluster no
-        longer accepts your token or secret. The command then receives SIGTERM, and SIGKILL
-        after a tenth of the TTL (at most 2s if the lock was lost immediately). On Windows,
-        the command and its child processes are killed immediately, and Ctrl-C reaches the
+        longer accepts your token or secret. The command and its descendants then receive
+        SIGTERM, and SIGKILL after a tenth of the TTL (at most 2s if the lock was lost
+        immediately). On Windows, they are killed immediately, and Ctrl-C reaches the
         command through the console.
 
-        Signals that doozer receives are forwarded to the command. If doozer is killed with
-        'kill -9', Linux kills the command too, but not the command's child processes.
+        Signals that doozer receives are forwarded to the command. If a signal stops it, its
+        descendants receive SIGTERM, and the lock is held until they exit. If doozer is
+        killed with 'kill -9', Linux kills the command too, but not its descendants.
 
         The command's environment contains:
           DOOZER_LOCK_TOKEN  the fencing token, which increases with each acquisition; make

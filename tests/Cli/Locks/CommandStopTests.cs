@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Doozer.Cli.Tests.Support;
+
+namespace Doozer.Cli.Tests.Locks;
+
+/// <summary>Tests how a real doozer process stops a script whose work runs in a grandchild.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class CommandStopTests : GatewayTest
+{
+    // After SIGTERM, the worker cleans up until the test sends a line. Descriptors 3 and 4 lead to the test.
+    private const string Worker =
+        "trap 'echo stopping >&4; read line <&3; echo cleaned >&4; exit' TERM; (echo up >&4; exec sleep 600) & wait";
+
+    [SkippableTheory]
+    [InlineData("lock", "sh -c \"$0\" | cat; echo done", 143)]
+    [InlineData("elect", "trap 'exit 7' TERM; (env -i sh -c \"$0\" &); sleep 600 & wait", 7)]
+    public async Task Command_StoppedBySigterm_KeepsTheLockUntilItsDescendantsExit(string verb, string script, int exitCode)
+    {
+        using ChildProcess doozer = await StartAsync(verb, script);
+
+        doozer.Signal("TERM");
+
+        await ExpectAsync(doozer, "stopping");
+        Assert.Equal(1, Store.Current.Stat("/lock").Length);
+        Assert.Equal(exitCode, await FinishCleanupAsync(doozer));
+        Assert.Equal(0, Store.Current.Stat("/lock").Length);
+    }
+
+    /// <summary>As with Ctrl-C, the shell is gone before doozer can list its children.</summary>
+    [SkippableFact]
+    public async Task Command_SignaledDirectly_HasItsOrphansStopped()
+    {
+        using ChildProcess doozer = await StartAsync("lock", "sh -c \"$0\" & read line; kill -9 $$");
+
+        await doozer.Process.StandardInput.WriteLineAsync();
+
+        await ExpectAsync(doozer, "stopping");
+        Assert.Equal(137, await FinishCleanupAsync(doozer));
+    }
+
+    [SkippableFact]
+    public async Task Lock_LostWhileDescendantsAreAwaited_KillsThemAfterTheGracePeriod()
+    {
+        using ChildProcess doozer = await StartAsync("lock", "sh -c \"$0\"; echo done");
+        doozer.Signal("TERM");
+        await ExpectAsync(doozer, "stopping");
+        var clock = Stopwatch.StartNew();
+
+        Store.Delete(Store.Current.Walk(Orleans.Doozer.Glob.Parse("/lock/**")).Single().Path);
+
+        await ExpectAsync(doozer, null);
+        Assert.Equal(123, await WaitForExitAsync(doozer));
+        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(1.9), "the descendants had no grace period");
+    }
+
+    [SkippableFact]
+    public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning()
+    {
+        using ChildProcess doozer = await StartAsync("lock", "(read line <&3; echo cleaned) & echo up");
+
+        Assert.Equal(0, await WaitForExitAsync(doozer));
+
+        await FinishCleanupAsync(doozer);
+    }
+
+    private static async Task ExpectAsync(ChildProcess doozer, string? line) =>
+        Assert.Equal(line, await doozer.Process.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
+
+    private static async Task<int> FinishCleanupAsync(ChildProcess doozer)
+    {
+        await doozer.Process.StandardInput.WriteLineAsync();
+        await ExpectAsync(doozer, "cleaned");
+        return await WaitForExitAsync(doozer);
+    }
+
+    private static async Task<int> WaitForExitAsync(ChildProcess doozer)
+    {
+        await doozer.Process.WaitForExitAsync().WaitAsync(TestTimes.Hang);
+        return doozer.Process.ExitCode;
+    }
+
+    private async Task<ChildProcess> StartAsync(string verb, string script)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "only Linux adopts orphans");
+        string[] arguments = [verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
+        var doozer = new ChildProcess(Programs.StartInfo(Programs.Doozer, arguments, Path.GetTempPath(), Uri));
+        await ExpectAsync(doozer, "up");
+        return doozer;
+    }
+}
