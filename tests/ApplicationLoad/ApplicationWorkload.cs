@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Orleans.Doozer.ApplicationLoad;
 
-/// <summary>Measures settings, watches, a counter and locks, with the same calls for every system.</summary>
+/// <summary>Measures settings, watches, a counter, locks and a semaphore, with the same calls for every system.</summary>
 /// <param name="connect">Creates the instance with a given number.</param>
 /// <param name="changes">Counts the changes that the instances receive.</param>
 public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreSlim changes)
@@ -12,6 +12,9 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
     private const int Watchers = 100;
     private const int Settings = 1000;
     private const int Changes = 60;
+    private const int Waiters = 1000;
+    private const int Places = 5;
+    private static readonly TimeSpan TaskTime = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(2.5);
     private static readonly TimeSpan SubscribeTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ChangeInterval = TimeSpan.FromMilliseconds(25);
@@ -42,7 +45,7 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
             await Task.WhenAll(Enumerable.Range(0, Settings).Select(key => _instances[0].PutAsync($"/settings/{key}", Value)));
         }
 
-        return new()
+        var results = new Dictionary<string, double>
         {
             ["Additions/s to one counter, 64 callers"] = counter.Rate,
             ["Longest such addition (ms)"] = counter.LongestMs,
@@ -53,7 +56,19 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
             ["One of 1,000 settings reaches 100 instances, p50 (ms)"] =
                 await FanOutAsync("/settings/0", instance => instance.StartFollowingSettingsAsync("/settings")),
         };
+        if (_instances[0] is ISemaphoreInstance)
+        {
+            // The lock has a shorter queue, because 1,000 tasks in sequence would take longer than the rest of the pass.
+            results["Tasks/s of 20 ms, 64 callers with one lock"] = await RunTasksAsync(Callers, LockTarget.Exclusive("tasks"));
+            results["Tasks/s of 20 ms, 1,000 callers with five places"] =
+                await RunTasksAsync(Waiters, LockTarget.Semaphore("tasks", Places));
+        }
+
+        return results;
     }
+
+    private async Task<double> RunTasksAsync(int callers, LockTarget target) =>
+        (await LoadAsync(callers, (instance, _) => ((ISemaphoreInstance)instance).HoldAsync(target, TaskTime))).Rate;
 
     private async Task<(double Rate, double LongestMs)> LoadAsync(int callers, Func<IInstance, int, Task> call)
     {

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Primitives;
 namespace Orleans.Doozer.ApplicationLoad;
 
 /// <summary>Uses Doozer's recipes and its configuration provider.</summary>
-public class DoozerInstance(IDoozer doozer, SemaphoreSlim changes) : IInstance
+public class DoozerInstance(IDoozer doozer, SemaphoreSlim changes) : ISemaphoreInstance
 {
     public Task PutAsync(string key, string value) => doozer.SetAsync(key, value, Revision.Clobber);
 
@@ -13,6 +13,12 @@ public class DoozerInstance(IDoozer doozer, SemaphoreSlim changes) : IInstance
     public async Task LockAndUnlockAsync(string name)
     {
         await using var held = await doozer.AcquireLockAsync(name);
+    }
+
+    public async Task HoldAsync(LockTarget target, TimeSpan duration)
+    {
+        await using var held = await doozer.AcquireLockAsync(target);
+        await Task.Delay(duration);
     }
 
     public async Task StartWatchingAsync(string key)

@@ -6,7 +6,7 @@ public sealed class ClientSimulationTests
 {
     private const string FaultScenarios =
         "PartitionedHolder LostProbe BusyWatch LostQuorum Minority "
-        + "JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator";
+        + "JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator Semaphore";
 
     [Fact]
     public Task Scenarios_WithTheFirstSeeds_Pass() => SweepAsync($"--scenario Mixed Connection Handover {FaultScenarios} --seeds 2");
@@ -41,6 +41,10 @@ public sealed class ClientSimulationTests
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public Task Jobs_InHealthyProcesses_AreSpreadWithFewConflicts() => SweepAsync("--scenario JobBalance JobBurst");
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public Task SemaphoreRelease_InALongQueue_CostsAsMuchAsInAShortOne() => SweepAsync("--scenario SemaphoreCost");
 
     private static async Task<string> SweepAsync(string arguments)
     {

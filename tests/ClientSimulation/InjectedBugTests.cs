@@ -43,6 +43,8 @@ public sealed class InjectedBugTests
         [InjectedBug.BarrierIgnoresLostLease] = (nameof(Scenario), "still blocked at a barrier"),
         [InjectedBug.PausedRunNotRepeated] = (nameof(TurnCheck), "is still pending"),
         [InjectedBug.ProbeNeedsNoMajority] = (nameof(AvailabilityCheck), "although a majority serves"),
+        [InjectedBug.OnlyNearestPredecessorWatched] = (nameof(Scenario), "is stranded"),
+        [InjectedBug.PredecessorNotCounted] = (nameof(LockCheck), "too many holders"),
     };
 
     private static readonly string[] Names = [.. Enum.GetNames<InjectedBug>().Except([nameof(InjectedBug.None)])];

@@ -2,7 +2,7 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Acquires locks. Each contender appends a file, bound to its client's lease, to the lock's directory, and the first file holds
-/// the lock. Each waiter waits only for its predecessor, so a release wakes one waiter.
+/// the lock. Each waiter waits only for as many predecessors as there are places, so a release wakes at most that many waiters.
 /// </summary>
 internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string owner, TimeProvider time)
 {
@@ -164,12 +164,12 @@ internal sealed class LockQueue(ILockStore doozer, SharedLease leases, string ow
         var joined = await transaction.CommitAsync().ConfigureAwait(false);
         if (!joined.Succeeded)
         {
-            return new(Revision.Missing, sent, false, []);
+            return new(Revision.Missing, sent, false, [], Length: 0);
         }
 
         var isFree = joined.Found[0].Stat.Length <= target.MaxHolders;
         string[] blocking = [.. joined.Found.Skip(1).Where(found => found.Stat.Exists).Select(found => found.Path)];
-        return new(joined.Revision, sent, isFree, blocking);
+        return new(joined.Revision, sent, isFree, blocking, joined.Found[0].Stat.Length);
     }
 
     private async Task<QueueTurn> WaitForTurnAsync(

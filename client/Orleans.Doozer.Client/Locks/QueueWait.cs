@@ -18,11 +18,16 @@ internal enum QueueTurn
 /// <param name="Sent">The timestamp of the request. The entry cannot have been deleted before then.</param>
 /// <param name="IsFree">Whether no other entry blocks this one.</param>
 /// <param name="BlockingDirectories">The directories that may contain blocking entries.</param>
-internal sealed record QueuePosition(Revision Revision, long Sent, bool IsFree, string[] BlockingDirectories);
+/// <param name="Length">The number of names in the lock's directory, including this entry.</param>
+internal sealed record QueuePosition(Revision Revision, long Sent, bool IsFree, string[] BlockingDirectories, long Length);
 
 /// <summary>Waits until no earlier entry blocks one entry. Files are appended, so no new entry can get ahead of it.</summary>
 internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePosition position, TimeProvider time)
 {
+    // A list that waits at the node saves round trips. For a semaphore, the node repeats it after every change of the queue, so
+    // only the waiters at the front use it.
+    private const int MaxWaitingLists = 16;
+
     private readonly LockTarget _target = entry.Target;
     private readonly string _path = entry.PathAt(position.Revision);
     private Revision _from = position.Revision;
@@ -47,9 +52,11 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
     private async Task<QueueTurn> WaitInAsync(string directory, bool mayWait, CancellationToken cancellationToken)
     {
         var name = _path[(_target.Directory.Length + 1)..];
+        var isNearFront = position.Length - _target.MaxHolders <= MaxWaitingLists;
+        var waitsAtNode = mayWait && (_target.MaxHolders == 1 || isNearFront);
         while (true)
         {
-            var list = await doozer.ListBeforeAsync(directory, name, _target.MaxHolders, _from, mayWait, cancellationToken)
+            var list = await doozer.ListBeforeAsync(directory, name, _target.MaxHolders, _from, waitsAtNode, cancellationToken)
                 .ConfigureAwait(false);
             _from = list.Status.Revision;
             if (list.Names.Length < _target.MaxHolders)
@@ -67,27 +74,29 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
                 _entrySeen = _from;
             }
 
-            var turn = await WaitBehindAsync(directory, list.Names[0], cancellationToken).ConfigureAwait(false);
+            var turn = await WaitBehindAsync(directory, list.Names, cancellationToken).ConfigureAwait(false);
             if (turn != QueueTurn.Blocked)
             {
                 return turn;
             }
+
+            // A predecessor has left, which usually means that this entry has reached the front.
+            waitsAtNode = true;
         }
     }
 
-    /// <summary>Waits for the removal of a lock's predecessor, or of any entry of a semaphore.</summary>
-    private async Task<QueueTurn> WaitBehindAsync(string directory, string predecessor, CancellationToken cancellationToken)
+    /// <summary>Waits until one of the nearest predecessors leaves. While all remain, they alone fill the places.</summary>
+    private async Task<QueueTurn> WaitBehindAsync(string directory, string[] predecessors, CancellationToken cancellationToken)
     {
-        var glob = DoozerPath.Combine(directory, _target.MaxHolders == 1 ? predecessor : "*");
         if (_target.MaxHolders > 1 || directory != _target.Path)
         {
-            await WaitForRemovalAsync(glob, cancellationToken).ConfigureAwait(false);
+            await WaitForRemovalAsync(directory, predecessors, cancellationToken).ConfigureAwait(false);
             return QueueTurn.Blocked;
         }
 
         // A holder's release marker proves that no other entry is ahead, and a watch replaces the read of this entry.
         using var stop = new CancellationTokenSource();
-        var removal = WaitForRemovalAsync(glob, cancellationToken);
+        var removal = WaitForRemovalAsync(directory, predecessors, cancellationToken);
         var ownChange = WatchOwnEntryAsync(stop.Token);
         try
         {
@@ -121,18 +130,33 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
         await changed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Waits until a matching entry is removed, and returns whether it had a release marker.</summary>
-    private async Task<bool> WaitForRemovalAsync(string glob, CancellationToken cancellationToken)
+    /// <summary>Waits until one of the named entries is removed, and returns whether it had a release marker.</summary>
+    private async Task<bool> WaitForRemovalAsync(string directory, string[] names, CancellationToken cancellationToken)
     {
-        while (true)
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var watches = Array.ConvertAll(PredecessorPatterns.Cover(names), FindRemovalAsync);
+        var first = await Task.WhenAny(watches).ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        Array.ForEach(watches, watch => watch.Abandon());
+        var removal = await first.ConfigureAwait(false);
+        _from = removal.Revision;
+        return IsReleaseMarker(removal);
+
+        async Task<DoozerEvent> FindRemovalAsync(string pattern)
         {
-            var change = await doozer.WaitAsync(glob, _from.Next, cancellationToken).ConfigureAwait(false);
-            _from = change.Revision;
-            var wasHolder = change.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
-            if (wasHolder || change.Kind == DoozerEventKind.Delete)
+            var changes = doozer.WatchAsync(DoozerPath.Combine(directory, pattern), _from.Next, stop.Token);
+            await foreach (var change in changes.ConfigureAwait(false))
             {
-                return wasHolder;
+                var isRemoval = change.Kind == DoozerEventKind.Delete || IsReleaseMarker(change);
+                if (isRemoval && names.Contains(change.Path[(directory.Length + 1)..]))
+                {
+                    return change;
+                }
             }
+
+            throw new InvalidOperationException("the watch completed without an event");
         }
     }
+
+    private static bool IsReleaseMarker(DoozerEvent change) => change.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
 }

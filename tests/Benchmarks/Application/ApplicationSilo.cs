@@ -44,7 +44,7 @@ internal static class ApplicationSilo
         Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }
 
-internal interface IInstanceGrain : IInstance, IGrainWithIntegerKey;
+internal interface IInstanceGrain : ISemaphoreInstance, IGrainWithIntegerKey;
 
 [Reentrant, PreferLocalPlacement]
 internal sealed class InstanceGrain(IDoozer doozer, SemaphoreSlim changes) : DoozerInstance(doozer, changes), IInstanceGrain;

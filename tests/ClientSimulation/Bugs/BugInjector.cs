@@ -28,6 +28,7 @@ internal sealed class BugInjector(InjectedBug bug)
         InjectedBug.ItemTakenUnconditionally or InjectedBug.AdditionRepeated => ScenarioName.Recipes,
         InjectedBug.OwnEntryNotVerified or InjectedBug.BarrierIgnoresLostLease or InjectedBug.PausedRunNotRepeated =>
             ScenarioName.Operator,
+        InjectedBug.OnlyNearestPredecessorWatched or InjectedBug.PredecessorNotCounted => ScenarioName.Semaphore,
         _ => ScenarioName.Mixed,
     };
 
@@ -97,7 +98,13 @@ internal sealed class BugInjector(InjectedBug bug)
     public DoozerRead ApplyToPosition(DoozerRead read) =>
         bug == InjectedBug.ProbeNeedsNoMajority && read.Consistency == ReadConsistency.Linearizable ? DoozerRead.Local : read;
 
-    public ListReply Apply(ListReply reply) => bug == InjectedBug.OwnEntryNotVerified ? reply with { BeforeExists = true } : reply;
+    public ListReply Apply(ListReply reply) => bug switch
+    {
+        InjectedBug.OwnEntryNotVerified => reply with { BeforeExists = true },
+        InjectedBug.OnlyNearestPredecessorWatched => reply with { Names = [.. reply.Names.Select(_ => reply.Names[0])] },
+        InjectedBug.PredecessorNotCounted => reply with { Names = [.. reply.Names.Skip(1)] },
+        _ => reply,
+    };
 
     public IDoozerLease Apply(IDoozerLease lease) => bug == InjectedBug.BarrierIgnoresLostLease ? new SilentLease(lease) : lease;
 

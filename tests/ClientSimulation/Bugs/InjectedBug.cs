@@ -88,4 +88,10 @@ internal enum InjectedBug
 
     /// <summary>A probe reads the node's own state, so that an isolated node appears to serve.</summary>
     ProbeNeedsNoMajority,
+
+    /// <summary>A semaphore's waiter watches only its nearest predecessor, as a lock's waiter does.</summary>
+    OnlyNearestPredecessorWatched,
+
+    /// <summary>A semaphore's waiter counts one predecessor too few.</summary>
+    PredecessorNotCounted,
 }

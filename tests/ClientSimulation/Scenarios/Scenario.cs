@@ -22,6 +22,8 @@ internal enum ScenarioName
     Handover,
     BusyWatch,
     Minority,
+    Semaphore,
+    SemaphoreCost,
 }
 
 /// <summary>The workload and the faults of a run. Every check applies to every scenario.</summary>
@@ -70,6 +72,8 @@ internal abstract class Scenario
         ScenarioName.Operator => new OperatorScenario(world),
         ScenarioName.Handover => new HandoverScenario(world),
         ScenarioName.Minority => new MinorityScenario(world),
+        ScenarioName.Semaphore => new SemaphoreScenario(world),
+        ScenarioName.SemaphoreCost => new SemaphoreCostScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
 
