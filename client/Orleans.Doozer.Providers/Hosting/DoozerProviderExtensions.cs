@@ -7,6 +7,7 @@ using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
+using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -135,6 +136,7 @@ public static class DoozerProviderExtensions
                 provider.GetRequiredService<IActivatorProvider>(),
                 DoozerClock.Of(provider))
             {
+                Messages = provider.GetRequiredService<Serializer>(),
                 Rejections = new(storage, provider.GetRequiredService<ILogger<DoozerGrainStorage>>(), DoozerClock.Of(provider)),
             };
         });

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -13,6 +14,9 @@ internal sealed class DoozerGrainStorage(
 
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
+
+    /// <summary>Gets the serializer of Orleans' messages, which decides whether an exception can reach a caller.</summary>
+    public Serializer? Messages { get; init; }
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
@@ -103,7 +107,8 @@ internal sealed class DoozerGrainStorage(
             throw new OrleansException(
                 $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}: "
                 + $"{DescribeCause(exception)}. Correct the file or roll it back. If its value is right, check that the "
-                + "state's classes still match it and have [GenerateSerializer].");
+                + "state's classes still match it and have [GenerateSerializer].",
+                KeepIfSendable(exception)!);
         }
     }
 
@@ -118,11 +123,29 @@ internal sealed class DoozerGrainStorage(
             Rejections.ReportSerializerFailure(grainId, exception);
             throw new OrleansException(
                 $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized: "
-                + $"{DescribeCause(exception)}. Change the state's classes or the storage's serializer.");
+                + $"{DescribeCause(exception)}. Change the state's classes or the storage's serializer.",
+                KeepIfSendable(exception)!);
         }
     }
 
-    // Orleans cannot send a serializer's own exception types to the caller, not even as inner exceptions.
+    /// <summary>Returns the exception if Orleans can send it with all its causes. Any other would fail the response.</summary>
+    private Exception? KeepIfSendable(Exception cause)
+    {
+        try
+        {
+            if (Messages?.Deserialize<Exception>(Messages.SerializeToArray(cause)) is not null)
+            {
+                return cause;
+            }
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // The cause is logged, and the caller receives its text.
+        }
+
+        return null;
+    }
+
     private static string DescribeCause(Exception exception)
     {
         var text = $"{exception.GetType().Name}: {exception.Message.TrimEnd('.')}";

@@ -29,7 +29,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         return new(message, rejection);
     }
 
-    /// <summary>Logs a serializer's exception at the same rate, because the caller receives only its text.</summary>
+    /// <summary>Logs a serializer's exception at the same rate, because the caller may receive only its text.</summary>
     public void ReportSerializerFailure(GrainId grain, Exception failure)
     {
         if (IsNew(grain))

@@ -132,7 +132,7 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
     }
 
     [Fact]
-    public async Task State_SerializerFails_ReportsTheGrainAndTheCauseAsText()
+    public async Task State_SerializerFails_ReportsTheGrainAndTheCause()
     {
         var grain = GrainId.Parse($"cart/{new string('k', 300)}");
         var path = new StateFiles(_service, "carts").Of(grain, Name);
@@ -145,7 +145,20 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
         Assert.Contains($"{grain} cannot be read from {path}", read.Message, StringComparison.Ordinal);
         Assert.Contains("FormatException: ", read.Message, StringComparison.Ordinal);
         Assert.Contains("String is not a cart", write.Message, StringComparison.Ordinal);
-        Assert.Null(read.InnerException ?? write.InnerException);
+        Assert.IsType<FormatException>(read.InnerException);
+        Assert.IsType<NotSupportedException>(write.InnerException);
+    }
+
+    [Fact]
+    public async Task State_OrleansCannotSendTheSerializersException_ReportsItAsText()
+    {
+        var unsendable = new FormatException("outer", new Xunit.Sdk.XunitException("foreign"));
+
+        var write = await Assert.ThrowsAsync<OrleansException>(
+            () => Storage().WriteStateAsync(Name, Grain, new GrainState<Exception>(unsendable)));
+
+        Assert.Contains("XunitException: foreign", write.Message, StringComparison.Ordinal);
+        Assert.Null(write.InnerException);
     }
 
     [Fact]
@@ -191,7 +204,10 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
 
     private DoozerGrainStorage Storage() => new(
         shared.Client, new(_service, "carts"), new CartSerializer(),
-        shared.Cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), _time);
+        shared.Cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), _time)
+    {
+        Messages = shared.Cluster.GetService<Orleans.Serialization.Serializer>(0),
+    };
 
     private static GrainState<Cart> New(int items, string? etag = null) => new() { State = new() { Items = items }, ETag = etag };
 
@@ -216,7 +232,7 @@ internal sealed class CartSerializer : IGrainStorageSerializer
     public BinaryData Serialize<T>(T? input) =>
         input is Cart cart
             ? new(cart is { Items: 0, Note: "" } ? "" : $"{cart.Items} {cart.Note}")
-            : throw new NotSupportedException($"{typeof(T).Name} is not a cart");
+            : throw new NotSupportedException($"{typeof(T).Name} is not a cart", input as Exception);
 
     public T? Deserialize<T>(BinaryData input)
     {
