@@ -12,9 +12,17 @@ internal static class MetricSeries
     // A store's capacity gets a series for each resource that has limited it.
     private const int SeriesPerStore = 3;
 
-    /// <summary>Returns an instrument's limit, or null for the default. The number of access tokens is not known in advance.</summary>
-    public static MetricStreamConfiguration? Limit(Instrument instrument, int stores) =>
-        instrument.Name.StartsWith("doozer.token.", StringComparison.Ordinal)
-            ? null
-            : new() { CardinalityLimit = FixedSeries + (SeriesPerStore * stores) };
+    private const string ClientMeter = "Orleans.Doozer.Client";
+
+    /// <summary>Returns an instrument's limit, or null for the default.</summary>
+    public static MetricStreamConfiguration? Limit(Instrument instrument, int stores)
+    {
+        // The numbers of an application's jobs and of access tokens are not known in advance.
+        if (instrument.Meter.Name == ClientMeter || instrument.Name.StartsWith("doozer.token.", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        return new() { CardinalityLimit = FixedSeries + (SeriesPerStore * stores) };
+    }
 }

@@ -4,6 +4,14 @@ namespace Orleans.Doozer.Viewer.Tests;
 
 public sealed class MetricSeriesTests
 {
+    [Fact]
+    public void Limit_OfTheApplicationsJobs_IsTheDefault()
+    {
+        using var meter = new Meter("Orleans.Doozer.Client");
+
+        Assert.Null(MetricSeries.Limit(meter.CreateHistogram<double>("doozer.job.duration"), stores: 1));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(1000)]
