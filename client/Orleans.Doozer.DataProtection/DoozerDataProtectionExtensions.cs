@@ -23,12 +23,14 @@ public static partial class DoozerDataProtectionExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var directory = KeyFiles.DirectoryOf(application);
         var services = builder.Services;
-        services.AddSingleton(provider => new KeyFiles(RequireClient(provider), directory, TimeOf(provider)));
+        services.AddSingleton(provider =>
+            new KeyFiles(RequireClient(provider), directory, TimeOf(provider), provider.GetService<IServiceLifecycle>()));
         services.AddOptions<KeyManagementOptions>()
             .Configure<IServiceProvider>((options, provider) => options.XmlRepository = provider.GetRequiredService<KeyFiles>());
         services.AddOptions<DataProtectionOptions>()
             .Configure<IServiceProvider>((options, provider) => SetApplicationName(options, application, provider));
         AddRefresher(services);
+        KeyRingPreload.AddTo(services);
         return builder;
     }
 

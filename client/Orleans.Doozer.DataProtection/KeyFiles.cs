@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// <summary>Stores each key and each revocation of an application in its own file.</summary>
 /// <remarks><see cref="IXmlRepository"/> is synchronous. Calls run on the thread pool, so that the caller's synchronization
 /// context cannot deadlock them.</remarks>
-internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider time) : IXmlRepository
+internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider time, IServiceLifecycle? orleans) : IXmlRepository
 {
     private const string Root = "/keys";
 
@@ -21,7 +21,14 @@ internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider ti
     /// <summary>Gets the pattern that matches all of the application's files.</summary>
     public string Glob => $"{directory}/*";
 
+    /// <summary>Gets whether the application has a silo or an Orleans client that has not started yet.</summary>
+    public bool IsOrleansPending => orleans is { Started.Token.IsCancellationRequested: false };
+
     public static string DirectoryOf(string application) => DoozerPath.Combine(Root, DoozerPath.Escape(application));
+
+    /// <summary>Waits for the start of the application's silo or Orleans client, which may carry the calls.</summary>
+    public Task WaitForOrleansAsync(CancellationToken cancellationToken) =>
+        orleans?.Started.WaitAsync(cancellationToken) ?? Task.CompletedTask;
 
     public IReadOnlyCollection<XElement> GetAllElements()
     {
@@ -62,6 +69,12 @@ internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider ti
             {
                 files.Add(file);
             }
+        }
+        catch (DoozerUnavailableException exception) when (IsOrleansPending)
+        {
+            throw new DoozerUnavailableException(
+                $"Cannot read the Data Protection keys in {directory} before Orleans has started: {exception.Message}. "
+                + "Register hosted services that protect data after UseOrleans or UseOrleansClient.");
         }
         catch (DoozerUnavailableException exception)
         {

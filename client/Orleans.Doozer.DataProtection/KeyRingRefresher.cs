@@ -15,6 +15,7 @@ internal sealed partial class KeyRingRefresher(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        await files.WaitForOrleansAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         string? reported = null;
         while (!stoppingToken.IsCancellationRequested)
         {

@@ -8,7 +8,8 @@ namespace Orleans.Doozer.Integration.Tests.Embedding;
 /// <summary>Builds a silo as an application does, without the test cluster's settings.</summary>
 internal static class ApplicationSilo
 {
-    public static IHost Build(Action<ISiloBuilder> configure, LogLines? log = null, int[]? ports = null)
+    public static IHost Build(
+        Action<ISiloBuilder> configure, LogLines? log = null, int[]? ports = null, Action<IServiceCollection>? before = null)
     {
         ports ??= TestPorts.Take(2);
         var builder = Host.CreateEmptyApplicationBuilder(new());
@@ -17,6 +18,7 @@ internal static class ApplicationSilo
             builder.Services.AddSingleton<ILoggerProvider>(log);
         }
 
+        before?.Invoke(builder.Services);
         builder.UseOrleans(silo => configure(silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1])
             .UseDevelopmentClustering(new IPEndPoint(IPAddress.Loopback, ports[0]))));
         return builder.Build();
