@@ -26,6 +26,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     private readonly ReleaseTimeout _releaseTimeout;
     private readonly SharedLease _lease;
     private readonly LeaseKeeper? _keeper;
+    private readonly StallMonitor _stalls;
     private readonly LockQueue _locks;
     private readonly IAsyncDisposable? _ownedResource;
     private readonly ClusterConnection _connection;
@@ -86,6 +87,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         }
 
         var logger = (loggers ?? NullLoggerFactory.Instance).CreateLogger<DoozerClient>();
+        _stalls = new(_time, logger);
         _locks = new LockQueue(this, _lease, _options.Owner, _time)
         {
             WaitsForItself = logger.WaitsForItself,
@@ -341,6 +343,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     /// <summary>Gets the state of the connection to the cluster.</summary>
     internal ClusterConnection Connection => _connection;
 
+    /// <summary>Gets the ID of the cluster that answered last, or null before its first answer.</summary>
+    internal string? ClusterId => _storeState.Cluster;
+
     /// <summary>Gets when the latest successful grant or renewal of a lease was sent, or null before the first lock.</summary>
     internal long? RenewedAt => Volatile.Read(ref _renewedAt) is not long.MinValue and var sent ? sent : null;
 
@@ -395,6 +400,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
 
     /// <inheritdoc/>
     ReleaseTimeout ILockStore.ReleaseTimeout => _releaseTimeout;
+
+    /// <inheritdoc/>
+    StallMonitor ILockStore.Stalls => _stalls;
 
     /// <inheritdoc/>
     LeaseKeeper? ILockStore.Keeper => _keeper;

@@ -270,8 +270,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(HealthStatus.Degraded, (await check.CheckHealthAsync(new())).Status);
 
         ((ApplicationLifetime)host.Services.GetRequiredService<IHostApplicationLifetime>()).NotifyStarted();
-        Assert.False(jobs.IsStartOverdue);
         await FollowAsync(state => state is not null);
+        Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
         await jobs.StopAsync(default);
     }
 

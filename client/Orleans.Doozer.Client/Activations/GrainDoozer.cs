@@ -1,5 +1,3 @@
-using Orleans.Doozer.Grains;
-
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -16,7 +14,7 @@ public sealed class GrainDoozer
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private readonly ActivationScope _scope;
-    private readonly GrainTurns _turns;
+    private readonly GrainCallbacks _callbacks;
 
     /// <summary>Binds a client other than the default one to an activation. Call it in the grain's constructor.</summary>
     /// <exception cref="InvalidOperationException">The activation has already started.</exception>
@@ -26,7 +24,7 @@ public sealed class GrainDoozer
         ArgumentNullException.ThrowIfNull(context);
         Client = client;
         _scope = new(context);
-        _turns = new(context);
+        _callbacks = new(context);
     }
 
     /// <summary>Gets the client for reads and writes. Its own locks and watches belong to the silo.</summary>
@@ -94,12 +92,13 @@ public sealed class GrainDoozer
         ArgumentException.ThrowIfNullOrEmpty(election);
         ArgumentNullException.ThrowIfNull(onElected);
         ArgumentNullException.ThrowIfNull(onLost);
-        return _scope.Start($"election '{election}'", async stopping =>
+        var work = $"election '{election}'";
+        return _scope.Start(work, async stopping =>
         {
             while (true)
             {
                 var leadership = await WinAsync(election, value, stopping).ConfigureAwait(false);
-                await LeadAsync(leadership, onElected, onLost, stopping).ConfigureAwait(false);
+                await LeadAsync(work, leadership, onElected, onLost, stopping).ConfigureAwait(false);
             }
         });
     }
@@ -120,7 +119,8 @@ public sealed class GrainDoozer
     {
         ArgumentNullException.ThrowIfNull(onChanges);
         var watch = Client.WatchAsync(glob, from);
-        return _scope.Start($"watch of '{glob}'", async stopping =>
+        var work = $"watch of '{glob}'";
+        return _scope.Start(work, async stopping =>
         {
             while (true)
             {
@@ -129,7 +129,7 @@ public sealed class GrainDoozer
                 {
                     await foreach (var changes in ChangeBatches.ReadAsync(watch, stopping).ConfigureAwait(false))
                     {
-                        turn = _turns.RunAsync(token => onChanges(changes, token), stopping);
+                        turn = _callbacks.RunAsync(work, token => onChanges(changes, token), stopping);
                         await turn.ConfigureAwait(false);
                     }
 
@@ -139,7 +139,7 @@ public sealed class GrainDoozer
                 {
                     var state = await Client.FollowAsync(glob, stopping).FirstAsync(stopping).ConfigureAwait(false);
                     watch = Client.WatchAsync(glob, state.Revision.Next, stopping);
-                    await _turns.RunAsync(token => onReset(state, token), stopping).ConfigureAwait(false);
+                    await _callbacks.RunAsync(work, token => onReset(state, token), stopping).ConfigureAwait(false);
                 }
             }
         });
@@ -154,11 +154,12 @@ public sealed class GrainDoozer
     {
         ArgumentNullException.ThrowIfNull(onState);
         _ = Glob.Parse(glob);
-        return _scope.Start($"watch of '{glob}'", async stopping =>
+        var work = $"watch of '{glob}'";
+        return _scope.Start(work, async stopping =>
         {
             await foreach (var state in Client.FollowAsync(glob, stopping).ConfigureAwait(false))
             {
-                await _turns.RunAsync(token => onState(state, token), stopping).ConfigureAwait(false);
+                await _callbacks.RunAsync(work, token => onState(state, token), stopping).ConfigureAwait(false);
             }
         });
     }
@@ -171,7 +172,7 @@ public sealed class GrainDoozer
     }
 
     private async Task LeadAsync(
-        Leadership leadership, Func<Leadership, CancellationToken, Task> onElected, Func<Task> onLost,
+        string work, Leadership leadership, Func<Leadership, CancellationToken, Task> onElected, Func<Task> onLost,
         CancellationToken stopping)
     {
         var held = leadership.MakeRevocable();
@@ -181,7 +182,8 @@ public sealed class GrainDoozer
         {
             try
             {
-                await _turns.RunAsync(_ => onElected(leadership, term.Token), stopping).ConfigureAwait(false);
+                await _callbacks.RunUntilAsync(work, _ => onElected(leadership, term.Token), term.Token, stopping)
+                    .ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (term.IsCancellationRequested || held.Lost.IsCancellationRequested)
             {
@@ -190,7 +192,7 @@ public sealed class GrainDoozer
 
             // A grain that has disposed its leadership has not lost it, and does not campaign again.
             await WaitForLossAsync(held.Lost, stopping).ConfigureAwait(false);
-            await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
+            await _callbacks.RunAsync(work, _ => onLost(), stopping).ConfigureAwait(false);
         }
         finally
         {
@@ -216,7 +218,7 @@ public sealed class GrainDoozer
 
             // The callback may wait for the same lock, so the old queue entry must not outlast it.
             _ = held.ReleaseAsync();
-            await _turns.RunAsync(_ => onLost(), stopping).ConfigureAwait(false);
+            await _callbacks.RunUntilAsync($"lock '{held.Name}'", _ => onLost(), due: stopping, stopping).ConfigureAwait(false);
         }
         finally
         {

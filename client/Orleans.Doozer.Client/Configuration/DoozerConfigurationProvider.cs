@@ -19,6 +19,9 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private readonly SettingsCache? _cache =
         source.LastCopy is { } path ? new(path, new(source.Directory, source.Addresses), source.Warn) : null;
 
+    private readonly StallMonitor _stalls =
+        new(source.Time, problem => source.Warn($"The settings below {source.Directory} may be stale: {problem}."));
+
     private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
     private volatile IDoozer? _client;
     private volatile string? _problem;
@@ -38,7 +41,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
-        var problem = ReportIfDisposed() ?? _problem;
+        var problem = ReportIfDisposed() ?? _stalls.Describe() ?? _problem;
         try
         {
             // A watch waits through an outage without an error, and this client may use another cluster than the application.
@@ -52,7 +55,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             problem = exception.Message;
         }
 
-        return problem is null ? null : $"the settings below {source.Directory} may be stale: {problem}";
+        return problem is null ? _cache?.Problem : $"the settings below {source.Directory} may be stale: {problem}";
     }
 
     /// <summary>Overrides a setting until the next change arrives. It writes to a copy, because that change builds on the original.</summary>
@@ -81,10 +84,12 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
         var doozer = connect();
         (_client, _problem) = (doozer, "they have not been loaded yet");
+
+        // The copy must be known before the cluster's answer can overwrite it.
+        var copy = _cache?.Read();
         _ = EmptyContext.StartAsync(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
-        var copy = _cache?.Read();
         var timeout = source.GetStartupTimeout(copy is not null);
         var isHostUnstarted = IsHostUnstarted(doozer);
         if (isHostUnstarted && copy is null && !source.Optional)
@@ -221,6 +226,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
     private async Task FollowAsync(IDoozer doozer)
     {
+        _ = _cache?.RetryFailedSavesAsync(RetryDelay, source.Time, _stop.Token);
         try
         {
             while (true)
@@ -262,6 +268,11 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         var files = new SettingFiles(source.Directory, WarnOnce);
         await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
         {
+            using var watch = _stalls.Watch(
+                "changes no longer arrive, because a change listener, the Report callback or the write of LastCopy does not "
+                    + "return; move slow work out of the callbacks, or check the disk",
+                StallMonitor.CallbackLimit);
+
             // The source's own client has no log.
             if (source.OwnsClient && doozer is DoozerClient { Connection.FallbackNotice: { } notice })
             {
@@ -269,23 +280,46 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             }
 
             _isReloading = true;
-            var settings = files.Apply(state);
-            if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
-            {
-                source.Warn($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
-                    + "wrong directory, correct it; 'doozer find /' lists all files.");
-            }
-
-            lock (_lock)
-            {
-                (Data, _problem) = (settings, null);
-                _initialLoad.TrySetResult();
-            }
-
-            NotifyListeners();
-            _isReloading = false;
-            await (_cache?.SaveAsync(settings) ?? Task.CompletedTask).ConfigureAwait(false);
+            await ApplyAsync(files.Apply(state), new((doozer as DoozerClient)?.ClusterId, state.Revision)).ConfigureAwait(false);
         }
+    }
+
+    private async Task ApplyAsync(Dictionary<string, string?> settings, SettingsVersion version)
+    {
+        if (settings.Count == 0 && _cache?.FindSettingsToKeep(version) is { } kept)
+        {
+            var problem = $"they come from the last copy, {source.LastCopy}, because the cluster at {source.Cluster} has none "
+                + "and may have lost its data; restore or import them, or delete the copy and restart";
+            if (_problem != problem)
+            {
+                source.Warn($"The settings below {source.Directory} may be stale: {problem}.");
+            }
+
+            Publish(kept, problem);
+            return;
+        }
+
+        if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
+        {
+            source.Warn($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
+                + "wrong directory, correct it; 'doozer find /' lists all files.");
+        }
+
+        Publish(settings, problem: null);
+        await (_cache?.SaveAsync(settings, version) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private void Publish(Dictionary<string, string?> settings, string? problem)
+    {
+        lock (_lock)
+        {
+            Data = settings;
+            _problem = problem;
+            _initialLoad.TrySetResult();
+        }
+
+        NotifyListeners();
+        _isReloading = false;
     }
 
     private void WarnOnce(string message)

@@ -57,6 +57,9 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// </summary>
     internal TimeSpan SlowStartThreshold { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Gets the clock for overdue listeners and repeated saves.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Gets the name of the process's entry assembly.</summary>
     internal string? EntryAssemblyName { get; init; } = OpenApiBuildDetector.EntryAssemblyName;
 

@@ -9,6 +9,13 @@ internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<s
     /// <summary>No setting has an empty key, and the file stays a flat object that earlier versions can read.</summary>
     private const string OriginKey = "";
 
+    private readonly Lock _fileLock = new();
+    private volatile Copy? _latest;
+    private volatile string? _problem;
+
+    /// <summary>Gets why the last save failed, or null if it did not.</summary>
+    public string? Problem => _problem;
+
     /// <summary>Returns the cached settings, or null if the file is missing, unreadable or from another source.</summary>
     public Dictionary<string, string?>? Read()
     {
@@ -37,6 +44,7 @@ internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<s
                 settings[key] = value;
             }
 
+            _latest = new(settings, saved.Version);
             return settings;
         }
         catch (JsonException exception)
@@ -51,24 +59,75 @@ internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<s
         return null;
     }
 
-    /// <summary>Replaces the file atomically: a reader sees the old or the new settings, even after a power failure.</summary>
-    public Task SaveAsync(Dictionary<string, string?> settings) => Task.Factory.StartNew(
-        () => Save(settings), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    private void Save(Dictionary<string, string?> settings)
+    /// <summary>Returns the copy's settings if an empty store must not erase them, because it may never have had them.</summary>
+    public Dictionary<string, string?>? FindSettingsToKeep(SettingsVersion emptyStore)
     {
-        try
+        if (_latest is { Settings.Count: > 0 } copy && !emptyStore.Follows(copy.Version))
         {
-            using var file = new DurableFile($"{path}.{Environment.ProcessId}");
-            var stored = new Dictionary<string, string?>(settings) { [OriginKey] = origin.ToString() };
-            JsonSerializer.Serialize(file.Content, stored, SettingsJson.Default.DictionaryStringString);
-            file.Commit(path);
+            return copy.Settings;
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+
+        return null;
+    }
+
+    /// <summary>Replaces the file atomically: a reader sees the old or the new settings, even after a power failure.</summary>
+    public Task SaveAsync(Dictionary<string, string?> settings, SettingsVersion? version = null)
+    {
+        _latest = new(settings, version);
+        return SaveLatestAsync();
+    }
+
+    /// <summary>Repeats a failed save at an interval, because the settings may not change again for months.</summary>
+    public async Task RetryFailedSavesAsync(TimeSpan interval, TimeProvider time, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
         {
-            report($"The copy of the settings in {path} is stale, because it cannot be written: {exception.Message}");
+            if (_problem is not null)
+            {
+                await SaveLatestAsync().ConfigureAwait(false);
+            }
+
+            await Task.Delay(interval, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    private Task SaveLatestAsync() =>
+        Task.Factory.StartNew(SaveLatest, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private void SaveLatest()
+    {
+        lock (_fileLock)
+        {
+            try
+            {
+                Write(_latest!);
+                _problem = null;
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                var isNew = _problem is null;
+                _problem = $"The copy of the settings in {path} is stale, because it cannot be written: {exception.Message} "
+                    + "Check the disk, or set LastCopy to a writable path.";
+                if (isNew)
+                {
+                    report(_problem);
+                }
+            }
+        }
+    }
+
+    private void Write(Copy copy)
+    {
+        var temporaryPath = Path.GetFullPath($"{path}.{Environment.ProcessId}");
+        Directory.CreateDirectory(Path.GetDirectoryName(temporaryPath)!);
+        using var file = new DurableFile(temporaryPath);
+        var saved = origin with { Version = copy.Version };
+        var stored = new Dictionary<string, string?>(copy.Settings) { [OriginKey] = saved.Format() };
+        JsonSerializer.Serialize(file.Content, stored, SettingsJson.Default.DictionaryStringString);
+        file.Commit(path);
+    }
+
+    private sealed record Copy(Dictionary<string, string?> Settings, SettingsVersion? Version);
 }
 
 [JsonSourceGenerationOptions(WriteIndented = true)]

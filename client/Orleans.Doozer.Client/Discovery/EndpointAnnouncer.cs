@@ -22,7 +22,10 @@ internal sealed partial class EndpointAnnouncer(
     private readonly EndpointRegistration _registration =
         new(announcement.Service, doozer, options.Value, DoozerClock.Of(services), logger);
 
+    private readonly StallMonitor _stalls = new(DoozerClock.Of(services), logger);
     private InstanceHealth? _health;
+
+    private string NotAnnounced => $"the service '{_service}' is not announced";
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -50,14 +53,21 @@ internal sealed partial class EndpointAnnouncer(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(_registration.Problem is { } problem ? $"the service '{_service}' is not announced: {problem}" : null);
+    public Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        if (_registration.Problem is { } problem)
+        {
+            return Task.FromResult<string?>($"{NotAnnounced}: {problem}");
+        }
+
+        return _stalls.FindProblemAsync(cancellationToken);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, application?.ApplicationStopping ?? default);
-        if (!await ApplicationStart.WaitAsync(application, ending.Token).ConfigureAwait(false))
+        if (!await ApplicationStart.WaitAsync(application, _stalls, NotAnnounced, ending.Token).ConfigureAwait(false))
         {
             return;
         }

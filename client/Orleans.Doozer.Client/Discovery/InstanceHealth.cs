@@ -21,8 +21,9 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            // A check may ignore its cancellation token.
-            var report = await _checks.CheckHealthAsync(Counts, either.Token).WaitAsync(either.Token).ConfigureAwait(false);
+            // A check may ignore its cancellation token, and the application's predicate may block.
+            var token = either.Token;
+            var report = await Task.Run(() => _checks.CheckHealthAsync(Counts, token), token).WaitAsync(token).ConfigureAwait(false);
             string[] failed = [.. report.Entries.Where(IsUnhealthy).Select(entry => entry.Key)];
             return failed.Length == 0 ? null : $"these health checks fail: {string.Join(", ", failed)}";
         }

@@ -22,6 +22,7 @@ internal sealed partial class KnownEndpoints(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
+    private readonly StallMonitor _stalls = new(time ?? TimeProvider.System, logger);
     private ServiceAddresses _addresses = ServiceAddresses.Empty;
     private CancellationTokenSource _changed = new();
     private Task? _loaded;
@@ -32,8 +33,8 @@ internal sealed partial class KnownEndpoints(
     /// <summary>Gets whether the addresses have been loaded from the cluster at least once.</summary>
     public bool IsLoaded => Volatile.Read(ref _isLoaded);
 
-    /// <summary>Gets why the cluster rejected the last attempt to load the addresses, or null if it did not.</summary>
-    public string? Error => _error;
+    /// <summary>Gets why the addresses are not updated although the cluster answers, or null if they are.</summary>
+    public string? Error => _error ?? _stalls.Describe();
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
@@ -155,6 +156,9 @@ internal sealed partial class KnownEndpoints(
             (_addresses, _isLoaded, changed, _changed) = (addresses, true, _changed, new());
         }
 
+        using var watch = _stalls.Watch(
+            "the addresses of services are not updated, because a change listener does not return; do not block in listeners",
+            StallMonitor.CallbackLimit);
         changed.Cancel();
     }
 

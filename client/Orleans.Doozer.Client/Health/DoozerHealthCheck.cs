@@ -26,7 +26,7 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> getClient, TimeSpan timeou
         {
             var revision = await doozer.RevisionAsync(cancellationToken: deadline.Token).ConfigureAwait(false);
             var found = await Task.WhenAll(workers.Select(AskAsync)).ConfigureAwait(false);
-            string[] problems = [.. found.OfType<string>().Distinct()];
+            string[] problems = [.. found.Append((doozer as ILockStore)?.Stalls.Describe()).OfType<string>().Distinct()];
             return problems.Length > 0
                 ? HealthCheckResult.Degraded(string.Join("; ", problems))
                 : HealthCheckResult.Healthy($"the cluster is at revision {revision}");

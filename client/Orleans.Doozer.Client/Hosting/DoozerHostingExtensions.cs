@@ -139,6 +139,7 @@ public static class DoozerHostingExtensions
             Timeout = Timeout.InfiniteTimeSpan,
         };
         builder.Services.AddSingleton(new ClusterHealthCheck(name));
+        builder.Services.TryAddSingleton(StallMonitor.Create);
         return builder.Add(check);
 
         IHealthCheck Create(IServiceProvider provider) => new DoozerHealthCheck(
@@ -151,6 +152,7 @@ public static class DoozerHostingExtensions
         IEnumerable<object?> candidates =
         [
             provider.GetService<LastValidOptions>(),
+            provider.GetService<StallMonitor>(),
             .. DoozerConfigurationProvider.FindAll(provider.GetService<IConfiguration>()),
             .. provider.GetServices<IHostedService>(),
         ];

@@ -31,6 +31,9 @@ internal sealed partial class LeaderElectedService<
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
+    // A service that stops at its deadline needs a moment to do so.
+    private static readonly TimeSpan StopMargin = TimeSpan.FromSeconds(2);
+
     private readonly Lazy<WriteProbe> _probe = new(() => new(
         doozer,
         [
@@ -40,9 +43,23 @@ internal sealed partial class LeaderElectedService<
         time ?? TimeProvider.System));
 
     private readonly RepeatedFailures _failures = new(time ?? TimeProvider.System);
+    private readonly TimeProvider _clock = DoozerClock.Of(services);
+    private readonly StallMonitor _stalls = new(DoozerClock.Of(services), logger);
+    private readonly TimeSpan _shutdownTimeout = ReadShutdownTimeout(services);
+#pragma warning disable CA2213 // A service may outlive the host, and the source holds only memory.
+    private readonly CancellationTokenSource _hostDeadline = new();
+#pragma warning restore CA2213
+
+    private string StopProblem => $"this process cannot lead '{election}' again, because {typeof(T).Name} has not stopped; "
+        + "make it observe its cancellation tokens, or restart the process";
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
+        if (_stalls.Describe() is { } stall)
+        {
+            return stall;
+        }
+
         if (await _probe.Value.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem)
         {
             return $"this process cannot become the leader of '{election}': {problem}";
@@ -60,6 +77,18 @@ internal sealed partial class LeaderElectedService<
         }
 
         return EmptyContext.Run(() => base.StartAsync(cancellationToken));
+    }
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken).ConfigureAwait(false);
+        if (cancellationToken.IsCancellationRequested)
+        {
+            // A host also waits for a service's reaction to the deadline. The leadership can then still be released.
+            _ = _hostDeadline.CancelAsync();
+            await (ExecuteTask ?? Task.CompletedTask).WaitAsync(StopMargin, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -135,7 +164,7 @@ internal sealed partial class LeaderElectedService<
             scope = services.CreateAsyncScope();
             var provider = scope.Value.ServiceProvider;
             provider.GetRequiredService<CurrentLeadership>().Value = leadership;
-            await RunAsync(ActivatorUtilities.CreateInstance<T>(provider), work.Token, term.Token).ConfigureAwait(false);
+            await RunAsync(provider, work, term.Token).ConfigureAwait(false);
             await Task.Delay(Timeout.Infinite, term.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stopping.IsCancellationRequested)
             {
@@ -153,60 +182,45 @@ internal sealed partial class LeaderElectedService<
             await using var resigning = leadership.ConfigureAwait(false);
             if (scope is { } created)
             {
+                using var watch = _stalls.Watch(StopProblem, StallMonitor.WorkLimit);
                 await created.DisposeAsync().ConfigureAwait(false);
             }
         }
     }
 
-    private static async Task RunAsync(T service, CancellationToken work, CancellationToken term)
+    private async Task RunAsync(IServiceProvider scope, CancellationTokenSource work, CancellationToken term)
     {
-        var lifecycle = service as IHostedLifecycleService;
+        var limit = _shutdownTimeout + StopMargin;
+        if (_shutdownTimeout == Timeout.InfiniteTimeSpan)
+        {
+            limit = StallMonitor.WorkLimit;
+        }
+
+        using var watch = _stalls.WatchAfter(StopProblem, limit, term, work.Token);
+        var instance = new ElectedInstance(ActivatorUtilities.CreateInstance<T>(scope));
         try
         {
-            // A BackgroundService links its stopping token to this one, so it is canceled as soon as leadership is lost,
-            // without waiting for StopAsync.
-            await (lifecycle?.StartingAsync(work) ?? Task.CompletedTask).ConfigureAwait(false);
-            await service.StartAsync(work).ConfigureAwait(false);
-            await (lifecycle?.StartedAsync(work) ?? Task.CompletedTask).ConfigureAwait(false);
-            var termEnded = Task.Delay(Timeout.Infinite, term);
-            var workEnded = Task.Delay(Timeout.Infinite, work);
-            var running = (service as BackgroundService)?.ExecuteTask ?? workEnded;
-            if (await Task.WhenAny(running, termEnded).ConfigureAwait(false) == running && !term.IsCancellationRequested)
-            {
-                // The service completed or failed. After a success, this process stays the leader so that no other repeats it.
-                var hasStoppedAfterResigning = running.IsCanceled && work.IsCancellationRequested;
-                if (!hasStoppedAfterResigning)
-                {
-                    await running.ConfigureAwait(false);
-                }
-
-                await workEnded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            await instance.RunAsync(work.Token, term).ConfigureAwait(false);
         }
         finally
         {
-            try
-            {
-                await (lifecycle?.StoppingAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
-                await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
-                await (lifecycle?.StoppedAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
-            }
-            finally
-            {
-                await DisposeAsync(service).ConfigureAwait(false);
-            }
+            // After a failure, the work is not canceled yet.
+            _ = work.CancelAsync();
+            using var timeout = new CancellationTokenSource(_shutdownTimeout, _clock);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _hostDeadline.Token);
+            await instance.StopAsync(deadline.Token).ConfigureAwait(false);
         }
     }
 
-    private static ValueTask DisposeAsync(T service)
+    private static TimeSpan ReadShutdownTimeout(IServiceProvider services)
     {
-        if (service is IAsyncDisposable disposable)
+        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
         {
-            return disposable.DisposeAsync();
+            return Timeout.InfiniteTimeSpan;
         }
 
-        (service as IDisposable)?.Dispose();
-        return ValueTask.CompletedTask;
+        return timeout;
     }
 
     [LoggerMessage(1, LogLevel.Information, "This process leads '{Election}'; the service starts.")]

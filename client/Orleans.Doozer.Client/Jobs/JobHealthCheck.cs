@@ -25,7 +25,6 @@ internal sealed class JobHealthCheck(IServiceProvider services) : IHealthCheck
         var (late, failed) = jobs.FindProblems();
         var problems = new[] { cluster }.Where(result => result.Status != HealthStatus.Healthy)
             .Select(result => result.Description)
-            .Concat(jobs.IsStartOverdue ? ["no job can start: the application has not finished starting"] : [])
             .Concat(jobs.FindOverrunning().Select(job => $"{job.Job} is still running after its time limit of {job.Limit}"))
             .Concat(late.Where(job => job.Delay > Tolerance).Select(job => $"{job.Job} is late by {FormatDelay(job.Delay)}"))
             .Concat(jobs.FindReplanned().Select(job => $"{job.Job} has the schedule {job.Plan}, set by another process"))

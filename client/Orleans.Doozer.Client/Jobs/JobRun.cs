@@ -6,7 +6,7 @@ namespace Orleans.Doozer;
 /// <summary>Executes one run in its own service scope.</summary>
 internal sealed partial class JobRun(
     ScheduledJob job, JobClaim claim, IServiceScopeFactory scopes, StoreClock store, TimeProvider time, JobMeter meter,
-    ILogger logger)
+    StallMonitor stalls, ILogger logger)
 {
     private readonly JobTurn _turn = claim.State.Turn!;
 
@@ -85,8 +85,12 @@ internal sealed partial class JobRun(
         // Disposing unlinks the token, so that deleting the claim does not cancel work that the job left running.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(claim.Lost, claim.Canceled, stopping, limit.Token);
 
-        // Callbacks run in reverse order, so the job's own cannot delay this one.
+        // Callbacks run in reverse order, so the job's own cannot delay these.
         limit.Token.UnsafeRegister(_ => LogOverdue(job.Name, _turn.Due, job.TimeLimit), null);
+        using var watch = stalls.WatchAfter(
+            $"the job '{job.Name}' is still running, although its token is canceled; pass the token to all of its work, or "
+                + "restart the process",
+            StallMonitor.WorkLimit, claim.Lost, claim.Canceled, stopping, limit.Token);
         try
         {
             await WorkAsync(_turn, end.Token).ConfigureAwait(false);

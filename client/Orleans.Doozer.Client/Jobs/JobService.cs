@@ -22,8 +22,6 @@ internal sealed partial class JobService(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan StartTolerance = TimeSpan.FromSeconds(30);
-
     // This limits how long it takes to notice that the machine was suspended.
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(30);
     private readonly TimeProvider _clock = clock ?? TimeProvider.System;
@@ -44,12 +42,9 @@ internal sealed partial class JobService(
     private readonly WriteProbe _probe = new(doozer, [.. all.SelectMany(WritesOf)], clock ?? TimeProvider.System);
     private readonly HashSet<(string Name, string Other)> _loggedShared = [];
     private readonly HashSet<(string Name, JobPlan Plan)> _loggedReplanned = [];
+    private readonly StallMonitor _stalls = new(clock ?? TimeProvider.System, logger);
     private readonly Lock _lock = new();
     private int _running;
-    private volatile bool _wasStartOverdue;
-
-    /// <summary>Gets whether the jobs are still waiting for the application to start, and have waited for too long.</summary>
-    public bool IsStartOverdue => _wasStartOverdue && application is { ApplicationStarted.IsCancellationRequested: false };
 
     /// <summary>Returns the jobs that are late, with their delays, and the jobs whose last run failed.</summary>
     public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindProblems()
@@ -80,10 +75,15 @@ internal sealed partial class JobService(
         }
     }
 
-    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken) =>
-        await _probe.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem
-            ? $"a job cannot run in this process: {problem}"
-            : null;
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        if (await _probe.FindProblemAsync(cancellationToken).ConfigureAwait(false) is { } problem)
+        {
+            return $"a job cannot run in this process: {problem}";
+        }
+
+        return _stalls.Describe();
+    }
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
         EmptyContext.Run(() => base.StartAsync(cancellationToken));
@@ -102,7 +102,7 @@ internal sealed partial class JobService(
         }
 
         // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
-        if (!await WaitForStartAsync(shutdown.Token).ConfigureAwait(false))
+        if (!await ApplicationStart.WaitAsync(application, _stalls, "no job can start", shutdown.Token).ConfigureAwait(false))
         {
             return;
         }
@@ -134,21 +134,6 @@ internal sealed partial class JobService(
 
     private static DoozerWrite[] WritesOf(ScheduledJob job) =>
         [new(WriteKind.Set, JobFiles.ClaimOf(job.Directory)), new(WriteKind.Set, JobFiles.StateOf(job.Directory))];
-
-    private async Task<bool> WaitForStartAsync(CancellationToken stop)
-    {
-        var started = ApplicationStart.WaitAsync(application, stop);
-        try
-        {
-            return await started.WaitAsync(StartTolerance, _clock, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            _wasStartOverdue = true;
-            LogStartOverdue(StartTolerance.TotalSeconds);
-            return await started.ConfigureAwait(false);
-        }
-    }
 
     /// <summary>Watches a job's files and passes their changes to the scheduler.</summary>
     private async Task FollowAsync(string name, CancellationToken stop)
@@ -316,24 +301,27 @@ internal sealed partial class JobService(
         Post(() =>
         {
             _running++;
+            _scheduler.RecordStart(step);
             _scheduler.RecordWrite(step.Name, claim.Revision.Value, _storeClock.Now);
         });
         _runs.RemoveWhere(run => run.IsCompleted);
-        _runs.Add(RunAsync(_jobs[step.Name], claim, meter, stop));
+        _runs.Add(RunAsync(step, claim, meter, stop));
     }
 
-    private async Task RunAsync(ScheduledJob job, JobClaim claim, JobMeter meter, CancellationToken stop)
+    private async Task RunAsync(JobStep.Run step, JobClaim claim, JobMeter meter, CancellationToken stop)
     {
         // A job that blocks before its first await must not delay the other jobs.
         await Task.Yield();
+        var job = _jobs[step.Name];
         await using (claim.ConfigureAwait(false))
         {
-            await new JobRun(job, claim, scopes, _storeClock, _clock, meter, logger).RunAsync(stop).ConfigureAwait(false);
+            await new JobRun(job, claim, scopes, _storeClock, _clock, meter, _stalls, logger).RunAsync(stop).ConfigureAwait(false);
         }
 
         Post(() =>
         {
             _running--;
+            _scheduler.RecordReturn(step);
             _scheduler.RecordWrite(job.Directory, claim.Revision.Value, _storeClock.Now);
         });
     }
@@ -369,11 +357,6 @@ internal sealed partial class JobService(
 
     [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
     private partial void LogAmbiguous(string job, string warning);
-
-    [LoggerMessage(9, LogLevel.Warning,
-        "No job runs in this process, because the application has not finished starting after {Seconds} s. Check for a hosted "
-        + "service whose StartAsync does not return.")]
-    private partial void LogStartOverdue(double seconds);
 
     [LoggerMessage(4, LogLevel.Debug, "Another process claimed the job '{Job}' first.")]
     private partial void LogRefused(string job);

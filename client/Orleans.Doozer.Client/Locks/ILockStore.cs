@@ -14,6 +14,9 @@ internal interface ILockStore : IDoozer
     /// <summary>Gets the client's timeout for releasing locks and leases.</summary>
     ReleaseTimeout ReleaseTimeout { get; }
 
+    /// <summary>Gets the monitor of the application's callbacks on the tokens of locks and leases.</summary>
+    StallMonitor Stalls { get; }
+
     /// <summary>Gets the keeper of the client's leases, or null if the client knows no client port.</summary>
     LeaseKeeper? Keeper => null;
 

@@ -29,7 +29,7 @@ internal sealed class Lease : IDoozerLease
         IDoozer doozer, LeaseId id, Revision granted, TimeSpan ttl, long sent, TimeProvider time, bool expiresLocally = true)
     {
         (_doozer, Id, _granted, _ttl, _time) = (doozer, id, granted, ttl, time);
-        Validity = new(expiresLocally ? ttl * UsableTtlFraction : null, sent, time);
+        Validity = new(expiresLocally ? ttl * UsableTtlFraction : null, sent, time, stalls: (doozer as ILockStore)?.Stalls);
         _heartbeat = new Heartbeat.Renewal(id, Validity, RenewalInterval);
 
         // The keeper's timestamps mean nothing to another clock.

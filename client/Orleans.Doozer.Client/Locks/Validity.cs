@@ -9,12 +9,16 @@ namespace Orleans.Doozer;
 [SuppressMessage("Design", "CA1001", Justification = "Applications use the token after a release. Stop clears the only timer.")]
 internal sealed class Validity
 {
+    private const string CallbackProblem = "work may continue without its lock or lease, because a callback on the Lost token "
+        + "does not return; do not block in cancellation callbacks";
+
     private static readonly TimeSpan MaxThreadWait = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly HashSet<Validity> _children = [];
     private readonly CancellationTokenRegistration _lostWithParent;
     private readonly Validity? _parent;
+    private readonly StallMonitor? _stalls;
     private readonly TimeProvider _time;
     private readonly TimeSpan? _duration;
     private readonly ITimer _timer;
@@ -25,11 +29,13 @@ internal sealed class Validity
     /// <param name="sent">The timestamp of the request that gave the first confirmation.</param>
     /// <param name="time">The clock.</param>
     /// <param name="parent">The validity of the lease, whose loss implies this one.</param>
-    public Validity(TimeSpan? duration, long sent, TimeProvider time, Validity? parent = null)
+    /// <param name="stalls">Reports callbacks that block.</param>
+    public Validity(TimeSpan? duration, long sent, TimeProvider time, Validity? parent = null, StallMonitor? stalls = null)
     {
         _duration = duration;
         _time = time;
         _parent = parent;
+        _stalls = stalls;
         _timer = DedicatedTimers.Deadlines.Replace(time)
             .CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Confirm(sent);
@@ -50,7 +56,7 @@ internal sealed class Validity
     public TimeSpan Age => _time.GetElapsedTime(Volatile.Read(ref _confirmedAt));
 
     /// <summary>Creates the validity of a file that is bound to this lease.</summary>
-    public Validity CreateChild(long sent) => new(_duration, sent, _time, this);
+    public Validity CreateChild(long sent) => new(_duration, sent, _time, this, _stalls);
 
     /// <summary>Records that the store confirmed a request that was sent at the given timestamp.</summary>
     public void Confirm(long sent)
@@ -85,7 +91,7 @@ internal sealed class Validity
     public Task LoseAsync()
     {
         _timer.Dispose();
-        return Task.WhenAll([_lost.CancelAsync(), .. ListChildren().Select(child => child.LoseAsync())]);
+        return Task.WhenAll([CancelAsync(), .. ListChildren().Select(child => child.LoseAsync())]);
     }
 
     /// <summary>Stops tracking, without canceling <see cref="Lost"/>.</summary>
@@ -99,6 +105,22 @@ internal sealed class Validity
             {
                 _parent._children.Remove(this);
             }
+        }
+    }
+
+    private void Cancel()
+    {
+        using var watch = _stalls?.Watch(CallbackProblem, StallMonitor.CallbackLimit);
+        _lost.Cancel();
+    }
+
+    private async Task CancelAsync()
+    {
+        var callbacks = _lost.CancelAsync();
+        if (!callbacks.IsCompletedSuccessfully)
+        {
+            using var watch = _stalls?.Watch(CallbackProblem, StallMonitor.CallbackLimit);
+            await callbacks.ConfigureAwait(false);
         }
     }
 
@@ -116,14 +138,14 @@ internal sealed class Validity
         Array.ForEach(ListChildren(), child => child.Expire());
         if (_time != TimeProvider.System)
         {
-            _lost.Cancel();
+            Cancel();
             return;
         }
 
         // If callbacks occupy all threads, the token is still canceled within half of the lease's unused time. Its own
         // callbacks then run on the thread pool.
         var wait = TimeSpan.FromTicks(Math.Min((_duration ?? TimeSpan.MaxValue).Ticks / 8, MaxThreadWait.Ticks));
-        DedicatedTimers.Deadlines.RunAfter(wait, () => _ = _lost.CancelAsync());
-        DedicatedTimers.Callbacks.RunAfter(TimeSpan.Zero, _lost.Cancel);
+        DedicatedTimers.Deadlines.RunAfter(wait, () => _ = CancelAsync());
+        DedicatedTimers.Callbacks.RunAfter(TimeSpan.Zero, Cancel);
     }
 }

@@ -129,6 +129,21 @@ public sealed class SettingFilesTests : IDisposable
         Assert.Equal(!isUsed, _reports.Exists(report => report.Contains("saved from /staging at a:1, b:1", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("A", "A", 11, false)]
+    [InlineData("A", "A", 9, true)]
+    [InlineData("A", "B", 11, true)]
+    [InlineData(null, "A", 11, true)]
+    [InlineData(null, null, 11, true)]
+    public async Task Cache_StoreIsEmpty_IsKeptUnlessItsOwnStoreDeletedIt(string? saved, string? now, long revision, bool isKept)
+    {
+        await new SettingsCache(_copy, new("/c", []), _reports.Add).SaveAsync(new() { ["a"] = "1" }, new(saved, new(10)));
+        var restarted = new SettingsCache(_copy, new("/c", ["a:1"]), _reports.Add);
+
+        Assert.Equal("a", restarted.Read()!.Keys.Single());
+        Assert.Equal(isKept, restarted.FindSettingsToKeep(new(now, new(revision))) is not null);
+    }
+
     [Fact]
     public void Cache_OfAnEarlierVersion_IsUsed()
     {

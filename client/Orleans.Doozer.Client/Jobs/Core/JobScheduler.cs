@@ -40,6 +40,12 @@ internal sealed class JobScheduler(
         }
 
         (job.State, job.Revision, job.Schedule) = (JobState.Parse(content), revision, null);
+        if (job is { State: { } state, LocalRun: { } run } && WasCanceled(state, run))
+        {
+            // An operator has given up the run, and accepts that it may overlap with the next one.
+            job.LocalRun = null;
+        }
+
         try
         {
             if (job.State?.Plan is { } plan)
@@ -90,6 +96,18 @@ internal sealed class JobScheduler(
     {
         _jobs[step.Name].IsPlanStored |= step.State.Plan == _jobs[step.Name].Plan;
         RecordWrite(step.Name, revision, now);
+    }
+
+    /// <summary>Records that this process runs a job. It starts no second run beside it, even after losing the claim.</summary>
+    public void RecordStart(JobStep.Run run) => _jobs[run.Name].LocalRun = run;
+
+    /// <summary>Records that the application's code of a run has returned.</summary>
+    public void RecordReturn(JobStep.Run run)
+    {
+        if (_jobs[run.Name].LocalRun == run)
+        {
+            _jobs[run.Name].LocalRun = null;
+        }
     }
 
     /// <summary>Records a write that was rejected because the files have changed, or whose outcome is unknown.</summary>
@@ -143,6 +161,11 @@ internal sealed class JobScheduler(
                     : null;
             }
 
+            if (job.LocalRun is not null)
+            {
+                continue;
+            }
+
             if (job.Start <= now)
             {
                 first = hasCapacity && !(first?.Start <= job.Start) ? job : first;
@@ -192,6 +215,9 @@ internal sealed class JobScheduler(
         from job in _jobs.Values
         where job.IsPlanStored && job.SeenRevision >= job.AwaitedRevision && job.State is not null && job.State.Plan != job.Plan
         select (job.Name, job.State!.Plan);
+
+    private static bool WasCanceled(JobState state, JobStep.Run run) =>
+        JobHistory.Of(state).Any(attempt => attempt.Outcome == JobAttempt.Canceled && attempt.Turn.IsSameRun(run.State.Turn));
 
     private static string Describe(string? application, string? environment) =>
         environment is null ? $"{application}" : $"{application} ({environment})";
@@ -306,6 +332,9 @@ internal sealed class JobScheduler(
 
         /// <summary>Whether any process is running the job.</summary>
         public bool IsClaimed { get; set; }
+
+        /// <summary>The run whose code is executing in this process, or null.</summary>
+        public JobStep.Run? LocalRun { get; set; }
 
         /// <summary>Whether this process's plan has been stored.</summary>
         public bool IsPlanStored { get; set; }

@@ -18,6 +18,33 @@ public sealed class JobSchedulerTests
     }
 
     [Fact]
+    public void Run_ContinuesAfterLosingItsClaim_IsRepeatedHereOnlyAfterItReturns()
+    {
+        var (board, _) = Start(AtTwo);
+        var run = FindRun(board, Ten.AddDays(1));
+        board.RecordStart(run);
+        See(board, run.State);
+        board.Next(Ten.AddDays(2), true);
+        Assert.IsType<JobStep.Wait>(board.Next(Ten.AddDays(3), true));
+
+        board.RecordReturn(run);
+
+        Assert.Equal(2, FindRun(board, Ten.AddDays(3)).State.Turn!.Attempt);
+    }
+
+    [Fact]
+    public void Run_HangsAndIsCanceledByForce_FreesTheJobInThisProcess()
+    {
+        var (board, _) = Start(AtTwo);
+        var run = FindRun(board, Ten.AddDays(1));
+        board.RecordStart(run);
+
+        See(board, JobRules.CompleteAbandoned(JobRules.RequestCancellation(run.State, "ann")!, Ten.AddDays(1))!);
+
+        Assert.Equal(1, FindRun(board, Ten.AddDays(2)).State.Turn!.Attempt);
+    }
+
+    [Fact]
     public void Pause_ManualRunWasInterrupted_RepeatsIt()
     {
         var (board, state) = Start(AtTwo);
