@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 
 namespace Orleans.Doozer.Security;
 
@@ -115,6 +116,13 @@ public sealed record IdentitySettings
             var source = SecretFile is not null ? "DOOZER_SECRET_FILE"
                 : TokenFile is not null ? "DOOZER_TOKEN_FILE"
                 : "the certificates";
+            if ((SecretFile ?? TokenFile) is { } path && ResemblesCredential(path))
+            {
+                // The cause is omitted, because it quotes the path.
+                throw new FormatException(
+                    $"{source} cannot be read: it seems to contain the credential itself; set it to the path of a file");
+            }
+
             throw new FormatException($"{source} cannot be read: {exception.Message}", exception);
         }
     }
@@ -126,5 +134,20 @@ public sealed record IdentitySettings
     {
         var text = Token ?? (TokenFile is null ? null : File.ReadAllText(TokenFile));
         return text is null ? null : AccessToken.Parse(text);
+    }
+
+    /// <summary>Determines whether a setting looks like a generated secret or a token, which errors must not quote.</summary>
+    internal static bool ResemblesCredential(string text) =>
+        text.Trim().Split(':').Any(part => part.Length >= ClusterSecret.Length && part.All(char.IsAsciiLetterOrDigit));
+
+    private static string? Mask(string? credential) => credential is null ? null : "***";
+
+    // Applications log their options, and the generated method would print the credentials.
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.AppendJoin(
+            ", ", $"Secret = {Mask(Secret)}", $"SecretFile = {SecretFile}", $"Token = {Mask(Token)}", $"TokenFile = {TokenFile}",
+            $"IsToken = {IsToken}", $"Authority = {Authority}", $"Certificate = {Certificate}", $"Key = {Key}", $"Name = {Name}");
+        return true;
     }
 }

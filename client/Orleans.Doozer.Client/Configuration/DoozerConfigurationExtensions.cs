@@ -23,11 +23,12 @@ public static class DoozerConfigurationExtensions
         this IConfigurationBuilder builder, string uri, string directory, Action<DoozerConfigurationSource>? configure = null)
     {
         ClusterAddress.Require(uri);
+        string[] addresses = [.. DoozerUri.ListAddresses(uri).Select(DoozerUri.WithoutPassword)];
         var source = new DoozerConfigurationSource(
-            uri, directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance))
+            string.Join(", ", addresses), directory, () => DoozerClient.Connect(uri, loggers: NullLoggerFactory.Instance))
         {
             OwnsClient = true,
-            Addresses = DoozerUri.ListAddresses(uri),
+            Addresses = addresses,
         };
         return builder.Add(source, configure);
     }

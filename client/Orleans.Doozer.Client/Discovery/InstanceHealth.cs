@@ -23,7 +23,8 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         {
             // A check may ignore its cancellation token, and the application's predicate may block.
             var token = either.Token;
-            var report = await Task.Run(() => _checks.CheckHealthAsync(Counts, token), token).WaitAsync(token).ConfigureAwait(false);
+            var checking = Task.Run(() => _checks.CheckHealthAsync(Counts, token), token);
+            var report = await checking.WaitAsync(token).ConfigureAwait(false);
             string[] failed = [.. report.Entries.Where(IsUnhealthy).Select(entry => entry.Key)];
             return failed.Length == 0 ? null : $"these health checks fail: {string.Join(", ", failed)}";
         }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer;
 
@@ -21,7 +22,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
     public static Func<IServiceProvider, IDoozer> RegisterShared(IServiceCollection services, string uri)
     {
         ClusterAddress.Require(uri);
-        var key = $"Orleans.Doozer {uri}";
+        var key = new SharedKey(uri);
         var registration = new ClientRegistration(
             uri, provider => DoozerServiceCollectionExtensions.Connect(provider, uri, Options.DefaultName));
         if (services.All(service => service.ServiceType != typeof(ClientRegistration)))
@@ -35,6 +36,9 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
             ? provider.GetRequiredService<IDoozer>()
             : provider.GetRequiredKeyedService<IDoozer>(key);
     }
+
+    // The container's errors also quote registered instances.
+    public override string ToString() => nameof(ClientRegistration);
 
     public void AddTo(IServiceCollection services)
     {
@@ -53,7 +57,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         services.TryAddScoped(CreateForGrain);
     }
 
-    public void AddTo(IServiceCollection services, string key)
+    public void AddTo(IServiceCollection services, object key)
     {
         AddLog(services);
         DoozerClock.AddTo(services);
@@ -82,4 +86,10 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
 
     private static void AddLog(IServiceCollection services) =>
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogBinder>());
+
+    /// <summary>The service key of a shared client. The container's errors quote keys, so its text has no password.</summary>
+    private sealed record SharedKey(string Uri)
+    {
+        public override string ToString() => $"Orleans.Doozer {DoozerUri.WithoutQuery(Uri)}";
+    }
 }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 using Orleans.Messaging;
 
@@ -59,8 +60,8 @@ public static class DoozerClientBuilderExtensions
     {
         var nodes = registers.Select(address => RegisterAddress.TryParse(address, out _, out _)
             ? new NodeAddress(address, address)
-            : throw new OrleansConfigurationException($"UseDoozerClustering: '{address}' is not a valid address: write "
-                + "host:port.")).ToList();
+            : throw new OrleansConfigurationException(
+                $"UseDoozerClustering: '{DoozerUri.WithoutQuery(address)}' is not a valid address: write host:port.")).ToList();
         if (nodes.Count == 0)
         {
             throw new OrleansConfigurationException(

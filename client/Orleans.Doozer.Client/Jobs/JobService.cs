@@ -315,7 +315,8 @@ internal sealed partial class JobService(
         var job = _jobs[step.Name];
         await using (claim.ConfigureAwait(false))
         {
-            await new JobRun(job, claim, scopes, _storeClock, _clock, meter, _stalls, logger).RunAsync(stop).ConfigureAwait(false);
+            var run = new JobRun(job, claim, scopes, _storeClock, _clock, meter, _stalls, logger);
+            await run.RunAsync(stop).ConfigureAwait(false);
         }
 
         Post(() =>

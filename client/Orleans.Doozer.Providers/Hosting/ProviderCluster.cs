@@ -63,7 +63,11 @@ internal sealed class ProviderCluster
         return new(DoozerClient.Connect(address.Uri, options, provider.GetService<ILoggerFactory>(), time));
     }
 
-    private sealed record StoreAddress(string? Uri, string Store);
+    private sealed record StoreAddress(string? Uri, string Store)
+    {
+        // The container's errors quote service keys, and the URI may contain a password.
+        public override string ToString() => Store;
+    }
 
     // A private service type keeps the registration for any key from answering the application's own keys.
     private sealed class StoreClient(DoozerClient client) : IAsyncDisposable, IDisposable

@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Protocol.Wire;
 
 /// <summary>A parsed <c>doozer:?</c> URI: a cluster's addresses, name and secret key.</summary>
-internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string? ClusterName, string? SecretKey)
+internal sealed partial record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string? ClusterName, string? SecretKey)
 {
     internal const string Default = "doozer:?ca=127.0.0.1:8046";
 
@@ -38,7 +39,8 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
                     addresses.Add(ParseAddress(value));
                     break;
                 case "cn":
-                    clusterName ??= value;
+                    // A wrong separator makes the password a part of the name, which errors quote.
+                    clusterName ??= MisplacedPassword().Replace(value, "***");
                     break;
                 case "sk":
                     secretKey ??= value;
@@ -63,6 +65,11 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
     /// <summary>Shortens a URI for an error message. In a mistyped one, any parameter may be the password.</summary>
     internal static string WithoutQuery(string text)
     {
+        if (IdentitySettings.ResemblesCredential(text))
+        {
+            return "***";
+        }
+
         int query = text.AsSpan().IndexOfAny('?', '=');
         string start = query < 0 || query == text.Length - 1 ? text : $"{text[..(query + 1)]}...";
         int userInfo = start.LastIndexOf('@');
@@ -75,6 +82,12 @@ internal sealed record DoozerUri(IReadOnlyList<ServerAddress> Addresses, string?
         int password = value.IndexOf("sk=", StringComparison.OrdinalIgnoreCase);
         return password < 0 ? value : $"{value[..password]}sk=***";
     }
+
+    /// <summary>Lists the addresses. The generated method would print the password.</summary>
+    public override string ToString() => string.Join(", ", Addresses);
+
+    [GeneratedRegex("(?<=[?&;, ][sS][kK]=).+")]
+    private static partial Regex MisplacedPassword();
 
     private static IEnumerable<(string Name, string? Value)> Parameters(string text) => text[Prefix.Length..]
         .Split('&', StringSplitOptions.RemoveEmptyEntries).Select(parameter => parameter.Split('=', 2))

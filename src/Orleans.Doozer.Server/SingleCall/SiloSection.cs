@@ -124,6 +124,7 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     private SiloAddresses Parse(string key, string text) => SiloAddresses.Parse(SettingText.Unquote(text)) ?? throw Invalid(
         key,
-        $"has the invalid address '{text}'. Write the host or host:port at which other silos reach the silo, such as app1 or "
+        $"has the invalid address '{DoozerUri.WithoutQuery(text)}'. "
+        + "Write the host or host:port at which other silos reach the silo, such as app1 or "
             + $"10.0.0.1:{NodePorts.DefaultClient}. The highest port is {NodePorts.MaxClient}.");
 }
