@@ -4,26 +4,43 @@ using System.Runtime.InteropServices;
 namespace Doozer.Cli.Locks;
 
 /// <summary>Tracks and signals the processes that do a command's work: the command and its descendants.</summary>
-internal sealed class CommandProcesses(Process command, Task exited, OrphanReaper? orphans)
+internal sealed class CommandProcesses(Process command, Task exited, OrphanReaper? orphans, TimeProvider time)
 {
+    // A command that outlives SIGHUP by this long took it for a reload. The PIDs of that time may be reused later.
+    private static readonly TimeSpan HangUpWindow = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private readonly int _command = command.Id;
     private int[] _known = [];
+    private int[] _knownAtHangUp = [];
+    private long? _hangUpAt;
 
     /// <summary>Lists the remaining processes, and remembers them in case their parents exit.</summary>
     internal int[] Refresh()
     {
         lock (_lock)
         {
-            List<int> children = [];
-            if (!exited.IsCompleted)
-            {
-                children.Add(_command);
-            }
-
-            children.AddRange(orphans?.List() ?? []);
-            _known = [.. children.Union(ProcessTree.Of(children.Concat(_known)))];
+            _known = Find();
             return _known;
+        }
+    }
+
+    /// <summary>Records a SIGHUP, and remembers the current processes for as long as it is recent.</summary>
+    internal void RecordHangUp()
+    {
+        lock (_lock)
+        {
+            _knownAtHangUp = Find();
+            _hangUpAt = time.GetTimestamp();
+        }
+    }
+
+    /// <summary>Determines whether a SIGHUP is recent enough to explain the command's exit.</summary>
+    internal bool HasRecentHangUp()
+    {
+        lock (_lock)
+        {
+            return _hangUpAt is { } received && time.GetElapsedTime(received) <= HangUpWindow;
         }
     }
 
@@ -36,6 +53,23 @@ internal sealed class CommandProcesses(Process command, Task exited, OrphanReape
         int[] remaining = Refresh();
         Array.ForEach(remaining, process => Send(process, signal));
         return remaining.Length > 0;
+    }
+
+    private int[] Find()
+    {
+        if (!HasRecentHangUp())
+        {
+            _knownAtHangUp = [];
+        }
+
+        List<int> children = [];
+        if (!exited.IsCompleted)
+        {
+            children.Add(_command);
+        }
+
+        children.AddRange(orphans?.List() ?? []);
+        return [.. children.Union(ProcessTree.Of([.. children, .. _known, .. _knownAtHangUp]))];
     }
 
     private void Send(int process, int signal)

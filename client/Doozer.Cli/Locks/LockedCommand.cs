@@ -16,8 +16,7 @@ internal sealed class LockedCommand : IDisposable
     private const int Kill = 9;
 
     // Shells and the runtime report a death by signal N as 128 + N.
-    private const int FirstSignalExitCode = 129;
-    private const int LastSignalExitCode = 192;
+    private const int SignalExitCodeBase = 128;
 
     // A process of another user, or one that waits for a disk, can survive SIGKILL.
     private const int MaxKillRounds = 20;
@@ -38,7 +37,7 @@ internal sealed class LockedCommand : IDisposable
         _process = process;
         _exited = exited;
         _console = console;
-        _work = new(process, exited, console.Orphans.Value);
+        _work = new(process, exited, console.Orphans.Value, TimeProvider.System);
     }
 
     /// <summary>Runs the command while a lock is held.</summary>
@@ -178,14 +177,15 @@ internal sealed class LockedCommand : IDisposable
             return false;
         }
 
-        if (await _exited is >= FirstSignalExitCode and <= LastSignalExitCode)
+        int signal = await _exited - SignalExitCodeBase;
+        if (signal is CommandSignals.HangUp or CommandSignals.Interrupt or CommandSignals.Quit or Kill or Terminate)
         {
             return true;
         }
 
         // A command that handles Ctrl-C can exit before this process has handled the same signal.
         await _stopSignaled.Task.WaitAsync(SignalDelay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _stopSignaled.Task.IsCompleted;
+        return _stopSignaled.Task.IsCompleted || _work.HasRecentHangUp();
     }
 
     private async Task<bool> WaitWhileHeldAsync(CancellationToken lost)
@@ -220,7 +220,11 @@ internal sealed class LockedCommand : IDisposable
     /// <summary>Forwards a signal to the command, or to the processes that are awaited in its place.</summary>
     private void Send(int signal)
     {
-        if (signal is CommandSignals.HangUp or CommandSignals.Interrupt or CommandSignals.Quit or Terminate)
+        if (signal is CommandSignals.HangUp)
+        {
+            _work.RecordHangUp();
+        }
+        else if (signal is CommandSignals.Interrupt or CommandSignals.Quit or Terminate)
         {
             RecordStopSignal();
         }

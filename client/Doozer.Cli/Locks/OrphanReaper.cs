@@ -5,8 +5,8 @@ using System.Runtime.Versioning;
 namespace Doozer.Cli.Locks;
 
 /// <summary>
-/// Makes this process the parent of its commands' orphans on Linux. They could not be found otherwise, because Ctrl-C ends a
-/// shell before doozer can list its children. A separate process group would take the terminal from the command.
+/// Makes this process the parent of its commands' orphans on Linux. They could not be found otherwise, because Ctrl-C
+/// terminates a shell before doozer can list its children. A separate process group would take the terminal from the command.
 /// </summary>
 internal sealed class OrphanReaper : IDisposable
 {

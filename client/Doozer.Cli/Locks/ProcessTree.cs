@@ -13,9 +13,9 @@ internal static class ProcessTree
     /// Lists the given processes that still run, followed by their descendants. On Windows, the list is empty, because the
     /// runtime finds the descendants when it kills a process.
     /// </summary>
-    internal static int[] Of(params IEnumerable<int> roots)
+    internal static int[] Of(params int[] roots)
     {
-        if (OperatingSystem.IsWindows())
+        if (roots.Length == 0 || OperatingSystem.IsWindows())
         {
             return [];
         }

@@ -31,7 +31,7 @@ internal abstract class LockingVerb : Verb
                              with "if $DOOZER_LOCK_FILE exists" (see 'doozer help txn')
 
         Exit codes, in addition to those of the command:
-          123  the lock was lost, and the command was terminated
+          123  the lock was lost, and the command or its remaining descendants were terminated
           124  the lock was not acquired within the timeout (-t)
           125  the cluster rejected the request or did not answer; the command did not run
           126  the command cannot be executed

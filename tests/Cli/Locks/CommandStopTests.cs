@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Doozer.Cli.Locks;
 using Doozer.Cli.Tests.Support;
 
 namespace Doozer.Cli.Tests.Locks;
@@ -54,11 +55,43 @@ public sealed class CommandStopTests : GatewayTest
     }
 
     [SkippableFact]
-    public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning()
+    public async Task Command_ExitsSoonAfterSighup_HasItsDescendantsStopped()
     {
-        using ChildProcess doozer = await StartAsync("lock", "(read line <&3; echo cleaned) & echo up");
+        using ChildProcess doozer = await StartAsync("lock", "trap 'exit 0' HUP; sh -c \"$0\" & wait");
 
-        Assert.Equal(0, await WaitForExitAsync(doozer));
+        doozer.Signal("HUP");
+
+        await ExpectAsync(doozer, "stopping");
+        Assert.Equal(0, await FinishCleanupAsync(doozer));
+    }
+
+    [SkippableTheory]
+    [InlineData(1, true)]
+    [InlineData(6, false)]
+    public void Sighup_BeforeTheExit_CountsWithItsProcessesOnlyWhileRecent(int seconds, bool counts)
+    {
+        Skip.If(OperatingSystem.IsWindows(), "Windows lists no descendants");
+        using var survivor = new ChildProcess(new("cat") { RedirectStandardInput = true });
+        var exited = new TaskCompletionSource();
+        var time = new ManualClock();
+        var work = new CommandProcesses(survivor.Process, exited.Task, orphans: null, time);
+        work.RecordHangUp();
+
+        time.Seconds = seconds;
+        exited.SetResult();
+
+        Assert.Equal(counts, work.HasRecentHangUp());
+        Assert.Equal(counts, work.Refresh().Contains(survivor.Id));
+    }
+
+    [SkippableTheory]
+    [InlineData(0)]
+    [InlineData(141)]
+    public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning(int exitCode)
+    {
+        using ChildProcess doozer = await StartAsync("lock", $"(read line <&3; echo cleaned) & echo up; exit {exitCode}");
+
+        Assert.Equal(exitCode, await WaitForExitAsync(doozer));
 
         await FinishCleanupAsync(doozer);
     }
@@ -86,5 +119,12 @@ public sealed class CommandStopTests : GatewayTest
         var doozer = new ChildProcess(Programs.StartInfo(Programs.Doozer, arguments, Path.GetTempPath(), Uri));
         await ExpectAsync(doozer, "up");
         return doozer;
+    }
+
+    private sealed class ManualClock : TimeProvider
+    {
+        public int Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 }
