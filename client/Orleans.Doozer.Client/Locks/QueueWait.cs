@@ -1,3 +1,5 @@
+using Orleans.Doozer.Grains;
+
 namespace Orleans.Doozer;
 
 /// <summary>The result of a wait in a lock's queue.</summary>
@@ -28,10 +30,16 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
     // only the waiters at the front use it.
     private const int MaxWaitingLists = 16;
 
+    // A node truncates a list of predecessors at this length, and does not report that there are more.
+    private const int NamesPerPage = 4096;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
     private readonly LockTarget _target = entry.Target;
     private readonly string _path = entry.PathAt(position.Revision);
     private Revision _from = position.Revision;
     private Revision _entrySeen = position.Revision;
+    private bool _wasWatchRejected;
 
     public async Task<QueueTurn> RunAsync(bool mayWait, CancellationToken cancellationToken)
     {
@@ -56,8 +64,7 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
         var waitsAtNode = mayWait && (_target.MaxHolders == 1 || isNearFront);
         while (true)
         {
-            var list = await doozer.ListBeforeAsync(directory, name, _target.MaxHolders, _from, waitsAtNode, cancellationToken)
-                .ConfigureAwait(false);
+            var list = await ListPredecessorsAsync(directory, name, waitsAtNode, cancellationToken).ConfigureAwait(false);
             _from = list.Status.Revision;
             if (list.Names.Length < _target.MaxHolders)
             {
@@ -85,18 +92,46 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
         }
     }
 
+    /// <summary>Lists up to one predecessor for each place. All of them existed at the reply's revision.</summary>
+    private async Task<ListReply> ListPredecessorsAsync(
+        string directory, string name, bool mayWait, CancellationToken cancellationToken)
+    {
+        var places = _target.MaxHolders;
+        var waitsAtNode = mayWait && places <= NamesPerPage;
+        var list = await doozer.ListBeforeAsync(directory, name, places, _from, waitsAtNode, cancellationToken)
+            .ConfigureAwait(false);
+        var page = list;
+        while (page.Names.Length == NamesPerPage && list.Names.Length < places)
+        {
+            page = await doozer.ListBeforeAsync(
+                directory, page.Names[^1], places - list.Names.Length, page.Status.Revision, mayWait: false, cancellationToken)
+                .ConfigureAwait(false);
+
+            // The entry may have been deleted since the first page.
+            list = list with { Names = [.. list.Names, .. page.Names], BeforeExists = false };
+        }
+
+        return list;
+    }
+
     /// <summary>Waits until one of the nearest predecessors leaves. While all remain, they alone fill the places.</summary>
     private async Task<QueueTurn> WaitBehindAsync(string directory, string[] predecessors, CancellationToken cancellationToken)
     {
-        if (_target.MaxHolders > 1 || directory != _target.Path)
+        if (_target.MaxHolders > 1)
         {
-            await WaitForRemovalAsync(directory, predecessors, cancellationToken).ConfigureAwait(false);
+            await WaitInSemaphoreAsync(directory, predecessors, cancellationToken).ConfigureAwait(false);
+            return QueueTurn.Blocked;
+        }
+
+        if (directory != _target.Path)
+        {
+            await WaitForRemovalAsync(directory, predecessors, patterns: predecessors, cancellationToken).ConfigureAwait(false);
             return QueueTurn.Blocked;
         }
 
         // A holder's release marker proves that no other entry is ahead, and a watch replaces the read of this entry.
         using var stop = new CancellationTokenSource();
-        var removal = WaitForRemovalAsync(directory, predecessors, cancellationToken);
+        var removal = WaitForRemovalAsync(directory, predecessors, patterns: predecessors, cancellationToken);
         var ownChange = WatchOwnEntryAsync(stop.Token);
         try
         {
@@ -110,6 +145,32 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
         finally
         {
             await stop.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until a predecessor may have left. A lack of watches at the nodes does not fail the wait.</summary>
+    private async Task WaitInSemaphoreAsync(string directory, string[] predecessors, CancellationToken cancellationToken)
+    {
+        // All of a client's waiters share the watch of the whole directory.
+        string[] patterns = ["*"];
+        if (!_wasWatchRejected)
+        {
+            patterns = PredecessorPatterns.Choose(predecessors, position.Length - _target.MaxHolders);
+        }
+
+        try
+        {
+            await WaitForRemovalAsync(directory, predecessors, patterns, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+        {
+            if (_wasWatchRejected)
+            {
+                // Other waiters may have taken the last watch, so this one polls until the shared watch fits.
+                await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);
+            }
+
+            _wasWatchRejected = true;
         }
     }
 
@@ -131,10 +192,11 @@ internal sealed class QueueWait(ILockStore doozer, QueueEntry entry, QueuePositi
     }
 
     /// <summary>Waits until one of the named entries is removed, and returns whether it had a release marker.</summary>
-    private async Task<bool> WaitForRemovalAsync(string directory, string[] names, CancellationToken cancellationToken)
+    private async Task<bool> WaitForRemovalAsync(
+        string directory, string[] names, string[] patterns, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var watches = Array.ConvertAll(PredecessorPatterns.Cover(names), FindRemovalAsync);
+        var watches = Array.ConvertAll(patterns, FindRemovalAsync);
         var first = await Task.WhenAny(watches).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         Array.ForEach(watches, watch => watch.Abandon());

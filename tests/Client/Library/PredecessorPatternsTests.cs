@@ -3,6 +3,27 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class PredecessorPatternsTests
 {
     [Theory]
+    [InlineData(5, 1)]
+    [InlineData(8, 37)]
+    public void Choose_LongQueueOfTenClients_CoversThePredecessorsWithFewWatches(int places, int revisionsPerEntry)
+    {
+        string[] queue = [.. Enumerable.Range(0, 10_000).Select(index => $"{index * revisionsPerEntry:d16}")];
+        HashSet<(int Client, string Pattern)> watches = [];
+        for (var index = places; index < queue.Length; index++)
+        {
+            var names = queue[(index - places)..index];
+
+            var patterns = PredecessorPatterns.Choose(names, waiters: index - places + 1);
+
+            var prefixes = Array.ConvertAll(patterns, pattern => pattern.TrimEnd('*'));
+            Assert.All(names, name => Assert.Contains(prefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal)));
+            watches.UnionWith(patterns.Select(pattern => (index % 10, pattern)));
+        }
+
+        Assert.InRange(watches.Count, 1, 1500);
+    }
+
+    [Theory]
     [InlineData(1, 1)]
     [InlineData(8, 8)]
     [InlineData(9, 20)]
