@@ -1,5 +1,7 @@
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Providers.Tests;
 
 namespace Orleans.Doozer.Integration.Tests;
 
@@ -48,6 +50,36 @@ public sealed class LastCopyTests(OverTcp shared) : IClassFixture<OverTcp>, IDis
     }
 
     [Fact]
+    public async Task Copy_WrappedClientWatchesTheDeletion_IsEmptied()
+    {
+        var copy = Path.Combine(_folder.FullName, "last.json");
+        var wrapper = DispatchProxy.Create<IDoozer, Outage>();
+        ((Outage)wrapper).Begin(shared.Client, calls: 0);
+        await shared.Client.CreateAsync($"{_directory}/Host", "old-db");
+        using var settings = Build(copy, wrapper);
+        await shared.Cluster.UntilAsync(() => Contains(copy, "old-db"), "the copy was not saved");
+
+        await shared.Client.DeleteAsync($"{_directory}/Host", Revision.Clobber);
+
+        await shared.Cluster.UntilAsync(() => !Contains(copy, "old-db"), "the copy was not emptied");
+        Assert.Null(settings["Host"]);
+    }
+
+    /// <summary>One transaction hides the new file, so the copy still names the earlier cluster, as after a restore.</summary>
+    [Fact]
+    public async Task Copy_OfAnotherClusterWhenADeletionIsWatched_IsEmptied()
+    {
+        var copy = Path.Combine(_folder.FullName, "last.json");
+        await File.WriteAllTextAsync(copy, $$"""{"Host": "old-db", "": "{{_directory}} at a:1, revision 1 of earlier"}""");
+        using var settings = Build(copy);
+
+        await shared.Client.Transaction().Set($"{_directory}/Host", new byte[1]).Delete($"{_directory}/Host").CommitAsync();
+
+        await shared.Cluster.UntilAsync(() => !Contains(copy, "old-db"), "the copy was not emptied");
+        Assert.Null(await FindProblemAsync(settings));
+    }
+
+    [Fact]
     public async Task Copy_DirectoryCannotBeCreated_IsAProblemUntilARetrySucceeds()
     {
         var obstacle = Path.Combine(_folder.FullName, "cache");
@@ -75,8 +107,8 @@ public sealed class LastCopyTests(OverTcp shared) : IClassFixture<OverTcp>, IDis
     private static Task<string?> FindProblemAsync(IConfiguration settings) =>
         DoozerConfigurationProvider.FindAll(settings).Single().FindProblemAsync(default);
 
-    private ConfigurationRoot Build(string copy) => (ConfigurationRoot)new ConfigurationBuilder()
-        .Add(new DoozerConfigurationSource("db1", _directory, () => shared.Client)
+    private ConfigurationRoot Build(string copy, IDoozer? client = null) => (ConfigurationRoot)new ConfigurationBuilder()
+        .Add(new DoozerConfigurationSource("db1", _directory, () => client ?? shared.Client)
         {
             LastCopy = copy,
             Time = _time,

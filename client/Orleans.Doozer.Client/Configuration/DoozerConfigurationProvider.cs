@@ -266,7 +266,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     {
         var glob = DoozerPath.Combine(source.Directory, "**");
         var files = new SettingFiles(source.Directory, WarnOnce);
-        await foreach (var state in doozer.FollowAsync(glob, _stop.Token).ConfigureAwait(false))
+        await foreach (var (state, isContinuous) in doozer.FollowWithContinuityAsync(glob, _stop.Token).ConfigureAwait(false))
         {
             using var watch = _stalls.Watch(
                 "changes no longer arrive, because a change listener, the Report callback or the write of LastCopy does not "
@@ -280,13 +280,15 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             }
 
             _isReloading = true;
-            await ApplyAsync(files.Apply(state), new((doozer as DoozerClient)?.ClusterId, state.Revision)).ConfigureAwait(false);
+            var version = new SettingsVersion((doozer as DoozerClient)?.ClusterId, state.Revision);
+            await ApplyAsync(files.Apply(state), version, isContinuous).ConfigureAwait(false);
         }
     }
 
-    private async Task ApplyAsync(Dictionary<string, string?> settings, SettingsVersion version)
+    private async Task ApplyAsync(Dictionary<string, string?> settings, SettingsVersion version, bool isContinuous)
     {
-        if (settings.Count == 0 && _cache?.FindSettingsToKeep(version) is { } kept)
+        // A deletion that the watch delivered is deliberate, whichever cluster the copy names.
+        if (settings.Count == 0 && !isContinuous && _cache?.FindSettingsToKeep(version) is { } kept)
         {
             var problem = $"they come from the last copy, {source.LastCopy}, because the cluster at {source.Cluster} has none "
                 + "and may have lost its data; restore or import them, or delete the copy and restart";

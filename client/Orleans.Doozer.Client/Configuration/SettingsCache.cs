@@ -106,11 +106,12 @@ internal sealed class SettingsCache(string path, SettingsOrigin origin, Action<s
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
             {
                 var isNew = _problem is null;
-                _problem = $"The copy of the settings in {path} is stale, because it cannot be written: {exception.Message} "
-                    + "Check the disk, or set LastCopy to a writable path.";
+                var failure = $"is stale, because it cannot be written: {exception.Message.TrimEnd('.')}; "
+                    + "check the disk, or set LastCopy to a writable path";
+                _problem = $"the copy of the settings in {path} {failure}";
                 if (isNew)
                 {
-                    report(_problem);
+                    report($"The copy of the settings in {path} {failure}.");
                 }
             }
         }

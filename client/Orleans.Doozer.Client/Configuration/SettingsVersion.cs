@@ -21,7 +21,7 @@ internal sealed record SettingsVersion(string? Cluster, Revision Revision)
 
     /// <summary>Determines whether this is a later state of the same store, whose missing settings were thus deleted.</summary>
     public bool Follows(SettingsVersion? earlier) =>
-        earlier is not null && Cluster == earlier.Cluster && Revision > earlier.Revision;
+        earlier is { Cluster: not null } && Cluster == earlier.Cluster && Revision > earlier.Revision;
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"revision {Revision.Value} of {Cluster}");

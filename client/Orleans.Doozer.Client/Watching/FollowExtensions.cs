@@ -17,25 +17,39 @@ public static class FollowExtensions
         this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(doozer);
+        await foreach (var (state, _) in doozer.FollowWithContinuityAsync(glob, cancellationToken).ConfigureAwait(false))
+        {
+            yield return state;
+        }
+    }
+
+    /// <summary>Streams the states, each with whether the watch led to it without a break in the history.</summary>
+    internal static async IAsyncEnumerable<(DoozerState State, bool IsContinuous)> FollowWithContinuityAsync(
+        this IDoozer doozer, string glob, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         var state = DoozerState.Empty;
+        var isContinuous = false;
         while (true)
         {
             var isFirst = ReferenceEquals(state, DoozerState.Empty);
             if (await ReadAsync(doozer, glob, state, cancellationToken).ConfigureAwait(false) is not { } read)
             {
+                isContinuous = false;
                 continue;
             }
 
+            // The store may have been replaced between a wrapper's event and this read.
+            isContinuous &= read.Revision > state.Revision;
             state = read;
             if (isFirst || state.Changes.Count > 0)
             {
-                yield return state;
+                yield return (state, isContinuous);
             }
 
             if (doozer is not DoozerClient client)
             {
                 var changes = doozer.WatchAsync(glob, state.Revision.Next, cancellationToken);
-                await IsInHistoryAsync(changes.AnyAsync(cancellationToken)).ConfigureAwait(false);
+                isContinuous = await IsInHistoryAsync(changes.AnyAsync(cancellationToken)).ConfigureAwait(false);
                 continue;
             }
 
@@ -45,7 +59,7 @@ public static class FollowExtensions
             while (await IsInHistoryAsync(transactions.MoveNextAsync()).ConfigureAwait(false))
             {
                 state = state.Apply(transactions.Current);
-                yield return state;
+                yield return (state, true);
             }
         }
     }

@@ -145,6 +145,16 @@ public sealed class SettingFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task Cache_WrappedClientRereadsAnEmptyStore_IsKept()
+    {
+        var cache = new SettingsCache(_copy, new("/c", []), _reports.Add);
+
+        await cache.SaveAsync(new() { ["a"] = "1" }, new(null, new(10)));
+
+        Assert.NotNull(cache.FindSettingsToKeep(new(null, new(11))));
+    }
+
+    [Fact]
     public void Cache_OfAnEarlierVersion_IsUsed()
     {
         File.WriteAllText(_copy, """{"a": "1"}""");
