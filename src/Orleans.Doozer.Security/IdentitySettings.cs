@@ -116,11 +116,11 @@ public sealed record IdentitySettings
             var source = SecretFile is not null ? "DOOZER_SECRET_FILE"
                 : TokenFile is not null ? "DOOZER_TOKEN_FILE"
                 : "the certificates";
-            if ((SecretFile ?? TokenFile) is { } path && ResemblesCredential(path))
+            if ((SecretFile ?? TokenFile) is { } path && !IsEvidentlyPath(path))
             {
                 // The cause is omitted, because it quotes the path.
                 throw new FormatException(
-                    $"{source} cannot be read: it seems to contain the credential itself; set it to the path of a file");
+                    $"{source} cannot be read: the file was not found; set it to the path of a file, not the credential itself");
             }
 
             throw new FormatException($"{source} cannot be read: {exception.Message}", exception);
@@ -140,13 +140,29 @@ public sealed record IdentitySettings
     internal static bool ResemblesCredential(string text) =>
         text.Trim().Split(':').Any(part => part.Length >= ClusterSecret.Length && part.All(char.IsAsciiLetterOrDigit));
 
+    /// <summary>Determines whether a file or its directory exists. Any other text may be a misplaced credential.</summary>
+    private static bool IsEvidentlyPath(string text)
+    {
+        if (Path.Exists(text))
+        {
+            return true;
+        }
+
+        // The root proves nothing, because base64 can start with a slash.
+        var directory = Path.GetDirectoryName(text);
+        return Directory.Exists(directory) && directory != Path.GetPathRoot(directory);
+    }
+
+    private static string? MaskUnlessPath(string? text) => text is not null && IsEvidentlyPath(text) ? text : Mask(text);
+
     private static string? Mask(string? credential) => credential is null ? null : "***";
 
     // Applications log their options, and the generated method would print the credentials.
     private bool PrintMembers(StringBuilder builder)
     {
         builder.AppendJoin(
-            ", ", $"Secret = {Mask(Secret)}", $"SecretFile = {SecretFile}", $"Token = {Mask(Token)}", $"TokenFile = {TokenFile}",
+            ", ", $"Secret = {Mask(Secret)}", $"SecretFile = {MaskUnlessPath(SecretFile)}",
+            $"Token = {Mask(Token)}", $"TokenFile = {MaskUnlessPath(TokenFile)}",
             $"IsToken = {IsToken}", $"Authority = {Authority}", $"Certificate = {Certificate}", $"Key = {Key}", $"Name = {Name}");
         return true;
     }

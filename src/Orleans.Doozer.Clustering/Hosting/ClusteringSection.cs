@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Hosting;
@@ -72,7 +73,7 @@ internal sealed class ClusteringSection(IConfigurationSection section)
 
         foreach (var address in addresses.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
-            throw CreateError($"Attach '{address}' is not an address: write host:port.");
+            throw CreateError($"Attach '{DoozerUri.WithoutQuery(address)}' is not an address: write host:port.");
         }
 
         if (Read("ConnectionString") is { } uri)
@@ -100,7 +101,8 @@ internal sealed class ClusteringSection(IConfigurationSection section)
         return string.IsNullOrEmpty(name) ? null
             : configuration.GetConnectionString(name) is { Length: > 0 } uri ? uri
             : throw CreateError(
-                $"there is no connection string '{name}': set ConnectionStrings:{name} to some nodes of the cluster, "
+                $"there is no connection string '{DoozerUri.WithoutQuery(name)}': "
+                + $"set ConnectionStrings:{DoozerUri.WithoutQuery(name)} to some nodes of the cluster, "
                 + "as doozer:?ca=host:8046.");
     }
 

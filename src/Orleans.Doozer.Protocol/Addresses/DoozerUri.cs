@@ -76,11 +76,13 @@ internal sealed partial record DoozerUri(IReadOnlyList<ServerAddress> Addresses,
         return userInfo < 0 ? start : $"...{start[userInfo..]}";
     }
 
-    /// <summary>Shortens a <c>ca</c> value for an error message. A wrong separator makes the password a part of it.</summary>
+    /// <summary>Masks the user info of a <c>ca</c> value, and a password that a wrong separator made a part of it.</summary>
     internal static string WithoutPassword(string value)
     {
         int password = value.IndexOf("sk=", StringComparison.OrdinalIgnoreCase);
-        return password < 0 ? value : $"{value[..password]}sk=***";
+        string shown = password < 0 ? value : $"{value[..password]}sk=***";
+        int userInfo = shown.LastIndexOf('@');
+        return userInfo < 0 ? shown : $"***{shown[userInfo..]}";
     }
 
     /// <summary>Lists the addresses. The generated method would print the password.</summary>

@@ -16,8 +16,10 @@ public sealed class CredentialLeakTests
 {
     private const string Password = "hunter2";
     private const string Secret = "S3cretS3cret0123456789abcdefghij";
+    private const string Base64Secret = "/hunter2+0123456789abcdefghij+0123456789abc=";
     private const string TokenSecret = "T0kenT0ken0123456789abcdefghijkl";
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(2);
     private static readonly string Token = $"team:{TokenSecret}:{new string('k', 43)}";
 
     // Nothing listens on these ports.
@@ -31,6 +33,9 @@ public sealed class CredentialLeakTests
         (Valid, new() { Secret = Secret, Token = Token }),
         (Valid, new() { Token = Secret }),
         (Valid, new() { SecretFile = Secret }),
+        (Valid, new() { SecretFile = Base64Secret }),
+        (Valid, new() { SecretFile = $"ab{Base64Secret}" }),
+        (Node.Replace("ca=", $"ca=user:{Password}@", StringComparison.Ordinal), new()),
         (Valid, new() { TokenFile = Token }),
         ($"{Node};sk={Password}", new()),
         ($"{Node}&cn=shop;sk={Password}", new() { Token = Token }),
@@ -90,11 +95,16 @@ public sealed class CredentialLeakTests
             host.Configuration["Orleans:Doozer:Secret"] = Secret;
             host.UseOrleans(silo => silo.UseEmbeddedDoozer());
         }),
+        ["Orleans:Clustering:Attach"] = attempt => attempt.ConfigureClusteringAsync("Attach"),
+        ["Orleans:Clustering:ConnectionName"] = attempt => attempt.ConfigureClusteringAsync("ConnectionName"),
+        ["RegisterNodeOptions"] = attempt => throw new FormatException(
+            string.Join('\n', new Orleans.Doozer.Clustering.RegisterNodeOptions { Attach = { attempt.Uri } }.Mistakes())),
         ["doozer"] = async attempt =>
         {
             using var output = new MemoryStream();
             var console = new global::Doozer.Cli.CliConsole(Stream.Null, output, output) { Variable = attempt.ReadVariable };
-            var exitCode = await global::Doozer.Cli.Program.RunAsync(["-a", attempt.Uri, "-t", "100ms", "rev"], console, default);
+            string[] arguments = ["-a", attempt.Uri, "-t", $"{attempt.RequestTimeout.TotalMilliseconds}ms", "rev"];
+            var exitCode = await global::Doozer.Cli.Program.RunAsync(arguments, console, default);
             if (exitCode != 0)
             {
                 throw new IOException(System.Text.Encoding.UTF8.GetString(output.ToArray()));
@@ -106,19 +116,60 @@ public sealed class CredentialLeakTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public Task EntryPoint_FailsWithCredentials_ReportsNoneOfThem(string name) => Task.WhenAll(Inputs.Select(async input =>
+    public Task EntryPoint_FailsWithCredentials_ReportsNoneOfThem(string name) =>
+        Task.WhenAll(Inputs.Select(input => FailAsync(name, input.Uri, input.Identity, Timeout)));
+
+    [Fact]
+    public void IdentitySettings_Formatted_MasksTheCredentials() =>
+        Assert.All(Inputs, input => RequireNoCredential($"{input.Identity}"));
+
+    [Theory]
+    [InlineData("DOOZER_SECRET_FILE", Base64Secret)]
+    [InlineData("DOOZER_ATTACH", $"doozer:?ca=127.0.0.1:0&sk={Password}")]
+    [InlineData("DOOZER_BOOT_URI", $"doozer:?ca=127.0.0.1:0;sk={Password}")]
+    public async Task Doozerd_CredentialIsMisplaced_DoesNotPrintIt(string variable, string value)
     {
-        using var attempt = new Attempt(input.Uri, input.Identity);
+        string[] arguments = ["-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "-w", "false", "--memory"];
+        var environment = new Dictionary<string, string> { [variable] = value, ["DOOZER_RWSECRET"] = Password };
+
+        var result = await Programs.RunAsync(Programs.Doozerd, arguments, environment: environment);
+
+        Assert.Equal(1, result.ExitCode);
+        RequireNoCredential(result.Output + result.Error);
+    }
+
+    [Fact]
+    public async Task Node_RejectsTheCredentials_NeitherSideReportsThem()
+    {
+        var port = TestPorts.TakeForDoozerd(1)[0];
+        await using var node = new DoozerdProcess("127.0.0.1", port, ["-l", $"127.0.0.1:{port}", "-w", "false", "--memory"]);
+        node.Environment["DOOZER_SECRET"] = $"{Secret}Right";
+        node.Environment["DOOZER_RWSECRET"] = $"{Password}Right";
+        await node.StartAsync();
+        var uri = $"{node.Uri}&sk={Password}";
+        string[] names = ["Connect", "AddDoozerClient", "AddDoozerMembership", "doozer"];
+
+        var denied = await Programs.RunAsync(Programs.Doozer, ["get", "/a"], uri: uri, environment: node.Environment
+            .Where(variable => variable.Key == "DOOZER_SECRET").ToDictionary());
+        await Task.WhenAll(names.SelectMany(name => new[]
+        {
+            FailAsync(name, uri, new() { Secret = Secret }, RejectionTimeout),
+            FailAsync(name, uri, new() { Token = Token }, RejectionTimeout),
+        }));
+
+        Assert.Contains("rejects the secret in the URI", denied.Error, StringComparison.Ordinal);
+        RequireNoCredential(denied.Error + node.Log);
+    }
+
+    private static async Task FailAsync(string name, string uri, IdentitySettings identity, TimeSpan timeout)
+    {
+        using var attempt = new Attempt(uri, identity, timeout);
 
         var failure = await Record.ExceptionAsync(() => EntryPoints[name](attempt)).WaitAsync(TestTimes.Hang);
 
         Assert.NotNull(failure);
         Assert.All(attempt.Messages.Append($"{failure}"), RequireNoCredential);
-    }));
-
-    [Fact]
-    public void IdentitySettings_Formatted_MasksTheCredentials() =>
-        RequireNoCredential($"{new IdentitySettings { Secret = Secret, Token = Token }}");
+    }
 
     private static void RequireNoCredential(string message) => Assert.DoesNotMatch($"{Password}|{Secret}|{TokenSecret}", message);
 
@@ -126,11 +177,13 @@ public sealed class CredentialLeakTests
         Task.Factory.StartNew(blocking, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>One use of an entry point, and everything that it reports.</summary>
-    private sealed class Attempt(string uri, IdentitySettings identity) : ILoggerFactory, ILogger
+    private sealed class Attempt(string uri, IdentitySettings identity, TimeSpan timeout) : ILoggerFactory, ILogger
     {
         public string Uri => uri;
 
         public IdentitySettings Identity => identity;
+
+        public TimeSpan RequestTimeout => timeout;
 
         public ConcurrentQueue<string> Messages { get; } = [];
 
@@ -139,7 +192,7 @@ public sealed class CredentialLeakTests
         public void Configure(DoozerClientOptions options)
         {
             options.Identity = identity;
-            options.RequestTimeout = Timeout;
+            options.RequestTimeout = timeout;
         }
 
         public string? ReadVariable(string name) => name switch
@@ -161,6 +214,13 @@ public sealed class CredentialLeakTests
                 source.Report = Record;
             });
         }
+
+        public Task ConfigureClusteringAsync(string key) => HostAsync(host =>
+        {
+            host.Configuration["Orleans:Clustering:ProviderType"] = "Doozer";
+            host.Configuration[$"Orleans:Clustering:{key}"] = uri;
+            host.UseOrleans();
+        });
 
         public async Task HostAsync(Action<HostApplicationBuilder> register, Func<IServiceProvider, Task>? use = null)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering;
@@ -125,7 +126,7 @@ public class RegisterNodeOptions
 
         foreach (var address in Attach.Where(address => !RegisterAddress.TryParse(address, out _, out _)))
         {
-            yield return $"Attach '{address}' is not an address: write host:port.";
+            yield return $"Attach '{DoozerUri.WithoutQuery(address)}' is not an address: write host:port.";
         }
 
         if (string.IsNullOrWhiteSpace(ClusterName))
