@@ -259,7 +259,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
 
         // The service creates its timer on another thread.
-        var warned = _log.UntilAsync(line => line.Contains("has not finished starting after 30 s", StringComparison.Ordinal));
+        const string Warning = "No job runs in this process, because the application has not finished starting after 30 s";
+        var warned = _log.UntilAsync(line => line.Contains(Warning, StringComparison.Ordinal));
         while (!warned.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(1));

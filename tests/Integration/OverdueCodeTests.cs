@@ -74,6 +74,21 @@ public sealed class OverdueCodeTests(OverTcp shared) : IClassFixture<OverTcp>
     }
 
     [Fact]
+    public async Task KeyedClient_LostCallbackBlocks_IsReportedUntilItReturns()
+    {
+        _builder.Services.AddKeyedDoozerClient("other", $"doozer:?ca=127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}");
+        using var host = await StartAsync();
+        var client = (ILockStore)host.Services.GetRequiredKeyedService<IDoozer>("other");
+        var held = new Validity(null, _time.GetTimestamp(), _time, stalls: client.Stalls);
+        held.Lost.Register(_work.Block);
+
+        var losing = held.LoseAsync();
+
+        await ExpectStallAsync(host, "Lost token");
+        await losing;
+    }
+
+    [Fact]
     public async Task Job_IgnoresItsToken_IsReportedUntilItReturns()
     {
         // The claim's lease stays on the real clock.

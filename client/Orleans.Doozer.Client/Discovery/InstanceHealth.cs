@@ -14,6 +14,8 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         ?? throw new InvalidOperationException("WithdrawWhenUnhealthy needs health checks, and this application has none. "
             + "Add services.AddHealthChecks(), with the checks that an instance must pass to receive calls.");
 
+    private Task _lastRun = Task.CompletedTask;
+
     /// <summary>Runs the checks, and returns which of them failed, or null if none did.</summary>
     public async Task<string?> FindFailureAsync(CancellationToken cancellationToken)
     {
@@ -21,9 +23,12 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            // A check may ignore its cancellation token, and the application's predicate may block.
+            // A check may ignore its cancellation token, and the application's predicate may block. Runs must not pile up.
             var token = either.Token;
+            await _lastRun.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            token.ThrowIfCancellationRequested();
             var checking = Task.Run(() => _checks.CheckHealthAsync(Counts, token), token);
+            _lastRun = checking;
             var report = await checking.WaitAsync(token).ConfigureAwait(false);
             string[] failed = [.. report.Entries.Where(IsUnhealthy).Select(entry => entry.Key)];
             return failed.Length == 0 ? null : $"these health checks fail: {string.Join(", ", failed)}";

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -21,6 +22,7 @@ internal sealed partial class StallMonitor(TimeProvider time, Action<string> log
 
     // The value is the number of overdue waits with that problem.
     private readonly Dictionary<string, int> _stalls = [];
+    private readonly ConcurrentQueue<StallMonitor> _included = [];
 
     public StallMonitor(TimeProvider time, ILogger logger)
         : this(time, problem => LogStalled(logger, problem))
@@ -52,7 +54,14 @@ internal sealed partial class StallMonitor(TimeProvider time, Action<string> log
         }
     }
 
-    public Task<string?> FindProblemAsync(CancellationToken cancellationToken) => Task.FromResult(Describe());
+    /// <summary>Adds the monitor of a keyed client, which the health check cannot find without creating that client.</summary>
+    public void Include(StallMonitor other) => _included.Enqueue(other);
+
+    public Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        string[] problems = [.. _included.Prepend(this).Select(monitor => monitor.Describe()).OfType<string>().Distinct()];
+        return Task.FromResult(problems.Length == 0 ? null : string.Join("; ", problems));
+    }
 
     private void Add(string problem)
     {
@@ -65,7 +74,7 @@ internal sealed partial class StallMonitor(TimeProvider time, Action<string> log
             }
         }
 
-        // The log is application code too. An exception in a timer's callback would end the process.
+        // The log is application code too. An exception in a timer's callback would terminate the process.
         _ = Task.Run(() => log(problem));
     }
 

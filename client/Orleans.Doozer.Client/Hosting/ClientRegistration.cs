@@ -63,8 +63,14 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         DoozerClock.AddTo(services);
         ExceptionSerialization.AddTo(services);
         services.AddKeyedSingleton(key, this);
-        services.TryAddKeyedSingleton<IDoozer>(
-            key, (provider, _) => provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider));
+        services.TryAddKeyedSingleton<IDoozer>(key, CreateKeyed);
+    }
+
+    private static DoozerClient CreateKeyed(IServiceProvider provider, object? key)
+    {
+        var client = provider.GetRequiredKeyedService<ClientRegistration>(key).Create(provider);
+        provider.GetService<StallMonitor>()?.Include(((ILockStore)client).Stalls);
+        return client;
     }
 
     // Outside a grain, a silo returns the context of its hosted client.

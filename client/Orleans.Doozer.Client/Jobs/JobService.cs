@@ -43,6 +43,9 @@ internal sealed partial class JobService(
     private readonly HashSet<(string Name, string Other)> _loggedShared = [];
     private readonly HashSet<(string Name, JobPlan Plan)> _loggedReplanned = [];
     private readonly StallMonitor _stalls = new(clock ?? TimeProvider.System, logger);
+    private readonly StallMonitor _startup =
+        new(clock ?? TimeProvider.System, _ => LogStartOverdue(logger, StallMonitor.WorkLimit.TotalSeconds));
+
     private readonly Lock _lock = new();
     private int _running;
 
@@ -82,7 +85,7 @@ internal sealed partial class JobService(
             return $"a job cannot run in this process: {problem}";
         }
 
-        return _stalls.Describe();
+        return _startup.Describe() ?? _stalls.Describe();
     }
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
@@ -102,7 +105,7 @@ internal sealed partial class JobService(
         }
 
         // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
-        if (!await ApplicationStart.WaitAsync(application, _stalls, "no job can start", shutdown.Token).ConfigureAwait(false))
+        if (!await ApplicationStart.WaitAsync(application, _startup, "no job can start", shutdown.Token).ConfigureAwait(false))
         {
             return;
         }
@@ -358,6 +361,11 @@ internal sealed partial class JobService(
 
     [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
     private partial void LogAmbiguous(string job, string warning);
+
+    [LoggerMessage(9, LogLevel.Warning,
+        "No job runs in this process, because the application has not finished starting after {Seconds} s. Check for a hosted "
+        + "service whose StartAsync does not return.")]
+    private static partial void LogStartOverdue(ILogger logger, double seconds);
 
     [LoggerMessage(4, LogLevel.Debug, "Another process claimed the job '{Job}' first.")]
     private partial void LogRefused(string job);

@@ -42,7 +42,7 @@ internal sealed class JobScheduler(
         (job.State, job.Revision, job.Schedule) = (JobState.Parse(content), revision, null);
         if (job is { State: { } state, LocalRun: { } run } && WasCanceled(state, run))
         {
-            // An operator has given up the run, and accepts that it may overlap with the next one.
+            // An operator has canceled the run, and accepts that it may overlap with the next one.
             job.LocalRun = null;
         }
 
