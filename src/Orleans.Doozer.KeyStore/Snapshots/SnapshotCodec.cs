@@ -74,14 +74,14 @@ public static class SnapshotCodec
     public static long EstimateSize(StoreView view, long requests) =>
         view.SizeBytes + (view.FileCount * FileBytes) + view.VersionBytes + (requests * RequestBytes);
 
-    /// <summary>Recomputes a state's checksum as <see cref="Encode"/> does, without producing chunks.</summary>
-    internal static bool MatchesChecksum(CapturedState state)
+    /// <summary>Computes the drift of a state's checksum as <see cref="Encode"/> does, without producing chunks.</summary>
+    internal static ulong FindDrift(CapturedState state)
     {
-        var matches = false;
+        ulong found = 0;
 
         // The enumeration reports the drift after its last record.
-        _ = Records(state, [], drift => matches = drift == 0).LongCount();
-        return matches;
+        _ = Records(state, [], drift => found = drift).LongCount();
+        return found;
     }
 
     private static IEnumerable<byte[]> EncodeLazily(IEnumerable<IMessage> records, int chunkBytes)

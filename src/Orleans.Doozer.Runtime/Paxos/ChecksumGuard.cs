@@ -47,17 +47,17 @@ internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
     /// <param name="fresh">The state, or null if the replica must first get one from its peers.</param>
     public void OnLoaded(StateMachine? fresh)
     {
-        var hasMismatch = Mismatches > 0 && fresh is not null && MismatchPolicy.HasMismatch(fresh);
+        var drifts = Mismatches > 0 && fresh is not null ? MismatchPolicy.FindDrifts(fresh) : [];
         lock (_gate)
         {
-            _policy.OnLoaded(hasMismatch);
+            _policy.OnLoaded(drifts);
         }
     }
 
     private bool TryAdopt(StateMachine machine, Slot slot, ulong drift)
     {
         var before = _policy.Stage;
-        _policy.OnMismatch(host.Holder.HasIntactJournal);
+        _policy.OnMismatch(drift, host.Holder.HasIntactJournal);
         if (_policy.Stage == MismatchStage.Adopted)
         {
             HasAdopted = true;

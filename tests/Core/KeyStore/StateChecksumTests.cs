@@ -121,12 +121,31 @@ public sealed class StateChecksumTests
     public void MismatchPolicy_SecondMismatch_AdoptsOnlyIfTheReloadedStateWasWrongToo(bool wasWrong, MismatchStage expected)
     {
         var policy = new MismatchPolicy();
-        policy.OnMismatch(hasIntactJournal: true);
-        policy.OnLoaded(wasWrong);
+        policy.OnMismatch(drift: 7, hasIntactJournal: true);
+        policy.OnLoaded(wasWrong ? [7] : []);
 
-        policy.OnMismatch(hasIntactJournal: true);
+        policy.OnMismatch(drift: 7, hasIntactJournal: true);
 
         Assert.Equal(expected, policy.Stage);
+    }
+
+    [Fact]
+    public void MismatchPolicy_DriftKeepsChanging_StopsReloadingUntilALoadMatches()
+    {
+        var policy = new MismatchPolicy();
+        for (ulong drift = 1; drift <= 3; drift++)
+        {
+            policy.OnMismatch(drift, hasIntactJournal: true);
+            Assert.Equal(MismatchStage.ReloadDue, policy.Stage);
+            policy.OnLoaded([drift]);
+        }
+
+        policy.OnMismatch(drift: 4, hasIntactJournal: true);
+        Assert.Equal(MismatchStage.Adopted, policy.Stage);
+
+        policy.OnLoaded([]);
+        policy.OnMismatch(drift: 3, hasIntactJournal: true);
+        Assert.Equal(MismatchStage.ReloadDue, policy.Stage);
     }
 
     private static void FlipBit(ReadOnlyMemory<byte> bytes) => MemoryMarshal.AsMemory(bytes).Span[0] ^= 1;

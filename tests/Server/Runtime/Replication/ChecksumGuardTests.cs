@@ -91,6 +91,19 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Backup_NewDamageAfterAFailedReload_ReloadsAgain()
+    {
+        DamageAndReload();
+        var fresh = Damage('c');
+        _store.Host.Checksum.OnLoaded(_store.Host.Machine);
+        Assert.Equal("c", BackUp(fresh));
+
+        DamageAndReload();
+
+        Assert.Equal("a", BackUp(_store.Node.Current));
+    }
+
+    [Fact]
     public void Backup_DiskIsFull_KeepsFailing()
     {
         _journal.IsFull = true;
@@ -100,10 +113,10 @@ public sealed class ChecksumGuardTests : IAsyncLifetime
         Assert.Throws<DoozerUnavailableException>(() => BackUp(damaged));
     }
 
-    private StoreView Damage()
+    private StoreView Damage(char value = 'b')
     {
         var view = _store.Node.Current;
-        MemoryMarshal.AsMemory(view.Get("/file").Value).Span[0] = (byte)'b';
+        MemoryMarshal.AsMemory(view.Get("/file").Value).Span[0] = (byte)value;
         return view;
     }
 
