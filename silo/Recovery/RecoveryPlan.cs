@@ -32,7 +32,7 @@ internal static class RecoveryPlan
             }
         }
 
-        text.Append("Kept:     the access tokens ('doozer access').\n");
+        text.Append(DescribeTokens(stores));
         var storeDamage = stores.SelectMany(store => store.Damage, (store, clause) => $"store {store.Name}: {clause}");
         foreach (var clause in survivors.Damage.Concat(storeDamage))
         {
@@ -72,6 +72,12 @@ internal static class RecoveryPlan
         text.Append(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.\n");
         return text.ToString();
     }
+
+    // Only the default store's tokens are valid.
+    private static string DescribeTokens(IReadOnlyList<SurvivingStore> stores) =>
+        stores.Any(store => store.Name == SiloSettings.DefaultStore)
+            ? "Kept:     the access tokens ('doozer access').\n"
+            : "Missing:  the access tokens; create them again with 'doozer access'.\n";
 
     private static string Describe(SiloSettings settings, OtherNode other)
     {

@@ -2,6 +2,15 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
+/// <summary>The result of <see cref="SurvivingReplica.Replay"/>.</summary>
+/// <param name="Store">The store after the last entry that was kept.</param>
+/// <param name="Decided">The last revision that a survivor knows to be decided.</param>
+public sealed record ReplayedStore(StoreView Store, Revision Decided)
+{
+    /// <summary>Gets the first vote of the lowest ballot that was kept in place of a higher, unreadable one, or null.</summary>
+    public AcceptedEntry? Substitute { get; init; }
+}
+
 /// <summary>Reads the surviving copies of a store after the majority is permanently lost.</summary>
 public static class SurvivingReplica
 {
@@ -14,16 +23,19 @@ public static class SurvivingReplica
     /// nodes. For each such slot, the vote with the highest ballot is kept, as a new leader would keep it: once a batch is
     /// decided, every higher ballot proposes that batch. The longest log would not do, because a deposed leader can have it. An
     /// unacknowledged change has an unknown outcome for its client, so it may take effect. Nothing after a missing slot is kept,
-    /// because that would produce a state that never existed.
+    /// because that would produce a state that never existed. If the highest vote is unreadable, a lower one is kept, because
+    /// it may be an acknowledged write that the newer leader proposed again. It may also have lost, so the replay ends before
+    /// the next batch that only a newer leader proposed.
     /// </remarks>
     /// <param name="snapshot">The newest readable snapshot of the survivors.</param>
     /// <param name="logs">The log of each survivor.</param>
     /// <exception cref="InvariantViolationException">An entry cannot be read, or two logs have different decisions.</exception>
-    public static (StoreView Store, Revision Decided) Replay(StoreSnapshot snapshot, params IReadOnlyList<SurvivingLog> logs)
+    public static ReplayedStore Replay(StoreSnapshot snapshot, params IReadOnlyList<SurvivingLog> logs)
     {
         var machine = StateMachine.Restore(snapshot, new() { History = 1 });
         var decided = machine.Current.Revision;
-        while (Choose(logs, machine.Applied.Next) is { } vote)
+        AcceptedEntry? substitute = null;
+        while (Choose(logs, machine.Applied.Next, substitute) is { } vote)
         {
             machine.Apply(vote.Entry.Slot, vote.Entry.Batch);
             machine.ReleaseOldStates();
@@ -31,31 +43,53 @@ public static class SurvivingReplica
             {
                 decided = machine.Current.Revision;
             }
+            else if (logs.Any(log => log.HadHigherVote(vote.Entry)))
+            {
+                substitute ??= vote.Entry;
+                if (vote.Entry.Ballot < substitute.Ballot)
+                {
+                    substitute = vote.Entry;
+                }
+            }
         }
 
-        return (machine.Current, decided);
+        return new(machine.Current, decided) { Substitute = substitute };
     }
 
-    private static Vote? Choose(IReadOnlyList<SurvivingLog> logs, Slot slot)
+    private static Vote? Choose(IReadOnlyList<SurvivingLog> logs, Slot slot, AcceptedEntry? substitute)
     {
         var votes = new List<Vote>();
         foreach (var log in logs)
         {
             if (log.Find(slot) is { } entry)
             {
-                votes.Add(new(entry, IsDecided: slot <= log.DecidedTo));
+                votes.Add(new(entry, log.IsDecision(slot), log.WasApplied(entry)));
             }
         }
 
         if (votes.Find(vote => vote.IsDecided) is { } decision)
         {
-            var agree = votes.TrueForAll(vote => !vote.IsDecided || vote.Entry.Batch.AsSpan().SequenceEqual(decision.Entry.Batch));
+            var agree = votes.TrueForAll(vote => !vote.IsDecided || vote.HasBatchOf(decision));
             Invariant.Require(agree, $"two logs have different decisions for slot {slot}");
             return decision;
         }
 
-        var highest = votes.MaxBy(vote => vote.Entry.Ballot);
-        if (highest is null || logs.Any(log => log.MaySupersede(highest.Entry)))
+        if (votes.MaxBy(vote => vote.Entry.Ballot) is not { } highest)
+        {
+            return null;
+        }
+
+        if (votes.Exists(vote => vote.WasApplied && vote.HasBatchOf(highest)))
+        {
+            return highest with { IsDecided = true };
+        }
+
+        if (logs.Any(log => log.MaySupersede(highest.Entry)))
+        {
+            return null;
+        }
+
+        if (substitute is not null && !votes.Exists(vote => vote.Entry.Ballot <= substitute.Ballot && vote.HasBatchOf(highest)))
         {
             return null;
         }
@@ -63,5 +97,8 @@ public static class SurvivingReplica
         return highest;
     }
 
-    private sealed record Vote(AcceptedEntry Entry, bool IsDecided);
+    private sealed record Vote(AcceptedEntry Entry, bool IsDecided, bool WasApplied)
+    {
+        public bool HasBatchOf(Vote other) => Entry.Batch.AsSpan().SequenceEqual(other.Entry.Batch);
+    }
 }

@@ -82,6 +82,30 @@ public sealed class SurvivingReplicaTests
         Assert.Equal(expected, Merge(Log("111", 1), Log("", 0) with { Bound = bound }));
     }
 
+    [Theory]
+    [InlineData("11", "1.22", "11")]
+    [InlineData("1111", "1.22", "11")]
+    [InlineData("111", "1..2", "111")]
+    [InlineData("12", "1.22", "1222")]
+    public void Replay_HighestVoteIsUnreadable_PutsNoNewerBatchAfterALowerVote(string intact, string damaged, string expected) =>
+        Assert.Equal(expected, Merge(Log(intact, 1), WithVotesOfRoundTwo(Log(damaged, 1))));
+
+    [Fact]
+    public void Replay_NewerLeaderProposedABatchAgain_KeepsItAfterALowerVote()
+    {
+        var older = Log("111", 1);
+        var newer = Log("...2", 0).Find(new(4))!;
+        var repeated = new AcceptedEntry(new(3), newer.Ballot, older.Find(new(3))!.Batch);
+
+        Assert.Equal("111", Merge(older, WithVotesOfRoundTwo(LogOf([repeated, newer], 1))));
+    }
+
+    private static SurvivingLog WithVotesOfRoundTwo(SurvivingLog log)
+    {
+        var ballot = new Ballot(2, NodeId.Parse("LEADER"));
+        return log with { Bound = new(ballot, new(1), [new(new(2), new(4), ballot)]) };
+    }
+
     private static SurvivingLog Log(string rounds, long decided) => LogOf(
         rounds.Index().Where(vote => vote.Item != '.').Select(vote => new AcceptedEntry(
             new(vote.Index + 1), new(vote.Item - '0', NodeId.Parse("LEADER")), Batch(Set($"/{vote.Index}", $"{vote.Item}")))),

@@ -68,12 +68,19 @@ internal sealed class StoppedStore : IDisposable
         }
 
         _cursor = new(_reader, row);
-        return log with
+        log = log with
         {
             DecidedTo = row.Marks.DecidedTo,
             SnapshotAt = Slot.Max(log.SnapshotAt, row.Marks.TruncatedTo),
+            IsSnapshotUnknown = head is null,
             Find = slot => Find(slot, row.Marks),
         };
+        if (head is not null && head.Slot <= Slot.Max(after, row.Marks.TruncatedTo))
+        {
+            return log;
+        }
+
+        return log with { WasApplied = new RetainedLog(row.Marks, log.SnapshotAt, ReadRows(row, after)).WasApplied };
     }
 
     /// <summary>Describes the parts that were needed and could not be read.</summary>
@@ -86,7 +93,7 @@ internal sealed class StoppedStore : IDisposable
 
         if (_lostSlots > 0)
         {
-            yield return $"{_lostSlots} of the slots from {_firstLost} on in '{Journal.Directory.Path}' cannot be read";
+            yield return $"unreadable slots in '{Journal.Directory.Path}': {_lostSlots}, starting at slot {_firstLost}";
         }
     }
 
@@ -145,6 +152,16 @@ internal sealed class StoppedStore : IDisposable
     /// <summary>Finds the highest decided mark. It is in the newest readable row, which may lie behind lost pages.</summary>
     private AcceptorRow WithMarksOfLog(AcceptorRow row, Slot after)
     {
+        foreach (var found in ReadRows(row, after))
+        {
+            row = row with { Highest = found.Slot, Marks = row.Marks.With(new DecidedWrite(found.Decided)) };
+        }
+
+        return row;
+    }
+
+    private IEnumerable<LogRow> ReadRows(AcceptorRow row, Slot after)
+    {
         using var cursor = new LogCursor(_reader, row);
         var end = KnownEnd(row.Marks);
         var last = Slot.Max(after, row.Marks.TruncatedTo);
@@ -153,10 +170,8 @@ internal sealed class StoppedStore : IDisposable
             if (cursor.Find(slot) is { Entry: not null } found)
             {
                 last = slot;
-                row = row with { Highest = slot, Marks = row.Marks.With(new DecidedWrite(found.Decided)) };
+                yield return found;
             }
         }
-
-        return row;
     }
 }

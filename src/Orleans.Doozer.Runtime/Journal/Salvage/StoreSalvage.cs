@@ -39,6 +39,15 @@ internal sealed record StoreSalvage(StoreView? View, Revision Decided, IReadOnly
         var logs = copies.ConvertAll(copy => copy.OpenLog(snapshot.Slot));
         var replayed = SurvivingReplica.Replay(snapshot, logs);
         var damage = copies.SelectMany(copy => copy.DescribeUnreadable()).ToList();
+        if (replayed.Substitute is { } substitute)
+        {
+            var holder = copies[logs.FindIndex(log => log.Find(substitute.Slot)?.Ballot == substitute.Ballot)].Journal;
+            var newer = copies[logs.FindIndex(log => log.HadHigherVote(substitute))].Journal;
+            newer.RecordLoss(store, $"slot {substitute.Slot}");
+            damage.Add($"the vote for slot {substitute.Slot} in '{holder.Directory.Path}' is kept, "
+                + $"but may differ from the newer, unreadable vote in '{newer.Directory.Path}'");
+        }
+
         var missing = replayed.Store.Position.Next;
         foreach (var (copy, log) in copies.Zip(logs))
         {
@@ -47,13 +56,13 @@ internal sealed record StoreSalvage(StoreView? View, Revision Decided, IReadOnly
                 copy.Journal.RecordLoss(store, $"slot {missing}");
             }
 
-            damage.AddRange(DescribeEnd(copy.Journal.Directory.Path, log, missing));
+            damage.AddRange(DescribeEnd(copy.Journal.Directory.Path, log, missing, replayed.Substitute));
         }
 
         return new(replayed.Store, replayed.Decided, damage);
     }
 
-    private static IEnumerable<string> DescribeEnd(string path, SurvivingLog log, Slot missing)
+    private static IEnumerable<string> DescribeEnd(string path, SurvivingLog log, Slot missing, AcceptedEntry? substitute)
     {
         if (missing <= log.LastDecided)
         {
@@ -61,9 +70,19 @@ internal sealed record StoreSalvage(StoreView? View, Revision Decided, IReadOnly
                 + $"but no directory can supply the decision of slot {missing}";
         }
 
-        if (log.Find(missing) is not null)
+        if (log.Find(missing) is not { } vote)
+        {
+            yield break;
+        }
+
+        if (substitute is null)
         {
             yield return $"the vote for slot {missing} in '{path}' is not used, because the lost decision may differ from it";
+        }
+        else if (vote.Ballot > substitute.Ballot)
+        {
+            yield return $"the votes in '{path}' are LOST, starting at slot {missing}, "
+                + $"because they may depend on the unreadable vote for slot {substitute.Slot}";
         }
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ReadableRows
         using var connection = new SqliteConnection($"Data Source={Path.Combine(directory, "journal.db")};Pooling=False");
         connection.Open();
         var store = $"store = '{SalvageCluster.Stores[number]}'";
-        Add("marks", $"SELECT truncated, decided FROM acceptor WHERE {store}");
+        Add("marks", $"SELECT truncated, decided, round FROM acceptor WHERE {store}");
         Add("head", $"SELECT slot, chunks FROM snapshot_head WHERE {store}");
         Add("chunks", $"SELECT group_concat(hex(bytes) || checksum) FROM snapshot WHERE {store}");
         for (var slot = 1; slot <= SalvageCluster.Slots; slot++)
@@ -48,12 +48,14 @@ internal sealed class ReadableRows
         var decided = journals.ToDictionary(journal => journal, journal => journal.Decided);
         var proven = journals.Max(journal => Math.Max(decided[journal], journal.Number("head") ?? 0));
         var next = (int)snapshot + 1;
-        while (journals.Exists(journal => journal.Has(next) && (next <= decided[journal] || IsWinningVote(journal))))
+        while (journals.Exists(journal => journal.Has(next) && (IsDecision(journal) || IsWinningVote(journal))))
         {
             next++;
         }
 
         return next - 1;
+
+        bool IsDecision(ReadableRows journal) => next <= decided[journal] && !journal.MayHaveLost(next);
 
         bool IsWinningVote(ReadableRows journal) => next > proven && journal.Number($"{next}", 1) == 2;
     }
@@ -71,6 +73,19 @@ internal sealed class ReadableRows
             // The row is on a damaged page, or below one.
             return null;
         }
+    }
+
+    // A row looks like a losing vote if both the snapshot and a new leader may lie between it and every mark that covers it.
+    private bool MayHaveLost(int slot)
+    {
+        var round = Number($"{slot}", 1);
+        if (slot > Number("head") || Decided <= Number("head") || round == Number("marks", 2))
+        {
+            return false;
+        }
+
+        return !Enumerable.Range(1, SalvageCluster.Slots).Where(other => Has(other) && Number($"{other}") >= slot)
+            .Any(other => Number($"{other}") <= Number("head") || Number($"{other}", 1) == round);
     }
 
     // A row counts only if a readable record shows that it was not truncated.

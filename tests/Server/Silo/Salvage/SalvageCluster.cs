@@ -48,7 +48,7 @@ internal sealed class SalvageCluster : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    private static byte[] BatchOf(int slot, string value) => BatchCodec.Encode(
+    public static byte[] BatchOf(int slot, string value) => BatchCodec.Encode(
         [CommandCodec.Encode(new(null, WriteKind.Set, $"/{slot}", Encoding.UTF8.GetBytes(value), Revision.Clobber))]);
 
     private static async Task WriteStoreAsync(SqliteJournal journal, string store, int snapshotAt, bool isDeposed)
