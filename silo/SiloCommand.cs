@@ -67,7 +67,8 @@ internal static class SiloCommand
             var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
             if (RecoveryCommandLine.WantsCopyDeleted(result))
             {
-                Report(DamagedCopyRemoval.Run(SiloCommandLine.ReadData(result, external)));
+                var discarded = RecoveryCommandLine.DiscardedStores(result);
+                Report(DamagedCopyRemoval.Run(SiloCommandLine.ReadData(result, external), discarded));
                 return 0;
             }
 

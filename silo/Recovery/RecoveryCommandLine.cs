@@ -92,6 +92,13 @@ internal static class RecoveryCommandLine
         Description = "Confirm without a prompt that all nodes are stopped, where there is no list of nodes to check.",
     };
 
+    private static readonly Option<string[]> DiscardStore = new("--discard-store")
+    {
+        Description = "Delete the copy although the node has not caught up in this store, such as one that it no longer hosts. "
+            + "Repeat it for each one.",
+        HelpName = "name",
+    };
+
     public static IEnumerable<Option> All => [Recover, Yes, Survivor, Restore, Dump, Store, IntactPrefix];
 
     public static IEnumerable<Command> CreateCommands() =>
@@ -113,12 +120,17 @@ internal static class RecoveryCommandLine
             Backup, Selection, Store,
         },
         new(DeleteCopyCommand, "Delete the old journal that a self-replacement left in the data directory (-d). The node may be "
-            + "running. Wait until 'doozer status' shows all voters healthy."),
+            + "running, and must have caught up with that journal. Wait until 'doozer status' shows all voters healthy.")
+        {
+            DiscardStore,
+        },
     ];
 
     public static bool IsOffline(ParseResult result) => result.CommandResult.Command is not RootCommand;
 
     public static bool WantsCopyDeleted(ParseResult result) => result.CommandResult.Command.Name == DeleteCopyCommand;
+
+    public static string[] DiscardedStores(ParseResult result) => result.GetValue(DiscardStore) ?? [];
 
     public static bool WantsDump(ParseResult result) => result.GetValue(Dump) && !IsOffline(result);
 
