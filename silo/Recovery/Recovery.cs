@@ -39,15 +39,15 @@ internal static class Recovery
             return DescribeDone(data.Node);
         }
 
-        foreach (var omitted in Survivors.DescribeOmittedCopies(data, settings))
-        {
-            await Console.Error.WriteLineAsync($"doozerd: WARNING: {omitted}");
-        }
-
         var journal = new StoppedJournal(data);
         if ((journal.Damage is null && journal.ListStores().Count == 0) || data.ClusterId is null)
         {
-            throw new SettingsException(NoDataMessage);
+            throw new SettingsException(DescribeNoData(directory));
+        }
+
+        foreach (var omitted in Survivors.DescribeOmittedCopies(data, settings))
+        {
+            await Console.Error.WriteLineAsync($"doozerd: WARNING: {omitted}");
         }
 
         var survivors = Survivors.Read(data, journal, settings);
@@ -89,6 +89,18 @@ internal static class Recovery
         var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";
         return $"{result}. {successor.DescribeNextStep(stores, names)}. Never start a node with its old data"
             + (settings.IsOffline ? "" : ". Remove --recover from this node's command");
+    }
+
+    private static string DescribeNoData(string directory)
+    {
+        if (!DamagedCopy.Exists(directory))
+        {
+            return NoDataMessage;
+        }
+
+        return $"cannot recover: this node's only data is its old journal in '{DamagedCopy.PathIn(directory)}'; recover another "
+            + "node with --intact-prefix, and name a copy of that directory with --survivor. If no other node has data, move "
+            + "that directory into the data directory's place, and recover this node with --intact-prefix";
     }
 
     private static string DescribeDone(NodeId self) =>

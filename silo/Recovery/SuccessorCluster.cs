@@ -60,6 +60,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         var written = await WriteAsync(staging, stores, cancellationToken);
         if (replaced is { IsDamaged: true })
         {
+            JournalFile.KeepIdentity(settings.DataDirectory!, replaced.File);
             JournalFile.SetWalAside(settings.DataDirectory!, replaced.File);
         }
 

@@ -48,12 +48,26 @@ internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? 
 
         if (replaced is not null)
         {
-            var old = await File.ReadAllBytesAsync(Path.Combine(directory, DatabaseFile), cancellationToken);
-            DurableFile.Write(Path.Combine(directory, replaced.File), old, isPrivate: false);
+            Copy(Path.Combine(directory, DatabaseFile), Path.Combine(directory, replaced.File));
         }
 
         using var storage = SqliteRegisterStorage.Open(directory);
         await storage.SaveAsync(CreateVotes(new(storage.Node, address), cluster, row, stores), cancellationToken);
+    }
+
+    private static void Copy(string from, string to)
+    {
+        var temporary = to + ".tmp";
+        using var copy = new DurableFile(temporary);
+        copy.Content.Write(File.ReadAllBytes(from));
+
+        // A file system with fixed modes may reject any request to set one.
+        if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(temporary) != File.GetUnixFileMode(from))
+        {
+            File.SetUnixFileMode(temporary, File.GetUnixFileMode(from));
+        }
+
+        copy.Commit(to);
     }
 
     private RegisterVotes CreateVotes(RegisterPeer self, ClusterIncarnation cluster, StoreRow row, IEnumerable<string> stores)

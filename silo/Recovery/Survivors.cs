@@ -22,9 +22,9 @@ internal sealed record Survivors(
         var given = settings.Survivors.Prepend(own.Path).Select(Normalize).ToList();
         foreach (var copy in given.Where(DamagedCopy.Exists).Select(DamagedCopy.PathIn).Except(given))
         {
-            // A node that has not joined again knows no cluster, and a copy may have lost its identity file.
+            // A copy may have lost its identity file.
             var cluster = IdentityFile.Read(copy)?.ClusterId;
-            if (cluster is null || own.ClusterId is null || cluster == own.ClusterId)
+            if (cluster is null || cluster == own.ClusterId)
             {
                 yield return $"'{copy}' is not read, although that old journal may have writes that the others lack; "
                     + $"to include it, give 'doozerd recover' the options --intact-prefix --survivor '{copy}'";

@@ -26,7 +26,8 @@ internal sealed class LoadCommand : Verb
           doozer load < config.txt
           wrote 12 files
 
-        The whole input is checked before the first write, and an error names its line.
+        Paths and values are checked before the first write, and an error names its line.
+        A token's write permissions and a lowered MaxPathLength are not checked in advance.
         If a file exists with a different value, nothing is written and the exit code is 1.
         Files that already have their value are skipped, so an interrupted load can be rerun.
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.

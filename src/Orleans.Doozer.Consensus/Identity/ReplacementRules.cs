@@ -55,7 +55,8 @@ internal static class ReplacementRules
         var stores = self.Stores.Union(members.SelectMany(peer => peer.Report!.Stores));
         if (stores.FirstOrDefault(store => !CanStoreDecide(store, reports)) is { } blocked)
         {
-            return new(Wait, $"store '{blocked}' has no leader with an intact majority without it that has caught up");
+            return new(
+                Wait, $"store '{blocked}' has no leader with a majority of other voters that are intact and have caught up");
         }
 
         var replicas = reports.SelectMany(report => report.Intact).ToLookup(vote => vote.Name, vote => vote.Bytes);

@@ -30,7 +30,7 @@ internal static class QuorumRemedy
 
         return state.VotersReachable >= state.Quorum
             ? "Start the broken nodes again; their logs say why they stopped."
-            : $"{RestartVoters(state)}\n{Recover(state)}";
+            : $"{RestartVoters(state)}\n{DescribeDamagedCopies(state)}{Recover(state)}";
     }
 
     /// <summary>Returns the remedy if replaced disks leave too few voters for a majority; otherwise null.</summary>
@@ -63,6 +63,17 @@ internal static class QuorumRemedy
         return (foreign.Count > 0 ? $"{Rejoin(state, foreign)}. " : "")
             + $"Start the voters that are down. With {state.Quorum - state.VotersReachable} more of them, writes resume and no "
             + "data is lost, so wait while that is possible. A node needs a few seconds after it starts.";
+    }
+
+    private static string DescribeDamagedCopies(ClusterState state)
+    {
+        if (Replaced(state).Count == 0)
+        {
+            return "";
+        }
+
+        return $"Look for damaged-copy in the data directory of {LostDisks.Join(Replaced(state))}. That old journal may have the "
+            + "newest writes, so add it to any 'doozerd recover' with --intact-prefix --survivor DIRECTORY/damaged-copy.\n";
     }
 
     private static string Recover(ClusterState state)

@@ -57,6 +57,10 @@ public static class JournalFile
         }
     }
 
+    /// <summary>Copies the identity file beside the backup of <see cref="Move"/>, whose identity may be unreadable.</summary>
+    internal static void KeepIdentity(string directory, string backupName) =>
+        IdentityFile.Read(directory)?.Write(directory, backupName + "-identity");
+
     /// <summary>Deletes the journal of a node that joined a cluster but has not received a snapshot yet. Such a node stores
     /// nothing and has never voted.</summary>
     /// <returns>False if the journal has a snapshot and was kept.</returns>

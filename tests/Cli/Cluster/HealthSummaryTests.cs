@@ -159,6 +159,7 @@ public sealed class HealthSummaryTests
 
         Assert.Equal((standing, sentence, next), (summary.StatusName, summary.Description, summary.Remedy));
         Assert.Equal(standing == "stopped", state.Remedy?.Contains("doozerd -l 10.0.0.3:8046 -a 10.0.0.1:8046,10.0.0.2:8046,10.0.0.3:8046 --recover", StringComparison.Ordinal) == true);
+        Assert.Equal(standing == "stopped", state.Remedy?.Contains("damaged-copy", StringComparison.Ordinal) == true);
 
         static NodeAnswer New(int node)
         {

@@ -38,13 +38,14 @@ public sealed class IntactPrefixTests : IDisposable
     {
         await CreateAsync(damage);
         var image = DiskImage.Read(_scratch.Path);
+        var identity = Directory.GetFiles(_scratch.Path, IdentityFile.Name).Select(File.ReadAllBytes).SingleOrDefault();
 
         await Assert.ThrowsAsync<JournalException>(() => RecoverAsync());
         await RecoverAsync("--intact-prefix");
 
         Assert.Equal(Prefix, await DumpAsync(acceptsPrefix: false));
         var kept = Directory.GetFiles(_scratch.Path, "damaged-*").Order(StringComparer.Ordinal).Select(File.ReadAllBytes);
-        Assert.Equal(new[] { image.Database, image.Wal }.OfType<byte[]>(), kept);
+        Assert.Equal(new[] { image.Database, identity, image.Wal }.OfType<byte[]>(), kept);
     }
 
     [Fact]

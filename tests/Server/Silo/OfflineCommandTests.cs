@@ -192,6 +192,40 @@ public sealed class OfflineCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_OnlyTheDamagedCopyHasData_GivesAdviceThatWorks()
+    {
+        await MakeSurvivorAsync();
+        DamagedCopy.Move(Data);
+        DataDirectory.Open(Data).Dispose();
+        string[] command = ["recover", "--intact-prefix", .. SiloOptions];
+
+        Assert.Contains("into the data directory's place", await RefusalAsync(command, "yes"), StringComparison.Ordinal);
+        Directory.Move(Data, Data + "-empty");
+        Directory.Move(DamagedCopy.PathIn(Data + "-empty"), Data);
+        await RunAsync(command, "yes");
+
+        AssertHasBothStores();
+    }
+
+    [Fact]
+    public async Task Recover_SeparateRegister_KeepsItsFileModeInTheCopy()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+        var register = Path.Combine(_root, "register");
+        await MakeSurvivorAsync(register);
+        File.SetUnixFileMode(Path.Combine(register, "register.db"), Mode);
+
+        await RunAsync(["recover", .. SiloOptions, "--membership-data", register], "yes");
+
+        Assert.Equal(Mode, File.GetUnixFileMode(Assert.Single(Directory.GetFiles(register, "before-recovery-*"))));
+    }
+
+    [Fact]
     public async Task Restore_BackupLacksAListedStore_NamesIt()
     {
         await WriteBackupAsync();

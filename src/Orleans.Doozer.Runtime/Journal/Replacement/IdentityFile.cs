@@ -33,7 +33,7 @@ internal sealed record IdentityFile(NodeId Node, string ClusterId, string Damage
 
     public static void Delete(string directory) => File.Delete(Path.Combine(directory, Name));
 
-    public void Write(string directory) => DurableFile.Write(Path.Combine(directory, Name), Encode());
+    public void Write(string directory, string name = Name) => DurableFile.Write(Path.Combine(directory, name), Encode());
 
     private static IdentityFile? Parse(string text)
     {
