@@ -35,7 +35,7 @@ internal static class DamagedCopyRemoval
         {
             throw new SettingsException($"nothing was deleted: the node has not caught up with '{copy}' in these stores: "
                 + $"{string.Join(", ", behind)}; wait until 'doozer status' shows all voters healthy. If the node no longer "
-                + "hosts a store, or the cluster has since been recovered or restored, add --discard-store NAME for each");
+                + "hosts a store, add --discard-store NAME");
         }
 
         Directory.Delete(copy, recursive: true);
