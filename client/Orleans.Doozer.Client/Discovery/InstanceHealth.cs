@@ -14,7 +14,7 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         ?? throw new InvalidOperationException("WithdrawWhenUnhealthy needs health checks, and this application has none. "
             + "Add services.AddHealthChecks(), with the checks that an instance must pass to receive calls.");
 
-    private Task _lastRun = Task.CompletedTask;
+    private Task _lastStart = Task.CompletedTask;
 
     /// <summary>Runs the checks, and returns which of them failed, or null if none did.</summary>
     public async Task<string?> FindFailureAsync(CancellationToken cancellationToken)
@@ -23,13 +23,15 @@ internal sealed class InstanceHealth(IServiceProvider services, AnnouncementOpti
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
-            // A check may ignore its cancellation token, and the application's predicate may block. Runs must not pile up.
+            // A check may ignore its cancellation token, and the application's predicate may block. Blocked threads must not
+            // pile up, but a check that hangs once, as on a half-open connection, must not withdraw the instance for good.
             var token = either.Token;
-            await _lastRun.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _lastStart.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             token.ThrowIfCancellationRequested();
-            var checking = Task.Run(() => _checks.CheckHealthAsync(Counts, token), token);
-            _lastRun = checking;
-            var report = await checking.WaitAsync(token).ConfigureAwait(false);
+            var checking = Task.Factory.StartNew(
+                () => _checks.CheckHealthAsync(Counts, token), token, TaskCreationOptions.None, TaskScheduler.Default);
+            _lastStart = checking;
+            var report = await checking.Unwrap().WaitAsync(token).ConfigureAwait(false);
             string[] failed = [.. report.Entries.Where(IsUnhealthy).Select(entry => entry.Key)];
             return failed.Length == 0 ? null : $"these health checks fail: {string.Join(", ", failed)}";
         }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class InstanceHealthTests
 {
     [Fact]
-    public async Task Check_OutlastsItsTimeout_RunsAgainOnlyAfterItReturns()
+    public async Task Check_HangsOnce_PassesInTheNextRound()
     {
         var time = new FakeTimeProvider();
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -20,13 +20,7 @@ public sealed class InstanceHealthTests
         time.Advance(TimeSpan.FromSeconds(30));
         Assert.NotNull(await first);
 
-        var second = health.FindFailureAsync(default);
-
-        // Another instance's complete run gives a second copy the time to finish.
-        Assert.Null(await new InstanceHealth(services, new(), time).FindFailureAsync(default));
-        Assert.False(second.IsCompleted);
-        result.SetResult(HealthCheckResult.Unhealthy());
-        Assert.Null(await second.WaitAsync(TestTimes.Hang));
+        Assert.Null(await health.FindFailureAsync(default).WaitAsync(TestTimes.Hang));
 
         Task<HealthCheckResult> CheckAsync() =>
             started.TrySetResult() ? result.Task : Task.FromResult(HealthCheckResult.Healthy());
