@@ -7,6 +7,9 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="Find">Reads a slot's entry, or returns null if it is missing or unreadable.</param>
 public sealed record SurvivingLog(Slot DecidedTo, Func<Slot, AcceptedEntry?> Find)
 {
+    /// <summary>Gets the survivor's ID.</summary>
+    public NodeId Node { get; init; }
+
     /// <summary>Gets the slot of the survivor's snapshot, even of an unreadable one. Earlier entries may be mere votes.</summary>
     public Slot SnapshotAt { get; init; }
 

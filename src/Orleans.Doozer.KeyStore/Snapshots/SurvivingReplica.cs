@@ -35,9 +35,17 @@ public static class SurvivingReplica
         var machine = StateMachine.Restore(snapshot, new() { History = 1 });
         var decided = machine.Current.Revision;
         AcceptedEntry? substitute = null;
-        while (Choose(logs, machine.Applied.Next, substitute) is { } vote)
+        var configurations = snapshot.Configurations.Select(change => change.Configuration).ToList();
+        while (Choose(logs, machine.Applied.Next, substitute, configurations) is { } vote)
         {
+            var before = machine.Current;
             machine.Apply(vote.Entry.Slot, vote.Entry.Batch);
+            if (!machine.Current.IsUnchanged(ControlFiles.VotersDirectory, before)
+                && ControlFiles.Voters(machine.Current) is { Count: > 0 } voters)
+            {
+                configurations.Add(new(voters));
+            }
+
             machine.ReleaseOldStates();
             if (vote.IsDecided)
             {
@@ -56,14 +64,15 @@ public static class SurvivingReplica
         return new(machine.Current, decided) { Substitute = substitute };
     }
 
-    private static Vote? Choose(IReadOnlyList<SurvivingLog> logs, Slot slot, AcceptedEntry? substitute)
+    private static Vote? Choose(
+        IReadOnlyList<SurvivingLog> logs, Slot slot, AcceptedEntry? substitute, List<VotingConfiguration> configurations)
     {
         var votes = new List<Vote>();
         foreach (var log in logs)
         {
             if (log.Find(slot) is { } entry)
             {
-                votes.Add(new(entry, log.IsDecision(slot), log.WasApplied(entry)));
+                votes.Add(new(log.Node, entry, log.IsDecision(slot), log.WasApplied(entry)));
             }
         }
 
@@ -84,7 +93,7 @@ public static class SurvivingReplica
             return highest with { IsDecided = true };
         }
 
-        if (logs.Any(log => log.MaySupersede(highest.Entry)))
+        if (logs.Any(log => log.MaySupersede(highest.Entry)) && !HasMajority(highest, votes, configurations))
         {
             return null;
         }
@@ -97,7 +106,15 @@ public static class SurvivingReplica
         return highest;
     }
 
-    private sealed record Vote(AcceptedEntry Entry, bool IsDecided, bool WasApplied)
+    // A majority in one ballot has chosen the batch, even if no readable mark shows it. Any configuration since the snapshot may
+    // be the slot's own, so each needs that majority.
+    private static bool HasMajority(Vote vote, List<Vote> votes, List<VotingConfiguration> configurations)
+    {
+        var nodes = votes.Where(other => other.Entry.Ballot == vote.Entry.Ballot).Select(other => other.Node).ToList();
+        return configurations.Count > 0 && configurations.All(voters => voters.IsQuorum(nodes.Contains));
+    }
+
+    private sealed record Vote(NodeId Node, AcceptedEntry Entry, bool IsDecided, bool WasApplied)
     {
         public bool HasBatchOf(Vote other) => Entry.Batch.AsSpan().SequenceEqual(other.Entry.Batch);
     }

@@ -72,6 +72,7 @@ internal sealed class StoppedStore : IDisposable
         {
             DecidedTo = row.Marks.DecidedTo,
             SnapshotAt = Slot.Max(log.SnapshotAt, row.Marks.TruncatedTo),
+            Node = Journal.Directory.Node,
             IsSnapshotUnknown = head is null,
             Find = slot => Find(slot, row.Marks),
         };

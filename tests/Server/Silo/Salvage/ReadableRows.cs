@@ -48,7 +48,7 @@ internal sealed class ReadableRows
         var decided = journals.ToDictionary(journal => journal, journal => journal.Decided);
         var proven = journals.Max(journal => Math.Max(decided[journal], journal.Number("head") ?? 0));
         var next = (int)snapshot + 1;
-        while (journals.Exists(journal => journal.Has(next) && (IsDecision(journal) || IsWinningVote(journal))))
+        while (journals.Exists(journal => journal.Has(next) && (IsDecision(journal) || IsWinningVote(journal))) || HasMajority())
         {
             next++;
         }
@@ -56,6 +56,9 @@ internal sealed class ReadableRows
         return next - 1;
 
         bool IsDecision(ReadableRows journal) => next <= decided[journal] && !journal.MayHaveLost(next);
+
+        bool HasMajority() => journals.Where(journal => journal.Has(next))
+            .CountBy(journal => journal.Number($"{next}", 1)!.Value).Any(round => round.Value >= 2);
 
         bool IsWinningVote(ReadableRows journal) => next > proven && journal.Number($"{next}", 1) == 2;
     }

@@ -19,6 +19,7 @@ internal sealed class SalvageCluster : IDisposable
     private const int LastSlotOfDeposed = 60;
     private const int SlotsPerCommit = 4;
     private readonly ScratchDirectory _scratch = new();
+    private readonly List<NodeId> _voters = [];
 
     public string[] Directories => [_scratch.Below("0"), _scratch.Below("1"), _scratch.Below("2")];
 
@@ -28,6 +29,12 @@ internal sealed class SalvageCluster : IDisposable
     /// <summary>Writes the journals. Node 2 was the leader of the default store, and node 0 that of the other.</summary>
     public async Task WriteAsync()
     {
+        foreach (var directory in Directories)
+        {
+            await using var created = new OpenJournal(directory);
+            _voters.Add(created.Directory.Node);
+        }
+
         foreach (var (node, directory) in Directories.Index())
         {
             await using var open = new OpenJournal(directory);
@@ -51,7 +58,7 @@ internal sealed class SalvageCluster : IDisposable
     public static byte[] BatchOf(int slot, string value) => BatchCodec.Encode(
         [CommandCodec.Encode(new(null, WriteKind.Set, $"/{slot}", Encoding.UTF8.GetBytes(value), Revision.Clobber))]);
 
-    private static async Task WriteStoreAsync(SqliteJournal journal, string store, int snapshotAt, bool isDeposed)
+    private async Task WriteStoreAsync(SqliteJournal journal, string store, int snapshotAt, bool isDeposed)
     {
         var machine = new StateMachine(new());
         for (var slot = 1; slot <= snapshotAt; slot++)
@@ -59,7 +66,7 @@ internal sealed class SalvageCluster : IDisposable
             machine.Apply(new(slot), BatchOf(slot, ValueOf(store, slot)));
         }
 
-        var chunks = SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), [], 8192);
+        var chunks = SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), [new(new(1), new(_voters))], 8192);
         await journal.SaveSnapshotAsync(store, machine.Applied, chunks, default);
         await journal.AppendAsync(store, new PromiseWrite(new(1, NodeA)), Truncate(snapshotAt / 2));
         await VoteAsync(1, LastSlotOfDeposed, round: 1, slot => ValueOf(store, slot));

@@ -78,6 +78,14 @@ public sealed class SalvageReportTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Recover_NoMarkProvesTheVotesOfAMajority_KeepsThem()
+    {
+        Array.ForEach(_cluster.Directories[..2], path => Sql(path, "UPDATE snapshot_head SET checksum = 0"));
+
+        Assert.Equal(SalvageCluster.Slots, _cluster.Read(2).Stores[0].Files.Count());
+    }
+
+    [Fact]
     public void Recover_OnlyARetainedLogHasTheSlots_UsesItAcrossAChangeOfLeader()
     {
         File.Delete(Path.Combine(_cluster.Directories[0], "journal.db"));
