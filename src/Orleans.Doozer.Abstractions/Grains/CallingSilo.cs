@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Grains;
 internal sealed partial class CallingSilo(SiloAddress self, Func<Task> rereadMembership, TimeProvider time, ILogger logger)
 {
     /// <summary>The request-context key of the caller's address. Calls between nodes have it in their envelope.</summary>
-    public const string ContextKey = "doozer.silo";
+    public const string ContextKey = "Orleans.Doozer.Silo";
 
     private static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);
     private bool _isRereading;
