@@ -15,7 +15,8 @@ public sealed class HostChangeTests
 {
     [Theory]
     [InlineData("routing", """
-        filter:outgoing service:IGrainDirectoryResolver service:IHostedService service:ISiloLifecycleSubject
+        filter:outgoing service:IConfigurationValidator service:IGrainDirectoryResolver service:IHostedService
+        service:ISiloLifecycleSubject
         """)]
     [InlineData("storage", """
         filter:incoming filter:outgoing grain:acceptor grain:directory grain:doozer.heartbeat grain:keystore grain:store
