@@ -9,6 +9,8 @@ internal sealed class LogLines : ILoggerProvider, ILoggerFactory
     private readonly ConcurrentQueue<(string Category, string Line)> _lines = [];
     private readonly SemaphoreSlim _written = new(0);
 
+    public IEnumerable<string> All => _lines.Select(line => line.Line);
+
     public IEnumerable<string> Of(string category) => _lines.Where(line => line.Category == category).Select(line => line.Line);
 
     /// <summary>Waits until the line is logged.</summary>

@@ -84,17 +84,18 @@ public sealed class SelfReplacementTests
     }
 
     /// <summary>Deletes a record whose loss cannot be repaired, but which leaves the log to a salvage.</summary>
+    internal static async Task DamageAsync(string directory)
+    {
+        await using var connection = new SqliteConnection($"Data Source={Path.Combine(directory, "journal.db")};Pooling=False");
+        await connection.OpenAsync();
+        await using var command = new SqliteCommand("DELETE FROM record WHERE name = 'identity/record-writes'", connection);
+        Assert.Equal(1, await command.ExecuteNonQueryAsync());
+    }
+
     private static async Task RestartDamagedAsync(DoozerdCluster cluster, int index)
     {
         await cluster.Nodes[index].KillAsync();
-        var file = Path.Combine(cluster.DataOf(index), "journal.db");
-        await using (var connection = new SqliteConnection($"Data Source={file};Pooling=False"))
-        {
-            await connection.OpenAsync();
-            await using var command = new SqliteCommand("DELETE FROM record WHERE name = 'identity/record-writes'", connection);
-            Assert.Equal(1, await command.ExecuteNonQueryAsync());
-        }
-
+        await DamageAsync(cluster.DataOf(index));
         cluster.Nodes[index].Start();
     }
 
