@@ -91,7 +91,8 @@ internal static class SiloCommand
                 return 0;
             }
 
-            return await SiloProcess.RunAsync(settings, stop) ? 0 : FatalError;
+            await using var process = new SiloProcess(settings, stop);
+            return await process.RunAsync() ? 0 : FatalError;
         }
         catch (OperationCanceledException) when (RecoveryCommandLine.IsOffline(result))
         {

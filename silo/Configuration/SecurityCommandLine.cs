@@ -96,16 +96,17 @@ internal static class SecurityCommandLine
             text.Replace(name.Setting.Variable(), given.NameOf(name.Option, name.Setting), StringComparison.Ordinal));
     }
 
-    /// <summary>Determines whether other machines can connect without authentication, which requires --insecure.</summary>
-    /// <exception cref="SettingsException">They can, and --insecure is not set.</exception>
-    public static bool IsInsecure(GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
+    /// <summary>Returns the identity, after checking that it or --insecure covers connections from other machines.</summary>
+    /// <exception cref="SettingsException">Neither does.</exception>
+    public static ClusterIdentity? RequireProtection(
+        GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
-        if (!NodeCredentials.IsExposed(identity, listen.Address))
+        if (!NodeCredentials.IsExposed(identity, listen.Address) || given.Flag(Insecure, Setting.Insecure))
         {
-            return false;
+            return identity;
         }
 
-        return given.Flag(Insecure, Setting.Insecure) ? true : throw new SettingsException(
+        throw new SettingsException(
             $"-l {name} lets other machines connect, without authentication: set DOOZER_SECRET on all nodes and clients "
             + "('doozer secret' generates one), or pass --insecure on a trusted network");
     }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Doozer.Silo.Web;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Protocol.Wire;
@@ -190,8 +189,6 @@ internal static class SiloCommandLine
             name,
             AddressCommandLine.ReadAttach(given, name, address, boot is not null),
             boot,
-            cluster,
-            data,
             ReadHistory(given.Text(History, Setting.History)),
             ReadSeconds("--pulse", given.Text(Pulse, Setting.Pulse) ?? "0"),
             ReadVoters(given.Text(Voters, Setting.Voters) ?? "3"),
@@ -200,14 +197,16 @@ internal static class SiloCommandLine
             ReadPort(given, SiloPort, Setting.SiloPort, listen.Port + NodePorts.SiloOffset),
             ReadPort(given, GatewayPort, Setting.GatewayPort, listen.Port + NodePorts.GatewayOffset),
             name.Plus("-l", SiloSettings.RegisterOffset).Port,
-            identity,
-            SecurityCommandLine.IsInsecure(given, identity, name, listen),
-            WebCommandLine.Read(given, name.Host),
-            given.Text(Setting.Rwsecret),
-            given.Text(Setting.Rosecret),
             given.Notices)
         {
             Address = address.Address,
+            ClusterName = cluster,
+            DataDirectory = data,
+            Identity = SecurityCommandLine.RequireProtection(given, identity, name, listen),
+            OrleansIdentity = identity is { AsksOthers: true } ? identity : null,
+            Web = WebCommandLine.Read(given, name.Host),
+            ReadWriteSecret = given.Text(Setting.Rwsecret),
+            ReadOnlySecret = given.Text(Setting.Rosecret),
             HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
             ReplacesDamaged = given.Flag(ReplaceDamaged, Setting.ReplaceDamaged),
             Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [SiloSettings.DefaultStore]),

@@ -1,10 +1,6 @@
 using System.Net;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Protocol.Wire;
-using Orleans.Doozer.Runtime.Journal;
-using Orleans.Doozer.Runtime.Node;
-using Orleans.Doozer.Security;
 
 namespace Doozer.Silo;
 
@@ -13,7 +9,6 @@ namespace Doozer.Silo;
 /// <param name="Name">The advertised address, as written.</param>
 /// <param name="Attach">The register addresses of the cluster's nodes, possibly including this one; empty to bootstrap.</param>
 /// <param name="Boot">The boot cluster in which the cluster's name is registered, or null.</param>
-/// <param name="DataDirectory">The data directory, or null for an in-memory node.</param>
 /// <param name="History">The number of past revisions that stay readable.</param>
 /// <param name="Pulse">The interval at which the node writes its progress.</param>
 /// <param name="Voters">The maximum number of voters.</param>
@@ -22,19 +17,12 @@ namespace Doozer.Silo;
 /// <param name="SiloPort">The port for other silos.</param>
 /// <param name="GatewayPort">The port for Orleans clients.</param>
 /// <param name="RegisterPort">The port of the membership register.</param>
-/// <param name="Identity">The node's certificate and its rules for accepting peers, or null without TLS.</param>
-/// <param name="IsInsecure">Whether other machines may connect without authentication.</param>
-/// <param name="Web">The web UI's settings, or null if it is disabled.</param>
-/// <param name="ReadWriteSecret">The password for full access; null or empty if there is none.</param>
-/// <param name="ReadOnlySecret">The password for read access; null or empty if there is none.</param>
 /// <param name="Notices">Messages for the operator about options that have no effect.</param>
 internal sealed record SiloSettings(
     IPEndPoint Listen,
     ServerAddress Name,
     IReadOnlyList<ServerAddress> Attach,
     DoozerUri? Boot,
-    string ClusterName,
-    string? DataDirectory,
     int History,
     TimeSpan Pulse,
     int Voters,
@@ -43,12 +31,7 @@ internal sealed record SiloSettings(
     int SiloPort,
     int GatewayPort,
     int RegisterPort,
-    ClusterIdentity? Identity,
-    bool IsInsecure,
-    WebSettings? Web,
-    string? ReadWriteSecret,
-    string? ReadOnlySecret,
-    IReadOnlyList<string> Notices)
+    IReadOnlyList<string> Notices) : NodeSettings(Name, Listen)
 {
     public const string DefaultStore = "default";
     public const int RegisterOffset = NodePorts.RegisterOffset;
@@ -61,28 +44,6 @@ internal sealed record SiloSettings(
 
     /// <summary>Gets whether a node with a damaged journal replaces itself (--replace-damaged).</summary>
     public bool ReplacesDamaged { get; init; }
-
-    /// <summary>Gets the settings on which that depends, or null if the option is off.</summary>
-    public ReplacementSettings? Replacement
-    {
-        get
-        {
-            if (!ReplacesDamaged)
-            {
-                return null;
-            }
-
-            return new([.. Membership.Peers.Except([RegisterAddress])], ClusterIdentity)
-            {
-                ClusterName = ClusterName,
-                HasDoubts = Warnings.Count > 0,
-                IsRestoring = Recover || Restore is not null,
-            };
-        }
-    }
-
-    /// <summary>Gets the names of the stores, beginning with the default store.</summary>
-    public IReadOnlyList<string> Stores { get; init; } = [DefaultStore];
 
     /// <summary>Gets the election timeout, and the intervals that follow from it.</summary>
     public ConsensusTimes Times { get; init; } = new();
@@ -120,24 +81,23 @@ internal sealed record SiloSettings(
     /// <summary>Gets the membership of the node whose directory is restored or recovered.</summary>
     public NodeMembership Membership => Embedded ?? new(RegisterAddress, [.. Attach.Select(address => address.ToString())]);
 
-    /// <summary>Gets the settings of the client port and the web UI.</summary>
-    public NodeSettings Node => new(Name, Listen)
+    /// <summary>Gets whether the node has a node list or a boot cluster, in which it looks for its cluster.</summary>
+    public bool HasSource => Attach.Count > 0 || Boot is not null;
+
+    public NodePlan Plan => new(DataDirectory, NodeLogging.Add, NodeLogging.Report)
     {
-        Identity = Identity,
-        OrleansIdentity = ClusterIdentity,
-        Web = Web,
-        ReadWriteSecret = ReadWriteSecret,
-        ReadOnlySecret = ReadOnlySecret,
+        Peers = [.. Membership.Peers.Except([RegisterAddress])],
         ClusterName = ClusterName,
-        DataDirectory = DataDirectory,
-        Stores = Stores,
+        Doubts = Warnings,
+        ReplacesDamaged = ReplacesDamaged,
+        Restores = Restore is not null,
+        Recovers = Recover,
+        IsWebUiOpen = true,
+        CreateListenError = (_, failure) => new SettingsException($"{failure}; choose another address with -l"),
     };
 
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
-
-    /// <summary>Gets the identity with which the nodes authenticate each other, or null if they do not.</summary>
-    public ClusterIdentity? ClusterIdentity => Identity is { AsksOthers: true } ? Identity : null;
 
     /// <summary>Gets the advertised address of this node's membership register.</summary>
     public string RegisterAddress => new ServerAddress(Name.Host, RegisterPort).ToString();
@@ -148,7 +108,7 @@ internal sealed record SiloSettings(
         return this with
         {
             Address = next,
-            Listen = Move(Listen),
+            Listen = Move(Listen!),
             Web = Web is null ? null : Web with { Address = Move(Web.Address) },
             Restore = null,
             Recover = false,
@@ -189,33 +149,6 @@ internal sealed record SiloSettings(
         var options = new DoozerOptions();
         Apply(options);
         return DoozerOptionsValidator.Describe(options) is { } problem ? throw new SettingsException(problem) : this;
-    }
-
-    /// <summary>
-    /// Rejects configuration warnings on a node that has no cluster yet. With a misspelled node list, it would bootstrap a
-    /// second cluster that accepts writes and later loses them.
-    /// </summary>
-    /// <exception cref="SettingsException">The node has warnings and no cluster.</exception>
-    public void CheckWarnings()
-    {
-        // Only a node with warnings needs to open its data this early.
-        if (Warnings.Count > 0 && !IdentityRules.MayStartWithWarnings(HasCluster(DataDirectory)))
-        {
-            throw new SettingsException(
-                "not started, because this node has no cluster yet and could bootstrap or join the wrong one: "
-                + string.Join("; ", Warnings));
-        }
-    }
-
-    private static bool HasCluster(string? directory)
-    {
-        if (directory is null || !JournalFile.Exists(directory))
-        {
-            return false;
-        }
-
-        using var identity = NodeIdentity.Open(new DoozerOptions { DataDirectory = directory });
-        return identity.ClusterId is not null;
     }
 }
 

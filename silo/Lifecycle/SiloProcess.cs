@@ -1,140 +1,145 @@
-using System.Net;
 using Doozer.Silo.Threading;
 using Orleans.Doozer;
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo;
 
-/// <summary>Sets up a doozerd process and runs its <see cref="NodeLifecycle"/>.</summary>
-internal static class SiloProcess
+/// <summary>
+/// Tunes the process, and repeats a <see cref="SiloRun"/> until the node stops. The web UI stays open across those restarts. The
+/// client port does not, because every client treats a refused connection as a reason to try another node.
+/// </summary>
+internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop) : IAsyncDisposable
 {
-    /// <summary>
-    /// Log categories that print stack traces when a peer restarts or this node stops during startup. Callers receive those
-    /// errors anyway, and doozerd reports fatal ones itself. The last two categories log every probe or browser request.
-    /// </summary>
-    private static readonly string[] NoisyCategories =
-    [
-        "Orleans.Runtime.GrainCallCancellationManager",
-        "Orleans.Runtime.GrainDirectory.ClientDirectory",
-        "Orleans.Runtime.MembershipService.MembershipAgent",
-        "Orleans.Runtime.MembershipService.MembershipTableManager",
-        "Orleans.Runtime.Silo",
-        "Microsoft.Extensions.Hosting.Internal.Host",
-        "Microsoft.Extensions.Diagnostics.HealthChecks",
-        "Microsoft.AspNetCore.Antiforgery",
-    ];
+    private readonly ViewerNode _viewer = new();
+    private readonly ThreadPoolSizer _threads = new(new SystemWorkerPool(), Environment.ProcessorCount);
+    private WebUi? _web;
 
-    /// <summary>Runs the node until it stops.</summary>
     /// <returns>True if the node stopped on request, false after a fault.</returns>
-    public static async Task<bool> RunAsync(SiloSettings settings, CancellationToken stop)
+    /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
+    public async Task<bool> RunAsync()
     {
-        FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
-        settings.CheckWarnings();
-        var threads = new ThreadPoolSizer(new SystemWorkerPool(), Environment.ProcessorCount);
+        NodeRun.CheckDirectory(settings.Plan);
         await using var heap = new HeapMonitor(settings.Times.ElectionMinMs);
-        await RequirePortsAsync(settings, stop);
+        await RequirePortsAsync();
 
         // The warnings are printed first, because one of them may explain why the node never finds its peers.
         var notices = settings.Notices
             .Concat(settings.Warnings)
             .Concat(ProcessLimits.Warning is { } warning ? [warning] : [])
-            .Concat(SecurityWarnings.Of(settings.Node, TimeProvider.System));
+            .Concat(SecurityWarnings.Of(settings, TimeProvider.System));
         foreach (var notice in notices)
         {
-            Console.Error.WriteLine($"doozerd: {notice}");
+            NodeLogging.Report(notice);
         }
 
         using var metrics = new DoozerMetrics { ExpectedStores = settings.Stores };
         metrics.ObserveLog(() => QueuedLog.OfProcess?.DroppedLines ?? 0);
+        _web = await OpenWebUiAsync(settings, _viewer);
+        var isRestored = settings.Restore is not null && !JournalFile.Exists(settings.DataDirectory!);
+        if (settings.Recover || settings.Restore is not null)
+        {
+            await DirectoryPreparation.RunAsync(settings, stop);
+        }
+
         while (true)
         {
-            var (isClean, next) = await RunAtAddressAsync(settings, metrics, threads, stop);
-            if (next is null || !isClean || stop.IsCancellationRequested)
+            var address = new AddressMonitor(settings.Name, settings.Address, TimeProvider.System);
+            var plan = settings.Plan with { IsRestored = isRestored, Notices = () => address.Warnings };
+            var exit = await new SiloRun(settings, plan, metrics, _viewer, OnServing).RunAsync(address, stop);
+            exit = NodeRun.RejoinIfEmpty(plan, exit, settings.HasSource);
+            await ReportAsync(exit);
+            if (exit.Kind != ExitKind.Restart)
             {
-                return isClean;
+                return exit.Kind == ExitKind.Stopped;
             }
 
-            settings = settings.MoveTo(next);
-            await RequirePortsAsync(settings, stop);
+            _viewer.Pause(ViewerNode.Restarting, "the node is restarting");
+            if (address.Next is { } next)
+            {
+                await CloseWebUiAsync();
+                settings = settings.MoveTo(next);
+                isRestored = false;
+                await RequirePortsAsync();
+                _web = await OpenWebUiAsync(settings, _viewer);
+            }
         }
     }
 
-    private static async Task RequirePortsAsync(SiloSettings settings, CancellationToken stop)
+    public async ValueTask DisposeAsync()
     {
-        foreach (var port in new[] { settings.Listen.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
+        await CloseWebUiAsync();
+        _viewer.Dispose();
+    }
+
+    /// <exception cref="SettingsException">The address given with -w cannot be bound.</exception>
+    internal static async Task<WebUi?> OpenWebUiAsync(SiloSettings settings, ViewerNode viewer)
+    {
+        try
+        {
+            return await WebUi.StartAsync(settings, viewer, NodeLogging.Add);
+        }
+        catch (IOException exception) when (settings.Web!.IsDefault)
+        {
+            // The web UI is optional, so several nodes on one machine can all serve without -w.
+            return new(null, $"no web UI: {exception.Message}; choose another address with -w, or disable it with -w false");
+        }
+        catch (IOException exception)
+        {
+            throw new SettingsException($"-w: {exception.Message}; choose another address, or disable the web UI with -w false");
+        }
+    }
+
+    private ValueTask CloseWebUiAsync() => Interlocked.Exchange(ref _web, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private async Task RequirePortsAsync()
+    {
+        foreach (var port in new[] { settings.Listen!.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
         {
             await FreePorts.RequireAsync(new(settings.Listen.Address, port), TimeProvider.System, stop);
         }
     }
 
-    /// <summary>Runs the node until it stops, or until its name resolves to another address.</summary>
-    /// <returns>Whether the node stopped without a fault, and its new address if it must move.</returns>
-    private static async Task<(bool IsClean, IPAddress? Next)> RunAtAddressAsync(
-        SiloSettings settings, DoozerMetrics metrics, ThreadPoolSizer threads, CancellationToken stop)
+    private void OnServing(RegisterNode register)
     {
-        using var viewer = new ViewerNode();
-        using var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var monitor = new AddressMonitor(settings.Name, settings.Address, TimeProvider.System);
-        var move = LeaveOnMoveAsync();
-        var isClean = true;
-        try
+        NodeLogging.Report(
+            $"node {register.Self} of cluster '{register.ClusterName}' ({register.ClusterId}) serves on {settings.Name}; "
+            + (settings.DataDirectory is { } directory ? $"data in {Path.GetFullPath(directory)}" : "no data is kept on disk"));
+        if (_web is not null)
         {
-            isClean = await new NodeLifecycle(settings, metrics, viewer, threads, monitor).RunAsync(leave.Token);
-        }
-        catch (OperationCanceledException) when (leave.IsCancellationRequested && !stop.IsCancellationRequested)
-        {
-            // The node moves before it has served.
-        }
-        finally
-        {
-            await leave.CancelAsync();
+            NodeLogging.Report(_web.Notice);
         }
 
-        return (isClean, await move);
-
-        async Task<IPAddress?> LeaveOnMoveAsync()
-        {
-            if (await monitor.WaitForMoveAsync(leave.Token) is not { } next)
-            {
-                return null;
-            }
-
-            Console.Error.WriteLine(
-                $"doozerd: {settings.Name.Host} now resolves to {next}, not {settings.Address}; restarting there");
-            await leave.CancelAsync();
-            return next;
-        }
+        _threads.Start();
+        StartupGarbage.Release();
     }
 
-    /// <summary>Configures the logging of a component that has no configuration of its own.</summary>
-    internal static void AddLogging(ILoggingBuilder logging) =>
-        AddLogging(logging, SiloConfiguration.AddLogging(new ConfigurationManager(), Environment.CurrentDirectory));
-
-    /// <summary>Configures the default logging, which the "Logging" section can override.</summary>
-    internal static void AddLogging(ILoggingBuilder logging, ConfigurationManager configuration, CancellationToken stop = default)
+    private async Task ReportAsync(NodeExit exit)
     {
-        logging.AddSimpleConsole(console =>
+        if (exit.Cause is not { } cause)
         {
-            console.SingleLine = true;
-            console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
-        });
-        logging.Services.Configure<Microsoft.Extensions.Logging.Console.ConsoleLoggerOptions>(
-            console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        logging.SetMinimumLevel(LogLevel.Warning);
-        logging.AddFilter("Orleans.Doozer", LogLevel.Information);
-        logging.AddFilter("Doozer", LogLevel.Information);
-
-        // Orleans' complaints while a peer is down are expected, and doozerd logs the outage itself. During shutdown,
-        // components that are still starting may fail because others have already stopped.
-        logging.AddFilter("Orleans", level => level >= LogLevel.Error && !stop.IsCancellationRequested);
-
-        foreach (var category in NoisyCategories)
-        {
-            logging.AddFilter(category, LogLevel.Critical);
+            return;
         }
 
-        logging.AddConfiguration(configuration.GetSection("Logging"));
+        var message = cause switch
+        {
+            _ when cause.GetBaseException() is OutOfMemoryException => ProcessLimits.OutOfMemoryMessage,
+            _ when exit.Kind == ExitKind.Fenced && settings.DataDirectory is { } directory =>
+                await FenceMarkers.WriteAsync(directory, cause.Message),
+            RegisterConfigurationException { Decision.Reason: IdentityReason.OtherCluster }
+                when settings.DataDirectory is { } directory => $"{cause.Message} {FenceMarkers.DescribeExport(directory)}",
+            _ => cause.Message.ReplaceLineEndings(" "),
+        };
+        if (exit.Kind is ExitKind.Fenced or ExitKind.Refused)
+        {
+            _viewer.Pause(ViewerNode.Stopped, cause.Message);
+            throw new SettingsException(message);
+        }
+
+        NodeLogging.Report($"this node had to stop: {message}");
     }
 }

@@ -16,84 +16,88 @@ using Orleans.Serialization;
 
 namespace Doozer.Silo;
 
-/// <summary>
-/// One pass through the <see cref="NodeLifecycle"/>: opens the data, waits for the cluster, and serves until the silo stops.
-/// </summary>
-internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, DoozerMetrics metrics, ViewerNode viewer)
+/// <summary>Takes the steps of one <see cref="NodeRun"/>, with a register that starts before its silo is built.</summary>
+internal sealed class SiloRun(
+    SiloSettings settings, NodePlan plan, DoozerMetrics metrics, ViewerNode viewer, Action<RegisterNode> onServing)
 {
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan GracefulShutdownTimeout = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan FencedShutdownTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs the node until it is asked to stop, fails, or is declared dead.</summary>
-    /// <returns>Whether the silo should restart, and the fault that stopped it, if any.</returns>
-    public async Task<(bool Restarts, Exception? Fault)> RunAsync(bool isRestored, CancellationToken stop)
+    /// <summary>Runs the node until it is asked to stop, fails, moves or is declared dead.</summary>
+    public async Task<NodeExit> RunAsync(AddressMonitor address, CancellationToken stop)
     {
         // The journal and the monitor may report a fault after this run has ended, so the source is not disposed.
         var shutdown = new CancellationTokenSource();
         using var stopping = stop.Register(shutdown.Cancel);
         var fault = new NodeFault(shutdown.Cancel);
+        var watching = address.WatchAsync(shutdown);
+        NodeExit exit;
         try
         {
-            return await WaitAndServeAsync(isRestored, fault, shutdown.Token);
+            exit = await TakeStepsAsync(fault, shutdown.Token);
         }
-        catch (OperationCanceledException) when (fault.Reason is not null)
+        catch (OperationCanceledException) when (shutdown.IsCancellationRequested || fault.Reason is not null)
         {
-            return (false, fault.Reason);
+            exit = NodeExit.After(fault.Reason);
         }
+        catch (RegisterConfigurationException conflict) when (conflict.Decision is not null)
+        {
+            exit = new(conflict.IsReplaced ? ExitKind.Fenced : ExitKind.Refused, conflict);
+        }
+        catch (NameIsFreeException)
+        {
+            exit = new(ExitKind.Restart);
+        }
+
+        await shutdown.CancelAsync();
+        await watching;
+        var moves = exit.Kind == ExitKind.Stopped && address.Next is not null && !stop.IsCancellationRequested;
+        return moves ? new(ExitKind.Restart) : exit;
     }
 
-    private async Task<(bool Restarts, Exception? Fault)> WaitAndServeAsync(
-        bool isRestored, NodeFault fault, CancellationToken stop)
+    private async Task<NodeExit> TakeStepsAsync(NodeFault fault, CancellationToken stop)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "doozerd" });
         SiloConfiguration.AddLogging(builder.Configuration, Environment.CurrentDirectory);
-        SiloProcess.AddLogging(builder.Logging, builder.Configuration, stop);
+        NodeLogging.Add(builder.Logging, builder.Configuration, stop);
         var doozer = new DoozerOptions();
         settings.Apply(doozer);
 
-        using var loggers = LoggerFactory.Create(logging => SiloProcess.AddLogging(logging, builder.Configuration));
-        var host = CreateHost(isRestored);
-        using var identity = await OpenIdentityAsync(doozer, host, stop);
+        using var loggers = LoggerFactory.Create(logging => NodeLogging.Add(logging, builder.Configuration));
+        using var identity = await NodeRun.OpenDirectoryAsync(plan, doozer, () => settings, viewer, stop);
         await using var journal = new NodeJournal(identity, fault, metrics, loggers);
         using var names = settings.Boot is not { } boot ? null : new NameService(
-            boot with { Identity = settings.ClusterIdentity }, settings.ClusterName, TimeProvider.System,
+            boot with { Identity = settings.OrleansIdentity }, settings.ClusterName, TimeProvider.System,
             loggers.CreateLogger<NameService>());
         var options = CreateRegisterOptions(identity, journal, names);
         await using var register = new RegisterNode(options, loggers.CreateLogger<RegisterNode>());
-        await using var node = new NodeAssembly(host, settings.Node, viewer, identity, journal, fault, register);
-        node.ReportStartup(DescribeSearch());
+        await using var node = new NodeRun(plan, settings, viewer, identity, journal, fault, register);
+        node.PrepareEntry();
+        await node.ReportWaitAsync(DescribeSearch());
 
         var join = await MustJoinAsync(identity, names, stop);
         await journal.BootstrapAsync(join, stop);
-        options.ClusterId = identity.ClusterId;
-        await register.StartAsync(stop);
+        await register.StartAsync(identity.ClusterId, stop);
         await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
-        node.MonitorIdentity();
-        var claimed = NewCluster.WaitForAddressClaimAsync(settings, node.IsNew, TimeProvider.System, stop);
+        node.StartMonitors();
+
+        // A new node without a node list serves only after a running cluster would have claimed its address.
+        var awaitsClaim = IdentityRules.AwaitsClaim(node.IsNew, settings.HasSource);
+        var claimed = awaitsClaim ? Task.Delay(IdentityMonitor.Interval * 2, TimeProvider.System, stop) : Task.CompletedTask;
 
         // The new silo's generation number must exceed every generation in the membership table, and reading the current table
         // needs a quorum. Waiting here costs nothing, because the silo cannot start without one.
-        await register.WaitForQuorumAsync(stop);
-        var app = Build(builder, node, register, names, join);
+        using var table = new DoozerMembershipTable(register, logger: loggers.CreateLogger<DoozerMembershipTable>());
+        await table.InitializeMembershipTableAsync(tryInitTableVersion: false, stop);
+        builder.Services.AddSingleton(node).AddSingleton(identity).AddSingleton(journal).AddSingleton(fault);
+        var app = Build(builder, register, names, join);
         await using var disposal = (IAsyncDisposable)app;
         await claimed;
         return await ServeAsync(app, register, fault, stop);
     }
 
-    private async Task<NodeIdentity> OpenIdentityAsync(DoozerOptions options, NodeHost host, CancellationToken stop)
-    {
-        if (host.Replacement is null)
-        {
-            return NodeIdentity.Open(options);
-        }
-
-        return StartupReplacement.TryOpen(options, out var damage)
-            ?? await StartupReplacement.RunAsync(damage, host, settings.Node, viewer, stop);
-    }
-
-    private async Task<(bool Restarts, Exception? Fault)> ServeAsync(
-        IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
+    private async Task<NodeExit> ServeAsync(IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
     {
         var fatal = app.Services.GetRequiredService<FatalErrorHandler>();
         var lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
@@ -110,24 +114,24 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             // The silo was declared dead before it had started. The delay keeps a persistent cause from making this a busy loop.
             await CleanUpAsync(app);
             await Task.Delay(TimeSpan.FromSeconds(1), stop);
-            return (true, fault.Reason);
+            return NodeExit.After(fault.Reason, restarts: true);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
             // Each part of a silo that is stopped during its start fails with an exception of its own.
             await CleanUpAsync(app);
-            return (false, fault.Reason);
+            return NodeExit.After(fault.Reason);
         }
         catch (OrleansClusterConnectivityCheckFailedException)
         {
             // Orleans has tried for minutes, so this is no busy loop. The new silo reads the membership table again.
-            Console.Error.WriteLine("doozerd: cannot join, because an active node does not answer on its silo port; retrying. "
+            plan.Warn("cannot join, because an active node does not answer on its silo port; retrying. "
                 + $"Check each node's advertised address, and that its silo port (here {settings.SiloPort}) is open");
             await CleanUpAsync(app);
-            return (true, fault.Reason);
+            return NodeExit.After(fault.Reason, restarts: true);
         }
 
-        lifecycle.Serve(register);
+        onServing(register);
         using (lifetime.ApplicationStopping.Register(() => OnStopping(app.Services, fatal, fault)))
         {
             await app.WaitForShutdownAsync(CancellationToken.None);
@@ -136,8 +140,9 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         // The host stops when a background service fails, and reports that only in a log category that is silenced here.
         var failure = stop.IsCancellationRequested ? null : app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
             .Select(service => service.ExecuteTask?.Exception).FirstOrDefault(found => found is not null);
-        return (fatal.IsDeclaredDead && !stop.IsCancellationRequested,
-            fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")));
+        return NodeExit.After(
+            fault.Reason ?? (failure is null ? null : new InvalidOperationException($"a background service failed: {failure}")),
+            restarts: fatal.IsDeclaredDead && !stop.IsCancellationRequested);
     }
 
     private static Task CleanUpAsync(IHost app)
@@ -150,37 +155,24 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
 
     private void OnStopping(IServiceProvider silo, FatalErrorHandler fatal, NodeFault fault)
     {
-        var isFenced = fault.Reason is RegisterConfigurationException { IsReplaced: true };
-        if (isFenced)
-        {
-            // A fenced node must not finish the requests in flight, so there is nothing to wait for.
-            silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = FencedShutdownTimeout;
-        }
-        else if (fault.Reason is null && !fatal.IsDeclaredDead)
-        {
-            // The node may have to hand over its vote first.
-            silo.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout = GracefulShutdownTimeout;
-        }
+        var exit = NodeExit.After(fault.Reason, restarts: fatal.IsDeclaredDead);
+        var host = silo.GetRequiredService<IOptions<HostOptions>>().Value;
 
-        lifecycle.StopServing(
-            restarts: fatal.IsDeclaredDead && !isFenced,
-            fault.Reason?.Message ?? (fatal.IsDeclaredDead
-                ? "the other nodes declared this node dead; restarting" : "the node is stopping"));
+        // A fenced node must not finish the requests in flight. One that stops on request may have to hand over its vote first.
+        host.ShutdownTimeout = exit.Kind switch
+        {
+            ExitKind.Fenced => FencedShutdownTimeout,
+            ExitKind.Stopped => GracefulShutdownTimeout,
+            _ => host.ShutdownTimeout,
+        };
+        var reason = fatal.IsDeclaredDead ? "the other nodes declared this node dead; restarting" : "the node is stopping";
+        viewer.Pause(exit.Kind == ExitKind.Restart ? ViewerNode.Restarting : ViewerNode.Stopped, exit.Cause?.Message ?? reason);
     }
 
-    private NodeHost CreateHost(bool isRestored) => new(
-        SiloProcess.AddLogging, text => Console.Error.WriteLine($"doozerd: {text}"))
+    private IHost Build(HostApplicationBuilder builder, RegisterNode register, NameService? names, bool join)
     {
-        IsRestored = isRestored,
-        Replacement = settings.Replacement,
-        Notices = () => lifecycle.AddressWarnings,
-        CreateListenError = failure => new SettingsException($"{failure}; choose another address with -l"),
-    };
-
-    private IHost Build(HostApplicationBuilder builder, NodeAssembly node, RegisterNode register, NameService? names, bool join)
-    {
-        node.AttachTo(builder.Services);
-        builder.Services.AddSingleton(metrics);
+        builder.Services.AddSingleton<NodeSettings>(settings).AddSingleton(viewer).AddSingleton(metrics);
+        NodeRun.AddTo(builder.Services);
         builder.Services.AddSingleton<FatalErrorHandler>().AddSingleton<IFatalErrorHandler>(services =>
             services.GetRequiredService<FatalErrorHandler>());
         builder.Services.AddSingleton<FailedStartCleanup>().AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>
@@ -201,7 +193,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
                 endpoints.AdvertisedIPAddress = settings.Address;
                 endpoints.SiloPort = settings.SiloPort;
                 endpoints.GatewayPort = settings.GatewayPort;
-                endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.SiloPort);
+                endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen!.Address, settings.SiloPort);
                 endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
             }));
         builder.Services.AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.Membership)
@@ -229,7 +221,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
             return $"looking for its cluster at {string.Join(", ", addresses)}";
         }
 
-        return settings.Boot is not null ? "looking for its cluster in the boot cluster" : NodeAssembly.Starting;
+        return settings.Boot is not null ? "looking for its cluster in the boot cluster" : StartupReporter.Starting;
     }
 
     /// <summary>
@@ -249,7 +241,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
         {
             Self = identity.Self,
             ClusterName = settings.ClusterName,
-            ListenEndpoint = new IPEndPoint(settings.Listen.Address, settings.RegisterPort),
+            ListenEndpoint = new IPEndPoint(settings.Listen!.Address, settings.RegisterPort),
             AdvertisedAddress = settings.RegisterAddress,
             HasDynamicPorts = settings.HasDynamicPorts,
             ListSetting = "-a",
@@ -259,7 +251,7 @@ internal sealed class SiloRun(NodeLifecycle lifecycle, SiloSettings settings, Do
                 await journal.BootstrapAsync(join: false, cancellationToken);
                 return identity.ClusterId!;
             },
-            Identity = settings.ClusterIdentity,
+            Identity = settings.OrleansIdentity,
             Storage = new RecordedVotes(journal),
             Discover = names is null ? null : cancellationToken => names.FindRegistersAsync(
                 settings.Attach.Count == 0 && identity.ClusterId is null ? identity.Self : default, cancellationToken),

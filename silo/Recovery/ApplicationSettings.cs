@@ -2,6 +2,7 @@ using System.CommandLine;
 using Orleans.Doozer;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
+using static Doozer.Silo.RecoveryCommandLine;
 
 namespace Doozer.Silo;
 
@@ -13,21 +14,6 @@ namespace Doozer.Silo;
 internal sealed class ApplicationSettings(
     ParseResult result, IConfiguration variables, string workingDirectory, Action<string> report)
 {
-    public static readonly Option<string> SettingsFile = new("--settings")
-    {
-        Description = "For UseEmbeddedDoozer: the application's appsettings.json. As in the application, "
-            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override it. "
-            + "An environment's file is read with the appsettings.json beside it.",
-        HelpName = "file",
-    };
-
-    public static readonly Option<string> Section = new("--section")
-    {
-        Description = $"For UseEmbeddedDoozer: the name of its configuration section. [default: {DefaultSection}]",
-        HelpName = "name",
-    };
-
-    private const string DefaultSection = "Orleans:Doozer";
     private static readonly string[] NodeOptions = ["-l", "--advertise", "-a", "-b"];
     private static readonly Setting[] NodeKeys =
         [Setting.Listen, Setting.Advertise, Setting.Attach, Setting.BootUri, Setting.Data];
@@ -81,8 +67,8 @@ internal sealed class ApplicationSettings(
 
     // A routing silo has no register, and a storage silo that waits for its peers has not opened its silo port.
     private static async Task<bool> IsRunningAsync(SiloAddresses silo, SiloSettings settings, CancellationToken stop) =>
-        await ListenerProbe.AnswersAsync(silo.Register, settings.ProbeTimeout, stop)
-        || await ListenerProbe.AnswersAsync($"{silo.Host}:{silo.SiloPort}", settings.ProbeTimeout, stop);
+        await PeerProbe.IsListeningAsync(silo.Register, settings.ProbeTimeout, stop)
+        || await PeerProbe.IsListeningAsync($"{silo.Host}:{silo.SiloPort}", settings.ProbeTimeout, stop);
 
     private static string? FindAbsoluteDirectory(SiloSection section)
     {
@@ -148,7 +134,7 @@ internal sealed class ApplicationSettings(
             Source = silo.Source,
             DataDirectory = plan.DataDirectory,
             ClusterName = Given("-c") ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
-            Identity = plan.Identity,
+            OrleansIdentity = plan.Identity is { AsksOthers: true } ? plan.Identity : null,
             Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)),
             Warnings = [.. DoubtfulSettings.Find(section), .. plan.Doubts],
         };

@@ -1,5 +1,3 @@
-using Orleans.Doozer.Runtime.Node;
-
 namespace Doozer.Silo;
 
 /// <summary>Runs a restore or a recovery, which prepares a data directory for the next start of its node.</summary>
@@ -8,8 +6,7 @@ internal static class DirectoryPreparation
     /// <summary>Runs <c>doozerd restore</c> or <c>doozerd recover</c>.</summary>
     public static Task RunOfflineAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
-        FenceMarkers.RequireNone(settings.DataDirectory, settings.Restore is not null);
-        settings.CheckWarnings();
+        NodeRun.CheckDirectory(settings.Plan);
         return RunAsync(settings, cancellationToken);
     }
 
@@ -19,7 +16,7 @@ internal static class DirectoryPreparation
     {
         using var loggers = LoggerFactory.Create(logging =>
         {
-            SiloProcess.AddLogging(logging);
+            NodeLogging.Add(logging);
             logging.AddFilter("Orleans.Doozer", LogLevel.Warning);
         });
         await Console.Error.WriteLineAsync($"Using the data directory {Path.GetFullPath(settings.DataDirectory!)} and the "

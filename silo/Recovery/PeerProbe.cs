@@ -1,3 +1,4 @@
+using System.Net;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Security;
@@ -8,7 +9,12 @@ namespace Doozer.Silo;
 internal sealed class PeerProbe(SiloSettings settings) : IDisposable
 {
     private readonly RegisterClient _client =
-        new(settings.ProbeTimeout, settings.ProbeTimeout, TimeProvider.System, settings.ClusterIdentity);
+        new(settings.ProbeTimeout, settings.ProbeTimeout, TimeProvider.System, settings.OrleansIdentity);
+
+    /// <summary>Finds a running silo by its open port, which also works if it is paused or has other credentials.</summary>
+    public static async Task<bool> IsListeningAsync(string address, TimeSpan timeout, CancellationToken cancellationToken) =>
+        RegisterAddress.TryParse(address, out var host, out var port)
+        && await SiloPort.ConnectAsync(new DnsEndPoint(host, port), timeout, cancellationToken) == ConnectResult.Connected;
 
     /// <summary>Gathers the facts of the cluster members that answer on the node list or at further register addresses.</summary>
     /// <exception cref="SettingsException">

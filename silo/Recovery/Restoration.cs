@@ -73,7 +73,7 @@ internal static class Restoration
     private static async Task RequireSiloStoppedAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
         if (settings.Embedded?.Address is { } address
-            && await ListenerProbe.AnswersAsync(address, settings.ProbeTimeout, cancellationToken))
+            && await PeerProbe.IsListeningAsync(address, settings.ProbeTimeout, cancellationToken))
         {
             throw new SettingsException($"nothing has changed: the restored node would take the address {address}, where a silo "
                 + "is still running. Stop all silos first. To verify a backup beside them, give only -d and an unused -l");

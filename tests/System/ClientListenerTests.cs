@@ -20,7 +20,7 @@ public sealed class ClientListenerTests
     {
         var port = TestPorts.TakeForDoozerd(1)[0];
         var settings =
-            SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of()).Node;
+            SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", $"127.0.0.1:{port}", "--memory"]), TestSettings.Of());
         using var identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
         using var shown = new ViewerNode();
         var time = new FakeTimeProvider();
@@ -30,7 +30,8 @@ public sealed class ClientListenerTests
         var thief = new TcpListener(IPAddress.Loopback, port);
         thief.Start();
         await using var clients = new ClientListener(settings, _ => { });
-        var startup = StartupReporter.CreateStartupState(settings, identity, () => false, "looking for its cluster at db2:8046");
+        var startup = StartupReporter.CreateStartupState(
+            settings, identity.Self, () => null, () => false, "looking for its cluster at db2:8046");
         await using var reporter = new StartupReporter(settings, startup, clients, shown, time, log.Enqueue);
         await Wait.UntilAsync(
             () =>

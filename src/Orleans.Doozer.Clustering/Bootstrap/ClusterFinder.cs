@@ -61,7 +61,7 @@ internal sealed class ClusterFinder(
     /// <returns>True if the node joined; false if there is no cluster and this node must bootstrap it.</returns>
     /// <exception cref="RegisterConfigurationException">The cluster is not the one that this node is configured to
     /// join.</exception>
-    public async Task<bool> AttachAsync(CancellationToken cancellationToken)
+    public async Task<bool> AttachAsync(string? expectedId, ClusterCreation creation, CancellationToken cancellationToken)
     {
         var startedAt = time.GetTimestamp();
         var nextLogAt = TimeSpan.Zero;
@@ -84,11 +84,12 @@ internal sealed class ClusterFinder(
             if (step == BootstrapStep.Join)
             {
                 var chosen = await ChooseAsync(about, answers, cancellationToken);
+                RequireConfiguredCluster(expectedId, chosen, answers[chosen]);
                 await JoinAsync(chosen, answers[chosen], cancellationToken);
                 return true;
             }
 
-            (isCandidate, var bootstraps) = options.CreateCluster is null
+            (isCandidate, var bootstraps) = creation == ClusterCreation.JoinOnly
                 ? default : IdentityRules.Announce(step, facts, isCandidate, requestsPromises);
             isCandidate = isCandidate && IdentityRules.MayPromise(_claimant) && Promise.TryGive(peers.Self);
             if (isCandidate && bootstraps)
@@ -233,7 +234,6 @@ internal sealed class ClusterFinder(
 
     private async Task JoinAsync(string address, WelcomeReply welcome, CancellationToken cancellationToken)
     {
-        RequireConfiguredCluster(address, welcome);
         await acceptor.ChangeAsync(
             votes => votes with
             {
@@ -246,13 +246,13 @@ internal sealed class ClusterFinder(
         logger.Attached(ClusterId, options.ClusterName, address);
     }
 
-    private void RequireConfiguredCluster(string address, WelcomeReply welcome)
+    private void RequireConfiguredCluster(string? expectedId, string address, WelcomeReply welcome)
     {
-        if (!IdentityRules.MayAdopt(options.ClusterId, welcome.ClusterId))
+        if (!IdentityRules.MayAdopt(expectedId, welcome.ClusterId))
         {
             throw new RegisterConfigurationException(
                 $"The node at {address} belongs to cluster {welcome.ClusterId}; "
-                + $"this node is configured to join {options.ClusterId}.");
+                + $"this node is configured to join {expectedId}.");
         }
 
         if (!IdentityRules.MayAdopt(options.ClusterName, welcome.ClusterName))

@@ -100,7 +100,7 @@ public static class DoozerClusteringExtensions
             return;
         }
 
-        options.CreateCluster = null;
+        options.IsRouting = true;
         var own = options.AdvertisedAddress ?? options.ListenEndpoint?.ToString();
         if (options.Discover is null && options.Attach.All(address => address == own))
         {

@@ -27,6 +27,9 @@ internal sealed class IdentityMonitor(
     private volatile bool _isStarting = true;
     private volatile string? _waitReason;
 
+    /// <summary>Gets or sets the node that hosts this register.</summary>
+    public RegisterHost Host { get; set; } = new();
+
     /// <summary>Gets a task that completes with the reason when this node must stop.</summary>
     public Task<RegisterConfigurationException> Stopped => _stopped.Task;
 
@@ -37,6 +40,9 @@ internal sealed class IdentityMonitor(
     public bool ReportsQuorum => !_isStarting || IdentityRules.ReportsQuorum(OwnFacts(null));
 
     private string ClusterId => acceptor.Votes.ClusterId;
+
+    // An application that handles claims itself keeps that decision.
+    private Func<TimeSpan?>? ClusterAge => options.Displaces is null ? Host.ClusterAge : null;
 
     private TimeSpan GracePeriod => IdentityRules.GracePeriod(options.OperationTimeout);
 
@@ -126,7 +132,7 @@ internal sealed class IdentityMonitor(
             options.Displaces?.Invoke(claimant);
 
             // With the public callback alone, the host knows the cluster's age and makes the final decision.
-            if (options.ClusterAge is not null)
+            if (ClusterAge is not null)
             {
                 _stopped.TrySetResult(new(IdentityMessages.Describe(decision, ClusterId, claimant, "")) { Decision = decision });
             }
@@ -172,7 +178,7 @@ internal sealed class IdentityMonitor(
         var read = foreign.Count > 0 ? ReadOwnAsync(cancellationToken) : Task.FromResult<RegisterState?>(null);
         var facts = await Task.WhenAll(answers.Select(answer => GatherAsync(answer.Address, answer.Welcome, cancellationToken)));
         var self = OwnFacts(await read) with { DuplicateAt = await duplicate };
-        if (options.Displaces is not null || options.ClusterAge is not null)
+        if (options.Displaces is not null || ClusterAge is not null)
         {
             await Task.WhenAll(IdentityRules.Claims(self, facts).Select(peer => finder.ClaimAsync(peer, cancellationToken)));
         }
@@ -236,7 +242,7 @@ internal sealed class IdentityMonitor(
         {
             IsStarting = _isStarting,
             UsesDiscovery = options.Discover is not null,
-            Age = options.ClusterAge is { } age ? age() : TimeSpan.Zero,
+            Age = ClusterAge is { } age ? age() : TimeSpan.Zero,
         };
     }
 

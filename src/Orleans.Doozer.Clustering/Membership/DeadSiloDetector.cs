@@ -124,5 +124,5 @@ internal sealed class DeadSiloDetector(
     }
 
     private Task<ConnectResult> ConnectAsync(MembershipRow row, CancellationToken cancellationToken) =>
-        SiloPort.ConnectAsync(SiloAddress.FromParsableString(row.Silo), options.ConnectTimeout, cancellationToken);
+        SiloPort.ConnectAsync(SiloAddress.FromParsableString(row.Silo).Endpoint, options.ConnectTimeout, cancellationToken);
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 
 namespace Orleans.Doozer.Clustering;
@@ -18,14 +19,15 @@ internal enum ConnectResult
 /// <summary>Tests whether a silo's port is open.</summary>
 internal static class SiloPort
 {
-    public static async Task<ConnectResult> ConnectAsync(SiloAddress silo, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async Task<ConnectResult> ConnectAsync(EndPoint port, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var client = new TcpClient(silo.Endpoint.AddressFamily);
+        using var client = new TcpClient(port is IPEndPoint ? port.AddressFamily : AddressFamily.Unknown);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         try
         {
-            await client.ConnectAsync(silo.Endpoint, deadline.Token);
+            // A name lookup may ignore the token.
+            await client.Client.ConnectAsync(port, deadline.Token).AsTask().WaitAsync(deadline.Token);
             return ConnectResult.Connected;
         }
         catch (SocketException exception)

@@ -66,7 +66,7 @@ internal sealed class VoteGate(RegisterNode register, DoozerTableOptions options
             }
         }
 
-        var connection = await SiloPort.ConnectAsync(suspect, options.ConnectTimeout, cancellationToken);
+        var connection = await SiloPort.ConnectAsync(suspect.Endpoint, options.ConnectTimeout, cancellationToken);
         lock (_lock)
         {
             _evidence.OnConnect(key, connection);

@@ -20,9 +20,19 @@ internal static class IdentityRules
 
     // ----- A node without a cluster -----
 
-    /// <summary>Determines whether a node starts despite a misspelled setting or an unmounted disk.</summary>
-    /// <remarks>An empty node might bootstrap a second cluster, or join the wrong one.</remarks>
-    public static bool MayStartWithWarnings(bool hasCluster) => hasCluster;
+    /// <summary>Decides whether a node may create a cluster if it finds none.</summary>
+    /// <param name="mustJoin">Whether the node has no store, or has moved its damaged journal aside.</param>
+    /// <param name="hasDoubts">Whether it has a misspelled setting or an unmounted disk, which could hide its cluster.</param>
+    /// <param name="hasCluster">Whether its journal already belongs to a cluster.</param>
+    public static ClusterCreation MayCreateCluster(bool mustJoin, bool hasDoubts, bool hasCluster)
+    {
+        if (mustJoin)
+        {
+            return ClusterCreation.JoinOnly;
+        }
+
+        return hasDoubts && !hasCluster ? ClusterCreation.Doubtful : ClusterCreation.Allowed;
+    }
 
     /// <summary>Decides how a node finds its cluster, given its data, <c>-a</c> and <c>-b</c>.</summary>
     public static ClusterSource ChooseSource(bool hasCluster, bool hasNodeList, bool hasBootCluster)

@@ -40,9 +40,6 @@ internal static class NodeStages
     /// <summary>Start: the client port and the web UI serve the stores. Stop: they drain their clients.</summary>
     public const int Serving = Replicas + 1;
 
-    /// <summary>Start: an embedded node logs its endpoints.</summary>
-    public const int Announcement = Serving + 1;
-
     /// <summary>Stop: the application's grains deactivate early if a store would not outlive them.</summary>
     public const int GrainDrain = Serving + 1;
 

@@ -59,7 +59,7 @@ public static class DoozerSiloBuilderExtensions
 
         // A host that restarts its silo in-process, or that also votes outside the silo, registers its own instances of these.
         services.TryAddSingleton(provider => new NodeFault(() => StopWithFailure(provider)));
-        services.TryAddSingleton(provider => OpenIdentity(provider.GetRequiredService<IOptions<DoozerOptions>>().Value));
+        services.TryAddSingleton(OpenIdentity);
         services.TryAddSingleton<DoozerMetrics>();
         services.TryAddSingleton<AuditTrail>();
         services.TryAddSingleton<NodeJournal>();
@@ -142,8 +142,15 @@ public static class DoozerSiloBuilderExtensions
     private static GrainType StoreTypeOf(IServiceProvider silo) =>
         silo.GetRequiredService<GrainTypeResolver>().GetGrainType(typeof(StoreGrain));
 
-    private static NodeIdentity OpenIdentity(DoozerOptions options) =>
-        DoozerOptionsValidator.Describe(options) is { } problem
-            ? throw new OrleansConfigurationException(problem)
-            : NodeIdentity.Open(options);
+    private static NodeIdentity OpenIdentity(IServiceProvider silo)
+    {
+        var options = silo.GetRequiredService<IOptions<DoozerOptions>>().Value;
+        if (DoozerOptionsValidator.Describe(options) is { } problem)
+        {
+            throw new OrleansConfigurationException(problem);
+        }
+
+        var open = silo.GetService<NodeIdentity.Opener>() ?? NodeIdentity.Open;
+        return open(options);
+    }
 }

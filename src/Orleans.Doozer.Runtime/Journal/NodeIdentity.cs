@@ -19,6 +19,9 @@ public sealed class NodeIdentity : IDisposable
         Directory = directory;
     }
 
+    /// <summary>The service with which a host adds its own steps to <see cref="Open"/>.</summary>
+    internal delegate NodeIdentity Opener(DoozerOptions options);
+
     /// <summary>Gets this node's id.</summary>
     public NodeId Self { get; }
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
@@ -26,11 +25,9 @@ public static class DoozerServerExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
         var services = AddNodeState(builder.Services).Configure(configure);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, EmbeddedEndpoints>());
-        services.TryAddSingleton(provider => EmbeddedEndpoints.CreateHost(
-            provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, provider.GetRequiredService<ILoggerFactory>(),
-            provider.GetService<ReplacementSettings>()));
-        NodeAssembly.AddTo(services);
+        services.TryAddSingleton(EmbeddedStartup.CreatePlan);
+        services.TryAddSingleton<NodeIdentity.Opener>(silo => store => EmbeddedStartup.OpenDirectory(silo, store));
+        NodeRun.AddTo(services);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>
             {

@@ -2,7 +2,6 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Operations.Health;
-using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer;
 
@@ -11,6 +10,8 @@ namespace Orleans.Doozer.Server;
 /// <summary>Reports what a waiting node waits for: on the client port, in the web UI and in the log.</summary>
 internal sealed class StartupReporter : IAsyncDisposable
 {
+    public const string Starting = "the node is starting";
+
     // After this delay, the client port opens for status requests even though the node cannot serve yet. A normal start is
     // faster, so clients see a refused connection and try another node.
     private static readonly TimeSpan OpenDelay = TimeSpan.FromSeconds(5);
@@ -38,11 +39,6 @@ internal sealed class StartupReporter : IAsyncDisposable
 
     /// <summary>Gets the state that this reporter keeps current.</summary>
     public NodeStartup Startup { get; }
-
-    /// <summary>Creates the startup state of a node that has opened its data but has no silo yet.</summary>
-    public static NodeStartup CreateStartupState(
-        NodeSettings settings, NodeIdentity identity, Func<bool> isDiskFull, string waitsFor) =>
-        CreateStartupState(settings, identity.Self, () => identity.ClusterId, isDiskFull, waitsFor);
 
     /// <summary>Creates the startup state of a node whose data need not be open.</summary>
     public static NodeStartup CreateStartupState(
@@ -137,7 +133,7 @@ internal sealed class StartupReporter : IAsyncDisposable
                     + "give all nodes the same secret, or certificates from one CA";
             }
 
-            Startup.WaitReason = lost ?? "the node is starting";
+            Startup.WaitReason = lost ?? Starting;
             if (lost is not null)
             {
                 LogIfChanged($"this node is waiting: {lost}");

@@ -6,17 +6,21 @@ using Orleans.Doozer.Viewer;
 namespace Orleans.Doozer.Server;
 
 /// <summary>A node's web UI, with the access rules that follow from the node's settings.</summary>
-/// <param name="Host">The running server.</param>
+/// <param name="Host">The running server, or null if its default address is in use.</param>
 /// <param name="Notice">The startup message for the operator.</param>
-internal sealed record WebUi(ViewerHost Host, string Notice) : IAsyncDisposable
+internal sealed record WebUi(ViewerHost? Host, string Notice) : IAsyncDisposable
 {
-    /// <summary>Starts the web UI.</summary>
+    /// <summary>Starts the web UI, or returns null if it is disabled.</summary>
     /// <exception cref="IOException">
     /// The address cannot be bound. The message has no remedy, which depends on the host.
     /// </exception>
-    public static async Task<WebUi> StartAsync(
-        NodeSettings settings, WebSettings web, ViewerNode node, Action<ILoggingBuilder> logging)
+    public static async Task<WebUi?> StartAsync(NodeSettings settings, ViewerNode node, Action<ILoggingBuilder> logging)
     {
+        if (settings.Web is not { } web)
+        {
+            return null;
+        }
+
         var options = CreateOptions(settings, web);
 
         // The caller reports a failure to start in one line, so the host's longer report of it is suppressed.
@@ -38,7 +42,26 @@ internal sealed record WebUi(ViewerHost Host, string Notice) : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => Host.DisposeAsync();
+    /// <summary>Starts and announces the web UI, unless it is disabled or the host has opened it.</summary>
+    public static async Task<WebUi?> StartUnlessOpenAsync(NodePlan plan, NodeSettings settings, ViewerNode node)
+    {
+        try
+        {
+            var web = plan.IsWebUiOpen ? null : await StartAsync(settings, node, plan.Logging);
+            if (web is not null)
+            {
+                plan.Announce(LogLevel.Information, $"Doozer: {web.Notice}");
+            }
+
+            return web;
+        }
+        catch (IOException exception)
+        {
+            throw plan.CreateListenError(nameof(settings.Web), $"the web UI cannot start: {exception.Message}");
+        }
+    }
+
+    public ValueTask DisposeAsync() => Host?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private static DoozerViewerOptions CreateOptions(NodeSettings settings, WebSettings web)
     {

@@ -8,28 +8,26 @@ namespace Orleans.Doozer.Server;
 /// Stops a running node with a damaged journal once it may replace itself, and reports the damaged copy of a node that has.
 /// </summary>
 internal sealed class DamageMonitor(
-    NodeHost host, NodeSettings settings, DataDirectory directory, IJournal journal, NodeFault fault) : IAsyncDisposable
+    NodePlan plan, NodeSettings settings, DataDirectory? directory, IJournal journal, NodeFault fault)
 {
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromHours(1);
 
     // A peer that lost its files at the same moment needs a second to notice it, and must not be counted.
     private static readonly TimeSpan PeerDetectionTime = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task? _running;
     private volatile string? _obstacle;
 
     /// <summary>Lists the notices for the operator.</summary>
     public IEnumerable<string> ListNotices()
     {
-        if (directory.HasDamagedCopy)
+        if (directory is { HasDamagedCopy: true })
         {
             yield return $"{settings.Name} has replaced itself after disk damage. Check its disk. Once 'doozer status' shows "
                 + $"all voters healthy, delete '{DamagedCopy.PathIn(directory.Path)}', as 'doozerd delete-damaged-copy' does; "
                 + "until then, the node does not replace itself again.";
         }
 
-        if (host.Replacement is not null && directory.IdentityFileError is { } error)
+        if (plan.ReplacesDamaged && directory?.IdentityFileError is { } error)
         {
             yield return $"{settings.Name} could not write {IdentityFile.Name}, which it needs to replace itself: {error} "
                 + "Correct that, and restart it.";
@@ -41,49 +39,29 @@ internal sealed class DamageMonitor(
         }
     }
 
-    /// <summary>Starts monitoring, unless it has already started.</summary>
-    public void Start() => _running ??= Task.WhenAll(RunAsync(RemindAsync), RunAsync(WatchAsync));
-
-    /// <summary>Stops monitoring. The call is idempotent.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await (_running ?? Task.CompletedTask);
-    }
-
-    private async Task RunAsync(Func<CancellationToken, Task> loop)
-    {
-        var running = Task.Run(() => loop(_stopping.Token));
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (running.Exception?.InnerException is { } failure)
-        {
-            fault.Report(failure);
-        }
-    }
-
-    private async Task RemindAsync(CancellationToken cancellationToken)
+    public async Task RemindAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             foreach (var notice in ListNotices())
             {
-                host.Warn(notice);
+                plan.Warn(notice);
             }
 
             await Task.Delay(ReminderInterval, cancellationToken);
         }
     }
 
-    private async Task WatchAsync(CancellationToken cancellationToken)
+    public async Task WatchAsync(CancellationToken cancellationToken)
     {
-        while (host.Replacement is { } replacement && fault.Reason is null)
+        while (plan.ReplacesDamaged && directory is not null && fault.Reason is null)
         {
             await Task.Delay(ReplacementSurvey.Interval, cancellationToken);
             if (journal.IsDamaged && directory.ClusterId is { } cluster)
             {
                 await Task.Delay(PeerDetectionTime, cancellationToken);
                 var identity = new IdentityFile(directory.Node, cluster, "The journal was damaged while the node was running.");
-                Apply(await ReplacementSurvey.DecideAsync(replacement, settings, identity, cancellationToken), identity);
+                Apply(await ReplacementSurvey.DecideAsync(plan, settings, identity, cancellationToken), identity);
             }
         }
     }
@@ -104,7 +82,7 @@ internal sealed class DamageMonitor(
 
         try
         {
-            identity.Write(directory.Path);
+            identity.Write(directory!.Path);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or JournalException)
         {
@@ -114,7 +92,7 @@ internal sealed class DamageMonitor(
 
         var message = $"The journal in '{directory.Path}' is damaged. The node replaces itself at its next start, because "
             + $"{decision.Reason}.";
-        host.Warn(message);
+        plan.Warn(message);
         fault.Report(new JournalException(message) { Cause = JournalFailure.Damage });
     }
 
@@ -124,7 +102,7 @@ internal sealed class DamageMonitor(
         if (notice != _obstacle)
         {
             _obstacle = notice;
-            host.Warn(notice);
+            plan.Warn(notice);
         }
     }
 }

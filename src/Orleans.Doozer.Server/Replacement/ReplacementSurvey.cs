@@ -24,28 +24,28 @@ internal sealed class ReplacementSurvey : IDisposable
     private readonly ConcurrentQueue<ReplacementPeer> _answers = [];
     private readonly ConcurrentQueue<string> _errors = [];
 
-    private ReplacementSurvey(ReplacementSettings settings) =>
-        _client = new(CallTimeout, CallTimeout, TimeProvider.System, settings.Identity);
+    private ReplacementSurvey(NodeSettings node) =>
+        _client = new(CallTimeout, CallTimeout, TimeProvider.System, node.OrleansIdentity);
 
     /// <summary>Decides what the damaged node does now. The reason for a wait includes the errors of the calls.</summary>
     public static async Task<ReplacementDecision> DecideAsync(
-        ReplacementSettings settings, NodeSettings node, IdentityFile? identity, CancellationToken cancellationToken)
+        NodePlan plan, NodeSettings node, IdentityFile? identity, CancellationToken cancellationToken)
     {
         var directory = node.DataDirectory!;
         var self = new DamagedNode(identity?.Node ?? default, identity?.ClusterId, node.Stores)
         {
-            ClusterName = settings.ClusterName,
-            ListsOthers = settings.Peers.Count > 0,
-            HasDoubtfulSettings = settings.HasDoubts,
-            IsRestoring = settings.IsRestoring,
+            ClusterName = plan.ClusterName,
+            ListsOthers = plan.Peers.Count > 0,
+            HasDoubtfulSettings = plan.Doubts.Count > 0,
+            IsRestoring = plan.Restores || plan.Recovers,
             IsClusterOver = FenceMarkers.HasFile(directory),
             HasDamagedCopy = DamagedCopy.Exists(directory),
             SpareBytes = (DiskSpace.FreeBytes(directory) ?? long.MaxValue) - new DiskReserve(directory).ReserveBytes,
         };
-        using var survey = new ReplacementSurvey(settings);
+        using var survey = new ReplacementSurvey(node);
         if (ReplacementRules.FindObstacle(self) is null)
         {
-            await survey.AskAllAsync(settings.Peers, cancellationToken);
+            await survey.AskAllAsync(plan.Peers, cancellationToken);
         }
 
         var decision = ReplacementRules.Decide(self, [.. survey._answers]);

@@ -6,7 +6,7 @@ using Orleans.Doozer.Viewer;
 namespace Orleans.Doozer.Server;
 
 /// <summary>Moves the damaged journal of a starting node aside, once the cluster has shown that it does not need it.</summary>
-internal static class StartupReplacement
+internal sealed class StartupReplacement(NodePlan plan, NodeSettings settings, ViewerNode viewer)
 {
     // One survey could fail merely because it meets an election.
     private const int AttemptsForRecord = 3;
@@ -50,11 +50,12 @@ internal static class StartupReplacement
     /// A recorded decision is confirmed again, because other disks may have failed since the node exited. If that fails, the
     /// record is withdrawn: the journal may pass its verification, and the cluster now needs this vote.
     /// </remarks>
-    public static async Task<NodeIdentity> RunAsync(
-        string damage, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    public async Task<NodeIdentity> RunAsync(string damage, CancellationToken cancellationToken)
     {
+        // The web port answers the liveness probe of a waiting node.
+        await using var web = await WebUi.StartUnlessOpenAsync(plan, settings, viewer);
         var options = new DoozerOptions { DataDirectory = settings.DataDirectory };
-        while (await DecideAndMoveAsync(damage, host, settings, viewer, cancellationToken) == ReplacementStep.Wait)
+        while (await DecideAndMoveAsync(damage, cancellationToken) == ReplacementStep.Wait)
         {
             if (TryOpen(options, out damage) is { } intact)
             {
@@ -65,28 +66,27 @@ internal static class StartupReplacement
         return NodeIdentity.Open(options);
     }
 
-    private static async Task<ReplacementStep> DecideAndMoveAsync(
-        string damage, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    private async Task<ReplacementStep> DecideAndMoveAsync(string damage, CancellationToken cancellationToken)
     {
         var directory = Path.GetFullPath(settings.DataDirectory!);
-        host.Warn($"this node cannot trust its disk, and checks whether it may replace itself. The error was: {damage}");
+        plan.Warn($"this node cannot trust its disk, and checks whether it may replace itself. The error was: {damage}");
         try
         {
             using var directoryLock = DirectoryLock.Acquire(directory);
             var identity = IdentityFile.Read(directory);
-            var decision = await WaitForDecisionAsync(identity, host, settings, viewer, cancellationToken);
+            var decision = await WaitForDecisionAsync(identity, cancellationToken);
             switch (decision.Step)
             {
                 case ReplacementStep.Replace:
                     DamagedCopy.Move(directory);
-                    host.Warn($"this node joins as a new node, because {decision.Reason}");
+                    plan.Warn($"this node joins as a new node, because {decision.Reason}");
                     break;
                 case ReplacementStep.Wait:
                     (identity! with { Damage = "" }).Write(directory);
-                    host.Warn($"this node verifies its journal again, because {decision.Reason}");
+                    plan.Warn($"this node verifies its journal again, because {decision.Reason}");
                     break;
                 default:
-                    host.Warn($"this node does not replace itself, because {decision.Reason}");
+                    plan.Warn($"this node does not replace itself, because {decision.Reason}");
                     break;
             }
 
@@ -98,17 +98,16 @@ internal static class StartupReplacement
         }
     }
 
-    private static async Task<ReplacementDecision> WaitForDecisionAsync(
-        IdentityFile? identity, NodeHost host, NodeSettings settings, ViewerNode viewer, CancellationToken cancellationToken)
+    private async Task<ReplacementDecision> WaitForDecisionAsync(IdentityFile? identity, CancellationToken cancellationToken)
     {
         const string Waits = "its journal is damaged, and it cannot replace itself yet";
         var startup = StartupReporter.CreateStartupState(
             settings, identity?.Node ?? default, () => identity?.ClusterId, () => false, Waits);
-        await using var clients = new ClientListener(settings, host.Logging);
-        await using var reporter = new StartupReporter(settings, startup, clients, viewer, TimeProvider.System, host.Warn);
+        await using var clients = new ClientListener(settings, plan.Logging);
+        await using var reporter = new StartupReporter(settings, startup, clients, viewer, TimeProvider.System, plan.Warn);
         for (long attempt = 1; ; attempt++)
         {
-            var decision = await ReplacementSurvey.DecideAsync(host.Replacement!, settings, identity, cancellationToken);
+            var decision = await ReplacementSurvey.DecideAsync(plan, settings, identity, cancellationToken);
             var isRecordExpired = identity is { Damage.Length: > 0 } && attempt >= AttemptsForRecord;
             if (decision.Step != ReplacementStep.Wait || isRecordExpired)
             {
@@ -121,7 +120,7 @@ internal static class StartupReplacement
             {
                 startup.WaitReason = reason;
                 viewer.Explain(reason);
-                host.Warn($"this node is waiting: {reason}");
+                plan.Warn($"this node is waiting: {reason}");
             }
 
             await Task.Delay(ReplacementSurvey.Interval, cancellationToken);

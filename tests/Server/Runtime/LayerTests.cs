@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.Runtime.Tests;
 
-/// <summary>Keeps the layers of Runtime, the client and the CLI. It reads the sources: an assembly has no folders.</summary>
+/// <summary>Keeps the layers of the larger projects. It reads the sources, because an assembly has no folders.</summary>
 public sealed partial class LayerTests
 {
     private static readonly string[] Layers =
@@ -25,6 +25,18 @@ public sealed partial class LayerTests
 
     private static readonly List<Source> CliSources =
         Read(Path.Combine("client", "Doozer.Cli")).FindAll(source => !Path.HasExtension(source.Folder));
+
+    [Theory]
+    [InlineData("src/Orleans.Doozer.Server", "Settings Diagnostics Endpoints Replacement Lifecycle Embedding")]
+    [InlineData("silo", "Native Threading Tuning Configuration Boot Recovery Lifecycle")]
+    public void HostingLayers_EachFile_UsesOnlyItsOwnAndEarlierOnes(string project, string lowestFirst)
+    {
+        var layers = lowestFirst.Split(' ');
+        var sources = Read(project).FindAll(source => !Path.HasExtension(source.Folder));
+
+        Assert.Equal(layers.Order(), sources.Select(source => source.Folder).Distinct().Order());
+        Assert.Empty(FindUpwardReferences(layers, sources));
+    }
 
     [Fact]
     public void Folders_OfTheCli_AreItsLayers() =>

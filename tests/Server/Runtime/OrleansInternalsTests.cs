@@ -29,7 +29,7 @@ public sealed class OrleansInternalsTests
     [Fact]
     public void NoisyLogCategories_InThisOrleans_NameItsClasses()
     {
-        var field = typeof(SiloProcess).GetField("NoisyCategories", BindingFlags.NonPublic | BindingFlags.Static)!;
+        var field = typeof(NodeLogging).GetField("NoisyCategories", BindingFlags.NonPublic | BindingFlags.Static)!;
         var names = ((string[])field.GetValue(null)!).Where(name => name.StartsWith("Orleans.", StringComparison.Ordinal)).ToList();
 
         Assert.NotEmpty(names);

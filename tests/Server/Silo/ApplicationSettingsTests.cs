@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Security;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
@@ -44,7 +45,7 @@ public sealed class ApplicationSettingsTests : IDisposable
 
         var settings = await ReadAsync("restore", "backup", "-d", _root);
 
-        Assert.Equal(secret, settings.ClusterIdentity!.Secret);
+        Assert.Equal(secret, settings.OrleansIdentity!.Secret);
         Assert.Empty(settings.Warnings);
         Assert.DoesNotContain(secret, Assert.Single(_messages), StringComparison.Ordinal);
     }
@@ -126,7 +127,7 @@ public sealed class ApplicationSettingsTests : IDisposable
         _variables["ORLEANS_DOOZER_PEERS"] = "127.0.0.1:8053";
 
         var settings = await ReadAsync("restore", "backup", "-d", _root);
-        var refusal = Assert.Throws<SettingsException>(settings.CheckWarnings);
+        var refusal = Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan));
 
         Assert.Contains("ORLEANS_DOOZER_PEERS is not read", refusal.Message, StringComparison.Ordinal);
     }

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Doozer.Silo.Web;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Security;
+using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
 
 namespace Doozer.Silo.Tests;
@@ -149,7 +149,7 @@ public sealed class CommandLineTests
         var late = Read(Options(authority.FilesOf("late")));
         Assert.Contains(
             "the certificate of 127.0.0.1:8046 expired on ",
-            Assert.Single(Orleans.Doozer.Server.SecurityWarnings.Of(late.Node, TimeProvider.System)), StringComparison.Ordinal);
+            Assert.Single(Orleans.Doozer.Server.SecurityWarnings.Of(late, TimeProvider.System)), StringComparison.Ordinal);
 
         static string Refuse(IdentitySettings files) => Assert.Throws<SettingsException>(() => Read(Options(files))).Message;
 
@@ -185,7 +185,7 @@ public sealed class CommandLineTests
     [Fact]
     public void Log_OfANode_OmitsIndividualRequests()
     {
-        using var loggers = LoggerFactory.Create(logging => SiloProcess.AddLogging(logging, new ConfigurationManager()));
+        using var loggers = LoggerFactory.Create(logging => NodeLogging.Add(logging, new ConfigurationManager()));
 
         Assert.False(loggers.CreateLogger("Microsoft.Extensions.Diagnostics.HealthChecks.DefaultHealthCheckService").IsEnabled(LogLevel.Error));
         Assert.False(loggers.CreateLogger("Microsoft.AspNetCore.Antiforgery.DefaultAntiforgery").IsEnabled(LogLevel.Error));
@@ -200,7 +200,7 @@ public sealed class CommandLineTests
 
         var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new FrozenTimeProvider(), default);
 
-        Assert.Equal(9_000, settings.Listen.Port);
+        Assert.Equal(9_000, settings.Listen!.Port);
         Assert.Contains("waiting: -l: the host 'no-such-host.invalid' cannot be resolved", Assert.Single(said), StringComparison.Ordinal);
     }
 
@@ -261,10 +261,10 @@ public sealed class CommandLineTests
         return SiloCommandLine.Read(parsed, outside);
     }
 
-    private static async Task<OptionalWebUi> StartAsync(SiloSettings settings)
+    private static async Task<WebUi> StartAsync(SiloSettings settings)
     {
         using var node = new ViewerNode();
-        return await OptionalWebUi.StartAsync(settings, node, _ => { });
+        return (await SiloProcess.OpenWebUiAsync(settings, node))!;
     }
 
     /// <summary>Completes every delay immediately.</summary>

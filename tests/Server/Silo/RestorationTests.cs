@@ -5,6 +5,7 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
@@ -92,8 +93,8 @@ public sealed class RestorationTests : IDisposable
         var message = await FenceMarkers.WriteAsync(_root, "it is over.");
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root]);
 
-        Assert.Equal(message, (await Assert.ThrowsAsync<JournalException>(() =>
-            SiloProcess.RunAsync(SiloCommandLine.Read(parsed, TestSettings.Of()), default))).Message);
+        Assert.Equal(message, Assert.Throws<JournalException>(() =>
+            NodeRun.CheckDirectory(SiloCommandLine.Read(parsed, TestSettings.Of()).Plan)).Message);
 
         Assert.StartsWith("it is over. ", message, StringComparison.Ordinal);
         File.Delete(Assert.Single(Directory.GetFiles(_root), file => message.Contains($"delete '{file}'", StringComparison.Ordinal)));

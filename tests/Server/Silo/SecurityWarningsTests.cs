@@ -13,6 +13,6 @@ public sealed class SecurityWarningsTests
         using var authority = new TestCertificateAuthority();
         var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8047"]), TestSettings.Of());
 
-        Assert.StartsWith(expected, Assert.Single(SecurityWarnings.Of(settings.Node with { Identity = authority.Certify(days) }, TimeProvider.System)), StringComparison.Ordinal);
+        Assert.StartsWith(expected, Assert.Single(SecurityWarnings.Of(settings with { Identity = authority.Certify(days) }, TimeProvider.System)), StringComparison.Ordinal);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
@@ -186,7 +187,7 @@ public sealed partial class SettingsTests : IDisposable
 
         var settings = Read(TestSettings.In(_root), "-d", Path.Combine(_root, "data"));
 
-        settings.CheckWarnings();
+        NodeRun.CheckDirectory(settings.Plan);
         Assert.Empty(settings.Warnings);
         Assert.StartsWith($"{file} is not read", Assert.Single(settings.Notices), StringComparison.Ordinal);
     }
@@ -276,10 +277,10 @@ public sealed partial class SettingsTests : IDisposable
     {
         var settings = Read(TestSettings.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
-        var refusal = Assert.Throws<SettingsException>(settings.CheckWarnings).Message;
+        var refusal = Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan)).Message;
         Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(settings.DataDirectory));
-        Assert.Throws<SettingsException>((settings with { DataDirectory = null }).CheckWarnings);
+        Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory((settings with { DataDirectory = null }).Plan));
 
         var options = new DoozerOptions { DataDirectory = settings.DataDirectory };
         using (var identity = NodeIdentity.Open(options))
@@ -287,7 +288,7 @@ public sealed partial class SettingsTests : IDisposable
             // The node had started cluster discovery when it was stopped.
         }
 
-        Assert.Throws<SettingsException>(settings.CheckWarnings);
+        Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan));
         using (var identity = NodeIdentity.Open(options))
         {
             using var metrics = new Orleans.Doozer.Runtime.Diagnostics.DoozerMetrics();
@@ -295,7 +296,7 @@ public sealed partial class SettingsTests : IDisposable
             await journal.BootstrapAsync(join: false, default);
         }
 
-        settings.CheckWarnings();
+        NodeRun.CheckDirectory(settings.Plan);
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class ComposeTests
         {
             var settings = Parse(service.Command, service.Hostname, data: null);
             Assert.Equal(mount[1], settings.DataDirectory);
-            Assert.Equal([$"{settings.Listen.Port}", $"{settings.Web!.Address.Port}"], service.Ports.Select(port => port.Split(':')[2]));
+            Assert.Equal([$"{settings.Listen!.Port}", $"{settings.Web!.Address.Port}"], service.Ports.Select(port => port.Split(':')[2]));
         }
     }
 
@@ -93,7 +93,7 @@ public sealed class ComposeTests
         var settings = Parse(service.Command, "doozer1", data: null);
         Assert.Equal(image.One("VOLUME"), settings.DataDirectory);
         Assert.Equal(
-            [settings.Listen.Port, settings.Web!.Address.Port, settings.SiloPort, settings.RegisterPort, settings.GatewayPort],
+            [settings.Listen!.Port, settings.Web!.Address.Port, settings.SiloPort, settings.RegisterPort, settings.GatewayPort],
             image.One("EXPOSE").Split(' ').Select(int.Parse));
     }
 

@@ -46,9 +46,10 @@ public sealed class SingleCallTests : IDisposable
         var builder = CreateBuilder([$"DataDirectory={_root}"]);
         builder.UseOrleans(silo => silo.UseLocalhostClustering());
         await using var services = builder.Services.BuildServiceProvider();
-        var validator = services.GetServices<IConfigurationValidator>().OfType<MembershipValidator>().Single();
 
-        Assert.Throws<OrleansConfigurationException>(validator.ValidateConfiguration);
+        var error = Assert.Throws<OrleansConfigurationException>(FindValidator(services).ValidateConfiguration);
+
+        Assert.Contains("has another membership provider", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -60,7 +61,7 @@ public sealed class SingleCallTests : IDisposable
         builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, 11111, 30000, listensOnAnyAddress));
         await using var services = builder.Services.BuildServiceProvider();
 
-        var error = Assert.Throws<OrleansConfigurationException>(FindEndpointValidator(services).ValidateConfiguration);
+        var error = Assert.Throws<OrleansConfigurationException>(FindValidator(services).ValidateConfiguration);
 
         Assert.Contains("use the setting Address", error.Message, StringComparison.Ordinal);
     }
@@ -75,7 +76,7 @@ public sealed class SingleCallTests : IDisposable
             [$"DataDirectory={_root}"], areSet ? silo => silo.ConfigureEndpoints(IPAddress.Loopback, 11112, 30001) : null);
         await using var services = builder.Services.AddSingleton<ILoggerProvider>(log).BuildServiceProvider();
 
-        FindEndpointValidator(services).ValidateConfiguration();
+        FindValidator(services).ValidateConfiguration();
 
         Assert.Equal(areSet ? 1 : 0, log.Of(typeof(SiloEndpoints).FullName!).Count());
     }
@@ -133,8 +134,8 @@ public sealed class SingleCallTests : IDisposable
         return builder;
     }
 
-    private static SiloEndpoints.Validator FindEndpointValidator(IServiceProvider services) =>
-        services.GetServices<IConfigurationValidator>().OfType<SiloEndpoints.Validator>().Single();
+    private static StartupCheck.Validator FindValidator(IServiceProvider services) =>
+        services.GetServices<IConfigurationValidator>().OfType<StartupCheck.Validator>().Single();
 
     private static Task WriteStateAsync(IHost silo, string storage) =>
         silo.Services.GetRequiredKeyedService<IGrainStorage>(storage).WriteStateAsync("cart", Cart, new GrainState<string>("tea"));

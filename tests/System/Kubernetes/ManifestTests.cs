@@ -33,7 +33,7 @@ public sealed class ManifestTests
 
         // Port forwarding connects to the pod's loopback address.
         Assert.Equal("0.0.0.0:8046", given.Text(AddressCommandLine.Listen, Setting.Listen));
-        Assert.Equal("0.0.0.0:8000", given.Text(doozerd::Doozer.Silo.Web.WebCommandLine.Web, Setting.Web));
+        Assert.Equal("0.0.0.0:8000", given.Text(WebCommandLine.Web, Setting.Web));
     }
 
     /// <summary>A job that omits stores still succeeds, and a restore from its backup starts them empty.</summary>

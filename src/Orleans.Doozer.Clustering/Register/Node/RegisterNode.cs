@@ -79,6 +79,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
     internal RegisterNodeOptions Options => _options;
 
+    internal IdentityMonitor Monitor => _monitor;
+
     /// <summary>Gets a task that completes with the reason when an identity rule stops this node.</summary>
     internal Task<RegisterConfigurationException> Stopped => _monitor.Stopped;
 
@@ -93,7 +95,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// </summary>
     /// <exception cref="RegisterConfigurationException">The stored votes, the options and the cluster are
     /// inconsistent.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken = default)
+    public Task StartAsync(CancellationToken cancellationToken = default) => StartAsync(_options.ClusterId, cancellationToken);
+
+    /// <summary>Starts the node with the cluster ID of its journal, in place of the option.</summary>
+    internal async Task StartAsync(string? clusterId, CancellationToken cancellationToken)
     {
         if (_options.Mistakes().FirstOrDefault() is { } error)
         {
@@ -101,12 +106,12 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         }
 
         _acceptor.Load();
-        RequireOwnVotes(_acceptor.Votes);
+        RequireOwnVotes(_acceptor.Votes, clusterId);
         LearnFromVotes();
         var source = IdentityRules.ChooseSource(
-            !string.IsNullOrEmpty(_options.ClusterId), _options.Attach.Count > 0, _options.Discover is not null);
+            !string.IsNullOrEmpty(clusterId), _options.Attach.Count > 0, _options.Discover is not null);
         var bootstraps = ClusterId.Length == 0 && source == ClusterSource.Self;
-        if (bootstraps && string.IsNullOrEmpty(_options.ClusterId))
+        if (bootstraps && string.IsNullOrEmpty(clusterId))
         {
             throw new RegisterConfigurationException(
                 "This node has no data and no Attach address, so it would bootstrap a cluster: give it a new ClusterId, "
@@ -116,7 +121,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         try
         {
             Listen();
-            await EnterAsync(bootstraps, cancellationToken);
+            await EnterAsync(clusterId, bootstraps, cancellationToken);
         }
         catch
         {
@@ -270,24 +275,6 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         return !Stopped.IsCompleted;
     }
 
-    /// <summary>Reads the register, waiting for a quorum for as long as it takes.</summary>
-    internal async Task WaitForQuorumAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                await ReadAsync(cancellationToken);
-                return;
-            }
-            catch (RegisterUnavailableException exception)
-            {
-                // Each attempt takes the operation timeout, so this logs a line every few seconds.
-                _logger.WaitingForTable(exception.Message);
-            }
-        }
-    }
-
     /// <summary>Gets what this node waits for before it has a cluster or may start in it, or null.</summary>
     internal string? WaitReason => ClusterId.Length == 0 ? _finder.WaitReason : _monitor.WaitReason;
 
@@ -375,7 +362,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         await _acceptor.ChangeAsync(votes => votes, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void RequireOwnVotes(RegisterVotes stored)
+    private void RequireOwnVotes(RegisterVotes stored, string? clusterId)
     {
         if (!IdentityRules.MayAdopt(Self.Value, stored.Node.Value))
         {
@@ -383,10 +370,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 $"The stored votes are those of node {stored.Node}, not of {Self}: one node's data was given to another.");
         }
 
-        if (stored.ClusterId.Length > 0 && !IdentityRules.MayAdopt(_options.ClusterId, stored.ClusterId))
+        if (stored.ClusterId.Length > 0 && !IdentityRules.MayAdopt(clusterId, stored.ClusterId))
         {
             throw new RegisterConfigurationException(
-                $"This node belongs to cluster {stored.ClusterId}; it cannot start in cluster {_options.ClusterId}.");
+                $"This node belongs to cluster {stored.ClusterId}; it cannot start in cluster {clusterId}.");
         }
 
         if (stored.ClusterId.Length > 0 && !IdentityRules.MayAdopt(ClusterName, stored.ClusterName))
@@ -412,26 +399,53 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
     }
 
-    private async Task EnterAsync(bool bootstraps, CancellationToken cancellationToken)
+    private async Task EnterAsync(string? clusterId, bool bootstraps, CancellationToken cancellationToken)
     {
         if (ClusterId.Length > 0)
         {
             await _monitor.CheckStartAsync(cancellationToken);
             _logger.Restarted(ClusterId, ClusterName, Address, string.Join(", ", Acceptors.Select(peer => peer.Address)));
         }
-        else if (bootstraps || !await _finder.AttachAsync(cancellationToken))
+        else if (bootstraps)
         {
-            var clusterId = bootstraps ? _options.ClusterId! : await _options.CreateCluster!(cancellationToken);
-            await _acceptor.ChangeAsync(_ => RegisterVotes.Bootstrap(_peers.Self, clusterId, ClusterName), cancellationToken);
-            _logger.Bootstrapped(ClusterId, ClusterName, Address);
-            if (_options.Attach.Count == 0)
-            {
-                _logger.BootstrappedAlone();
-            }
+            await BootstrapAsync(clusterId!, cancellationToken);
+        }
+        else
+        {
+            await JoinOrCreateAsync(clusterId, cancellationToken);
         }
 
         LearnFromVotes();
         _monitor.MarkStarted();
+    }
+
+    private async Task JoinOrCreateAsync(string? clusterId, CancellationToken cancellationToken)
+    {
+        var host = _monitor.Host;
+        var mustJoin = host.MustJoin || _options.IsRouting || _options.CreateCluster is null;
+        var creation = IdentityRules.MayCreateCluster(mustJoin, host.Doubts.Count > 0, host.HasCluster);
+        if (await _finder.AttachAsync(clusterId, creation, cancellationToken))
+        {
+            return;
+        }
+
+        if (creation == ClusterCreation.Doubtful)
+        {
+            throw new OrleansConfigurationException(
+                $"UseEmbeddedDoozer: this silo creates no cluster with a doubtful setting: {string.Join(' ', host.Doubts)}");
+        }
+
+        await BootstrapAsync(await _options.CreateCluster!(cancellationToken), cancellationToken);
+    }
+
+    private async Task BootstrapAsync(string clusterId, CancellationToken cancellationToken)
+    {
+        await _acceptor.ChangeAsync(_ => RegisterVotes.Bootstrap(_peers.Self, clusterId, ClusterName), cancellationToken);
+        _logger.Bootstrapped(ClusterId, ClusterName, Address);
+        if (_options.Attach.Count == 0)
+        {
+            _logger.BootstrappedAlone();
+        }
     }
 
     private void LearnFromVotes() => _peers.Learn(_acceptor.Votes.KnownVersion, _acceptor.Votes.KnownAcceptors);
@@ -510,7 +524,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
                 // A caller without a cluster id may read heartbeats but not record them.
                 return _heartbeats.Record(clusterId.Length > 0 ? heartbeat.Alive : []);
 
-            case VotingRequest when _options.DescribeVoting is { } describe:
+            case VotingRequest when _monitor.Host.DescribeVoting is { } describe:
                 return await describe(cancellationToken);
             case VotingRequest:
                 return new RejectedReply($"node {Self} does not report its stores");

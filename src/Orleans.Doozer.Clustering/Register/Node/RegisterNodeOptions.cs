@@ -52,11 +52,8 @@ public class RegisterNodeOptions
     /// </summary>
     public Action<string>? Displaces { get; set; }
 
-    /// <summary>Gets or sets the source of the cluster's age. With it, the node decides itself whether it is displaced.</summary>
-    internal Func<TimeSpan?>? ClusterAge { get; set; }
-
-    /// <summary>Gets or sets the source of the reply to a <see cref="VotingRequest"/>, or null if the silo has none.</summary>
-    internal Func<CancellationToken, Task<VotingReply>>? DescribeVoting { get; set; }
+    /// <summary>Gets or sets whether the node belongs to a routing silo, which only joins.</summary>
+    internal bool IsRouting { get; set; }
 
     /// <summary>Gets or sets the function that formats a register address for messages to the operator.</summary>
     public Func<string, string> NameOf { get; set; } = address => address;

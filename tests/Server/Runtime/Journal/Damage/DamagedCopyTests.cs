@@ -116,13 +116,13 @@ public sealed class DamagedCopyTests : IDisposable
         (old with { Damage = "recorded" }).Write(_scratch.Path);
         using var viewer = new Orleans.Doozer.Viewer.ViewerNode();
         var settings = new NodeSettings(new("127.0.0.1", 1), Listen: null) { DataDirectory = _scratch.Path };
-        var host = new NodeHost(_ => { }, _ => { })
+        var plan = new NodePlan(_scratch.Path, _ => { }, _ => { })
         {
-            Replacement = new([$"127.0.0.1:{TestPorts.Take()}"], null),
-            CreateListenError = failure => new IOException(failure),
+            Peers = [$"127.0.0.1:{TestPorts.Take()}"],
+            CreateListenError = (_, failure) => new IOException(failure),
         };
 
-        using var identity = await StartupReplacement.RunAsync("recorded", host, settings, viewer, default)
+        using var identity = await new StartupReplacement(plan, settings, viewer).RunAsync("recorded", default)
             .WaitAsync(TestTimes.Hang);
 
         Assert.Equal(old.Node, identity.Self);

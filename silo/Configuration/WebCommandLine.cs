@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Orleans.Doozer.Operations.Console;
 
-namespace Doozer.Silo.Web;
+namespace Doozer.Silo;
 
 /// <summary>The options of the web UI.</summary>
 internal static class WebCommandLine

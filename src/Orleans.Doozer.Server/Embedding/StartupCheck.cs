@@ -1,7 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Consensus.Identity;
-using Orleans.Doozer.Runtime.Node;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Doozer.Clustering;
 
 namespace Orleans.Doozer.Embedded;
 
@@ -11,23 +12,26 @@ namespace Orleans.Doozer.Embedded;
 /// </summary>
 internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
 {
+    public const string OtherMembership =
+        "UseEmbeddedDoozer: the silo has another membership provider. Remove it, for example UseLocalhostClustering or the "
+        + "section Orleans:Clustering. To keep it, call AddDoozer instead.";
+
     private const string LateRemedy =
         "was changed after the call had read it. Add its source before UseOrleans; with WebApplicationFactory, call UseSetting "
         + "instead of ConfigureAppConfiguration.";
 
     private readonly ILookup<string, string> _atCall = settings.TakeSnapshot();
+    private readonly SiloEndpoints _endpoints = new(plan);
     private volatile bool _isValidated;
 
-    public static StartupCheck AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan)
+    public static void AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan)
     {
         var check = new StartupCheck(settings, plan);
 
         // The silo opens its data directory before the validators run, but after it has read these options.
         services.Configure<DoozerOptions>(_ => check.RequireSameStore());
-        services.AddOptions<DoozerClusteringOptions>().PostConfigure<IServiceProvider>(check.GuardBootstrap);
-        services.AddSingleton<IConfigurationValidator>(
-            silo => new Validator(check, silo.GetRequiredService<ILogger<StartupCheck>>()));
-        return check;
+        services.Configure<EndpointOptions>(check._endpoints.Configure);
+        services.AddSingleton(check).AddSingleton<IConfigurationValidator, Validator>();
     }
 
     public List<string> FindDoubts() => [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
@@ -47,35 +51,20 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         }
     }
 
-    private void GuardBootstrap(DoozerClusteringOptions options, IServiceProvider silo)
+    private void Validate(IMembershipTable table, EndpointOptions endpoints, ILoggerFactory loggers)
     {
-        if (options.CreateCluster is not { } create)
+        if (table is not DoozerMembershipTable)
         {
-            return;
+            throw new OrleansConfigurationException(OtherMembership);
         }
 
-        options.CreateCluster = cancellationToken =>
-        {
-            var doubts = FindDoubts();
-            var hasCluster = silo.GetService<NodeIdentity>()?.ClusterId is not null;
-            if (doubts.Count > 0 && !IdentityRules.MayStartWithWarnings(hasCluster))
-            {
-                throw new OrleansConfigurationException(
-                    $"UseEmbeddedDoozer: this silo creates no cluster with a doubtful setting: {string.Join(' ', doubts)}");
-            }
-
-            return create(cancellationToken);
-        };
-    }
-
-    private void Validate(ILogger logger)
-    {
+        _endpoints.Validate(endpoints, loggers.CreateLogger<SiloEndpoints>());
         RequireSameStore();
         _isValidated = true;
         var late = FindChangedKeys().Select(key => $"{settings.PathOf(key)} {LateRemedy}");
         foreach (var warning in FindDoubts().Concat(plan.Warnings).Concat(late))
         {
-            LogWarning(logger, warning);
+            LogWarning(loggers.CreateLogger<StartupCheck>(), warning);
         }
     }
 
@@ -83,8 +72,10 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
     private static partial void LogWarning(ILogger logger, string warning);
 
     /// <summary>Runs once, when the silo starts.</summary>
-    internal sealed class Validator(StartupCheck check, ILogger logger) : IConfigurationValidator
+    internal sealed class Validator(
+        StartupCheck check, IMembershipTable table, IOptions<EndpointOptions> endpoints, ILoggerFactory loggers)
+        : IConfigurationValidator
     {
-        public void ValidateConfiguration() => check.Validate(logger);
+        public void ValidateConfiguration() => check.Validate(table, endpoints.Value, loggers);
     }
 }

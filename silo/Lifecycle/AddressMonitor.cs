@@ -16,29 +16,31 @@ internal sealed class AddressMonitor(ServerAddress name, IPAddress current, Time
     /// <summary>Gets a warning for the node's status while its name leads elsewhere.</summary>
     public IEnumerable<string> Warnings => _warning is { } warning ? [warning] : [];
 
-    /// <summary>Waits until the node must move.</summary>
-    /// <returns>The new address, or null after a cancellation or if the node's address is fixed.</returns>
-    public async Task<IPAddress?> WaitForMoveAsync(CancellationToken cancellationToken)
+    /// <summary>Gets the address to which the node must move, or null.</summary>
+    public IPAddress? Next { get; private set; }
+
+    /// <summary>Watches the name until the run is canceled, and cancels the run if the node must move.</summary>
+    public async Task WatchAsync(CancellationTokenSource run)
     {
         // A node on loopback needs no secret, so it must not move to an address that other machines reach.
         if (IPAddress.TryParse(name.Host, out _) || !AddressChoice.IsRoutable(current))
         {
-            return null;
+            return;
         }
 
-        while (true)
+        while (Next is null)
         {
-            await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (cancellationToken.IsCancellationRequested)
+            await Task.Delay(Interval, time, run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (run.IsCancellationRequested)
             {
-                return null;
+                return;
             }
 
-            if (await CheckAsync(cancellationToken) is { } next)
-            {
-                return next;
-            }
+            Next = await CheckAsync(run.Token);
         }
+
+        NodeLogging.Report($"{name.Host} now resolves to {Next}, not {current}; restarting there");
+        await run.CancelAsync();
     }
 
     private async Task<IPAddress?> CheckAsync(CancellationToken cancellationToken)

@@ -1,7 +1,5 @@
 using System.Net;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace Orleans.Doozer.Embedded;
@@ -21,15 +19,7 @@ internal sealed partial class SiloEndpoints(SiloPlan plan)
 
     private volatile bool _hasReplaced;
 
-    public static void AddTo(IServiceCollection services, SiloPlan plan)
-    {
-        var endpoints = new SiloEndpoints(plan);
-        services.Configure<EndpointOptions>(endpoints.Configure);
-        services.AddSingleton<IConfigurationValidator>(silo => new Validator(
-            endpoints, silo.GetRequiredService<IOptions<EndpointOptions>>(), silo.GetRequiredService<ILogger<SiloEndpoints>>()));
-    }
-
-    private void Configure(EndpointOptions options)
+    public void Configure(EndpointOptions options)
     {
         var earlier = Endpoints.Of(options);
         _hasReplaced = earlier != Endpoints.Of(new()) && earlier != _planned;
@@ -40,28 +30,23 @@ internal sealed partial class SiloEndpoints(SiloPlan plan)
         options.GatewayListeningEndpoint = _planned.GatewayListener;
     }
 
+    public void Validate(EndpointOptions options, ILogger<SiloEndpoints> logger)
+    {
+        if (Endpoints.Of(options) != _planned)
+        {
+            throw new OrleansConfigurationException(
+                $"UseEmbeddedDoozer: a later call has changed the silo's endpoints, which follow from its address. {Remedy}");
+        }
+
+        if (_hasReplaced)
+        {
+            LogReplaced(logger, options.SiloPort, options.GatewayPort);
+        }
+    }
+
     [LoggerMessage(1, LogLevel.Warning,
         "UseEmbeddedDoozer has replaced the configured endpoints with the ports {SiloPort} and {GatewayPort}. " + Remedy)]
     private static partial void LogReplaced(ILogger logger, int siloPort, int gatewayPort);
-
-    /// <summary>Runs once, when the silo starts.</summary>
-    internal sealed class Validator(SiloEndpoints endpoints, IOptions<EndpointOptions> options, ILogger logger)
-        : IConfigurationValidator
-    {
-        public void ValidateConfiguration()
-        {
-            if (Endpoints.Of(options.Value) != endpoints._planned)
-            {
-                throw new OrleansConfigurationException(
-                    $"UseEmbeddedDoozer: a later call has changed the silo's endpoints, which follow from its address. {Remedy}");
-            }
-
-            if (endpoints._hasReplaced)
-            {
-                LogReplaced(logger, options.Value.SiloPort, options.Value.GatewayPort);
-            }
-        }
-    }
 
     private sealed record Endpoints(
         IPAddress Advertised, int SiloPort, int GatewayPort, IPEndPoint? SiloListener, IPEndPoint? GatewayListener)

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Server;
 /// </summary>
 /// <param name="Name">The address by which operators and other nodes know this node.</param>
 /// <param name="Listen">The address of the client port, or null if there is none.</param>
-internal sealed record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
+internal record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
 {
     /// <summary>Gets the node's certificate and its rules for accepting clients, or null without TLS.</summary>
     public ClusterIdentity? Identity { get; init; }

@@ -18,6 +18,8 @@ internal sealed record SiloPlan(
 {
     private const string DevelopmentDirectory = "doozer-data";
 
+    public bool ReplacesDamaged { get; init; }
+
     /// <summary>Gets the warnings that do not affect the startup.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 

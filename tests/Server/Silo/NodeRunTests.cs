@@ -17,7 +17,7 @@ namespace Doozer.Silo.Tests;
 
 /// <summary>Tests that an embedded silo has the same parts as doozerd.</summary>
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class NodeAssemblyTests : IAsyncLifetime
+public sealed class NodeRunTests : IAsyncLifetime
 {
     private readonly int[] _ports = TestPorts.Take(9);
     private readonly List<IHost> _silos = [];
@@ -83,7 +83,7 @@ public sealed class NodeAssemblyTests : IAsyncLifetime
 
         var silo = await StartAsync(0, 1, AddEndpoints);
         using var stop = new CancellationTokenSource();
-        first.Options.ClusterAge = () => null;
+        first.Monitor.Host = new() { ClusterAge = () => null };
         var monitoring = first.MonitorIdentityAsync(stop.Token);
 
         await UntilAsync(() => Get<IHostApplicationLifetime>(silo).ApplicationStopping.IsCancellationRequested, "it stops");

@@ -18,23 +18,20 @@ public static class EmbeddedNode
         ArgumentNullException.ThrowIfNull(builder);
         if (builder.Services.Any(service => service.ServiceType == typeof(IMembershipTable) && !service.IsKeyedService))
         {
-            throw MembershipValidator.CreateError();
+            throw new OrleansConfigurationException(StartupCheck.OtherMembership);
         }
 
         var host = builder.Services.Select(service => service.ImplementationInstance).OfType<IHostEnvironment>().LastOrDefault();
         var settings = new SiloSection(builder.Configuration, sectionName);
         var plan = SiloPlan.Create(settings, Machine.Read(host?.ContentRootPath));
+        plan = plan with { ReplacesDamaged = settings.ReplaceDamaged };
         AddMembership(builder, settings, plan);
         FilteredSiloLifecycle.AddTo(builder.Services);
-        var check = StartupCheck.AddTo(builder.Services, settings, plan);
+        builder.Services.AddSingleton(plan);
+        StartupCheck.AddTo(builder.Services, settings, plan);
         if (plan.DataDirectory is not null)
         {
             AddStore(builder, sectionName, plan);
-        }
-
-        if (settings.ReplaceDamaged && plan.DataDirectory is not null)
-        {
-            EmbeddedReplacement.AddTo(builder.Services, plan, check);
         }
 
         if (settings.GrainPrefix)
@@ -48,8 +45,6 @@ public static class EmbeddedNode
     private static void AddMembership(ISiloBuilder builder, SiloSection settings, SiloPlan plan)
     {
         var isStandalone = settings.Peers.Count == 0 && IPAddress.IsLoopback(plan.Advertised);
-        builder.Services.AddSingleton<IConfigurationValidator, MembershipValidator>();
-        SiloEndpoints.AddTo(builder.Services, plan);
         builder.UseDoozerClustering(
             ListenAt(plan, plan.Self.RegisterPort), plan.Peers.Select(peer => peer.Register), directory: null);
         builder.Configure<DoozerClusteringOptions>(clustering =>

@@ -6,6 +6,22 @@ namespace Doozer.Silo;
 /// <summary>The commands and options for a cluster that lost its data.</summary>
 internal static class RecoveryCommandLine
 {
+    public const string DefaultSection = "Orleans:Doozer";
+
+    public static readonly Option<string> SettingsFile = new("--settings")
+    {
+        Description = "For UseEmbeddedDoozer: the application's appsettings.json. As in the application, "
+            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override it. "
+            + "An environment's file is read with the appsettings.json beside it.",
+        HelpName = "file",
+    };
+
+    public static readonly Option<string> Section = new("--section")
+    {
+        Description = $"For UseEmbeddedDoozer: the name of its configuration section. [default: {DefaultSection}]",
+        HelpName = "name",
+    };
+
     private const string RestoreCommand = "restore";
     private const string RecoverCommand = "recover";
     private const string DumpCommand = "dump";
@@ -105,14 +121,12 @@ internal static class RecoveryCommandLine
     [
         new(RestoreCommand, $"Fill an empty data directory with all stores of a backup ('doozer backup'), and exit. {Usage}")
         {
-            Backup, ApplicationSettings.SettingsFile, ApplicationSettings.Section,
-            Silo, Silos, MembershipData, ExternalMembership, AllStopped,
+            Backup, SettingsFile, Section, Silo, Silos, MembershipData, ExternalMembership, AllStopped,
         },
         new(RecoverCommand, "After the permanent loss of a majority, create a new cluster from all stores of a stopped node, "
             + $"and exit. It first shows what is kept and what may be missing, and asks for confirmation. {Usage}")
         {
-            Yes, Survivor, IntactPrefix, ApplicationSettings.SettingsFile, ApplicationSettings.Section,
-            Silo, Silos, MembershipData, ExternalMembership,
+            Yes, Survivor, IntactPrefix, SettingsFile, Section, Silo, Silos, MembershipData, ExternalMembership,
         },
         new(DumpCommand, "Print the files of a backup in the format that 'doozer load' reads, without /ctl and ephemeral files. "
             + "It needs no cluster, writes nothing, and uses no option except --store.")

@@ -1,0 +1,57 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Doozer.Embedded;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Viewer;
+
+namespace Orleans.Doozer.Server;
+
+/// <summary>Derives an embedded silo's plan, and runs the steps that precede Orleans' lifecycle.</summary>
+internal static partial class EmbeddedStartup
+{
+    private const string LogCategory = "Orleans.Doozer.Server.EmbeddedEndpoints";
+
+    public static NodePlan CreatePlan(IServiceProvider silo)
+    {
+        // An application's logger may depend on the silo's name, which depends on this plan.
+        var loggers = new Lazy<ILoggerFactory>(silo.GetRequiredService<ILoggerFactory>);
+        var logger = new Lazy<ILogger>(() => loggers.Value.CreateLogger(LogCategory));
+        var store = silo.GetRequiredService<IOptions<DoozerOptions>>().Value;
+        var endpoints = silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
+
+        // Only UseEmbeddedDoozer has a configuration section.
+        var section = silo.GetService<SiloPlan>();
+        return new(
+            store.InMemory ? null : store.DataDirectory,
+            logging => ForwardingLoggerProvider.Add(logging, loggers.Value),
+            notice => Log(logger.Value, LogLevel.Warning, notice))
+        {
+            Peers = [.. section?.Peers.Select(peer => peer.Register).Except([section.Self.Register]) ?? []],
+            Doubts = silo.GetService<StartupCheck>()?.FindDoubts() ?? [],
+            ReplacesDamaged = section is { ReplacesDamaged: true },
+            JoinsDespiteDoubts = true,
+            IgnoresMarker = true,
+            Announce = (level, notice) => Log(logger.Value, level, notice),
+            CreateListenError = (port, failure) => EmbeddedSettings.CannotListen(endpoints, port, failure),
+        };
+    }
+
+    public static NodeIdentity OpenDirectory(IServiceProvider silo, DoozerOptions store)
+    {
+        var plan = silo.GetRequiredService<NodePlan>();
+        var viewer = silo.GetRequiredService<ViewerNode>();
+        var stop = silo.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+        NodeRun.CheckDirectory(plan);
+
+        // Orleans reads the silo's name while the host constructs its services, so the starting thread must wait here.
+        return NodeRun.OpenDirectoryAsync(plan, store, ReadPorts, viewer, stop).GetAwaiter().GetResult();
+
+        NodeSettings ReadPorts() => EmbeddedSettings.Read(
+            silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, store, silo.GetService<SiloPlan>()?.Identity);
+    }
+
+    [LoggerMessage(EventId = 1, Message = "{Notice}")]
+    private static partial void Log(ILogger logger, LogLevel level, string notice);
+}
