@@ -56,7 +56,7 @@ public sealed class GatewayConnectionTests : IDisposable
         .Configure<ClusterOptions>(cluster => cluster.ClusterId = "prod")
         .AddStartupTask((services, _) =>
         {
-            services.GetRequiredService<RegisterNode>().OrleansClusterId = null;
+            services.GetRequiredService<RegisterNode>().Handler.OrleansClusterId = null;
             return Task.CompletedTask;
         }));
 

@@ -98,7 +98,7 @@ internal sealed class AcceptorReconciler(
             return;
         }
 
-        var others = await register.ProbeMembersAsync(cancellationToken);
+        var others = await register.Finder.ProbeMembersAsync(cancellationToken);
         List<RegisterPeer> ready = [.. others.Select(other => new RegisterPeer(other.Value, other.Key))];
         if (!isSoleAcceptor)
         {
@@ -124,7 +124,7 @@ internal sealed class AcceptorReconciler(
     /// <summary>Asks a storage silo for the members' addresses, which a routing silo cannot read from a replica.</summary>
     private async Task FindMovedRegisterAsync(CancellationToken cancellationToken)
     {
-        if (!register.Acceptors.Any(peer => register.IsUnresponsive(peer.Node)))
+        if (!register.Acceptors.Any(peer => register.Peers.IsUnresponsive(peer.Node)))
         {
             return;
         }
@@ -171,7 +171,7 @@ internal sealed class AcceptorReconciler(
         {
             if (!shared.FollowsStore)
             {
-                await register.LeaveAsync(timeout.Token);
+                await register.AcceptorSet.LeaveAsync(timeout.Token);
             }
             else if (shared.Acceptors.Contains(shared.Self))
             {

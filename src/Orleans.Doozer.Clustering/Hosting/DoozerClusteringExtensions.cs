@@ -129,7 +129,7 @@ public static class DoozerClusteringExtensions
         {
             var silo = services.GetRequiredService<Orleans.Runtime.ILocalSiloDetails>();
             var register = services.GetRequiredService<RegisterNode>();
-            register.OrleansClusterId = silo.ClusterId;
+            register.Handler.OrleansClusterId = silo.ClusterId;
             return new DoozerMembershipTable(
                 register, new SiloIdentity(silo.Name, silo.SiloAddress), table(services),
                 services.GetRequiredService<ILogger<DoozerMembershipTable>>(), DoozerClock.Of(services),

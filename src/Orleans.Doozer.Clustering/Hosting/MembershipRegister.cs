@@ -22,12 +22,12 @@ internal sealed class MembershipRegister(RegisterNode register) : IMembershipReg
     public async Task FindAcceptorsAsync(IEnumerable<string> addresses, CancellationToken cancellationToken)
     {
         var known = register.Acceptors;
-        if (!known.Any(peer => register.IsUnresponsive(peer.Node)))
+        if (!known.Any(peer => register.Peers.IsUnresponsive(peer.Node)))
         {
             return;
         }
 
-        await register.FindAcceptorsAsync(addresses, cancellationToken);
+        await register.Finder.AskForAcceptorsAsync(addresses, new PeerErrors(), cancellationToken);
         if (!known.SequenceEqual(register.Acceptors))
         {
             // A read persists the acceptors for the next start.

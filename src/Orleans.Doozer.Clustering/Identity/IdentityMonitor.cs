@@ -93,6 +93,26 @@ internal sealed class IdentityMonitor(
     /// <summary>Records that the node has joined, bootstrapped, or passed its startup check.</summary>
     public void MarkStarted() => _isStarting = false;
 
+    /// <summary>Applies the identity rules periodically, until one stops this node or the token is canceled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        while (!Stopped.IsCompleted && await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            await CheckAsync(probesMembers: false, cancellationToken);
+        }
+    }
+
+    /// <summary>Applies the identity rules after a long pause, during which the cluster may have been replaced.</summary>
+    /// <returns>Whether the node may continue. It may if no peer objects in time.</returns>
+    public async Task<bool> CheckAfterPauseAsync()
+    {
+        using var timeout = new CancellationTokenSource(options.CallTimeout * 3, time);
+        await Task.WhenAll(finder.ProbeMembersAsync(timeout.Token), CheckAsync(probesMembers: true, timeout.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !Stopped.IsCompleted;
+    }
+
     /// <summary>Checks a running node once.</summary>
     /// <param name="probesMembers">Whether to also probe addresses where a member of this cluster is connected.</param>
     /// <param name="cancellationToken">Cancels the check.</param>

@@ -100,17 +100,17 @@ internal sealed partial class SoleCopyMonitor(
     private static string DescribeAbsentPeer(RegisterNode register, string address)
     {
         var name = register.Options.NameOf(address);
-        if (register.GetRejectionReason(name) is { } reason)
+        if (register.Peers.GetRejectionReason(name) is { } reason)
         {
             return $"{name} rejects this node: {reason}.";
         }
 
-        if (register.OtherClusterAt(name) is { } cluster)
+        if (register.Peers.OtherClusterAt(name) is { } cluster)
         {
             return $"{name} has the data of cluster {cluster}; restart it with an empty data directory.";
         }
 
-        return register.HasMemberAt(address)
+        return register.Peers.HasMemberAt(address)
             ? $"{name} has found the cluster, but its silo has not joined; see its log, and check the silo ports."
             : $"{name} does not answer; start it with an empty data directory, or remove it from {register.Options.ListSetting}.";
     }

@@ -25,10 +25,10 @@ internal static class StatusHooks
         return new(Notices, () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
         {
             FindReplaced = async cancellationToken =>
-                [.. (await register.SurveyAcceptorsAsync(cancellationToken)).Replaced.Select(AddressOf)],
-            IsUnresponsive = node => register.IsUnresponsive(Find(member => member.Node == node)?.RegisterId ?? node),
-            GetRejectionReason = address => register.GetRejectionReason(NameOf(address)),
-            OtherClusterAt = address => register.OtherClusterAt(NameOf(address)),
+                [.. (await register.Peers.SurveyAcceptorsAsync(cancellationToken)).Replaced.Select(AddressOf)],
+            IsUnresponsive = node => register.Peers.IsUnresponsive(Find(member => member.Node == node)?.RegisterId ?? node),
+            GetRejectionReason = address => register.Peers.GetRejectionReason(NameOf(address)),
+            OtherClusterAt = address => register.Peers.OtherClusterAt(NameOf(address)),
         };
 
         IStoreNode Store() => stores.Value.Get(settings.Stores[0]);

@@ -125,11 +125,12 @@ internal sealed class StartupReporter : IAsyncDisposable
         }
         else if (register.ClusterId.Length > 0)
         {
-            var (here, replaced, silent) = await register.SurveyAcceptorsAsync(_stopping.Token);
+            var (here, replaced, silent) = await register.Peers.SurveyAcceptorsAsync(_stopping.Token);
             var lost = LostDisks.Explain(here, replaced, silent);
-            if (lost is not null && silent.FirstOrDefault(node => register.GetRejectionReason(node) is not null) is { } other)
+            if (lost is not null
+                && silent.FirstOrDefault(node => register.Peers.GetRejectionReason(node) is not null) is { } other)
             {
-                lost = $"{other} is running and rejects this node: {register.GetRejectionReason(other)}; "
+                lost = $"{other} is running and rejects this node: {register.Peers.GetRejectionReason(other)}; "
                     + "give all nodes the same secret, or certificates from one CA";
             }
 

@@ -128,7 +128,7 @@ internal sealed class NodeRun(
         List<Func<CancellationToken, Task>> monitors = [_damage.RemindAsync, _damage.WatchAsync];
         if (register is not null)
         {
-            monitors.AddRange(register.MonitorIdentityAsync, StopOnConflictAsync);
+            monitors.AddRange(register.Monitor.RunAsync, StopOnConflictAsync);
         }
 
         _monitors ??= Task.WhenAll(monitors.Select(RunMonitorAsync));
@@ -174,7 +174,7 @@ internal sealed class NodeRun(
         return exit;
     }
 
-    public Task<bool> MayResumeAsync() => register?.CheckAfterPauseAsync() ?? Task.FromResult(true);
+    public Task<bool> MayResumeAsync() => register?.Monitor.CheckAfterPauseAsync() ?? Task.FromResult(true);
 
     /// <summary>Stops all parts. The call is idempotent; a host that fails to start is disposed without being stopped.</summary>
     public async ValueTask DisposeAsync()
@@ -215,7 +215,7 @@ internal sealed class NodeRun(
     // A claim or a successor's answer can stop the node in the middle of a periodic check.
     private async Task StopOnConflictAsync(CancellationToken stop)
     {
-        var conflict = await register!.Stopped.WaitAsync(stop);
+        var conflict = await register!.Monitor.Stopped.WaitAsync(stop);
         plan.Announce(LogLevel.Critical, $"Stopping the application. {conflict.Message}");
         fault.Report(conflict);
     }

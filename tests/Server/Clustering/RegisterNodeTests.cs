@@ -88,9 +88,10 @@ public sealed class RegisterNodeTests
 
         foreach (var node in (RegisterNode[])[cluster.Nodes[0], empty])
         {
-            var turnout = await node.SurveyAcceptorsAsync(default);
+            var turnout = await node.Peers.SurveyAcceptorsAsync(default);
             Assert.Equal((here, replaced, silent), (Assert.Single(turnout.Reachable), Assert.Single(turnout.Replaced), Assert.Single(turnout.Unreachable)));
-            Assert.Equal((false, true), (node.IsUnresponsive(cluster.Nodes[0].Self), node.IsUnresponsive(NodeId.Parse("NODE2"))));
+            Assert.False(node.Peers.IsUnresponsive(cluster.Nodes[0].Self));
+            Assert.True(node.Peers.IsUnresponsive(NodeId.Parse("NODE2")));
         }
     }
 
@@ -106,7 +107,7 @@ public sealed class RegisterNodeTests
 
         var moved = await cluster.StartNodeAsync(0, options => options.ListenEndpoint = RegisterCluster.NewAddress());
 
-        Assert.Equal(moved.Address, Assert.Single((await moved.SurveyAcceptorsAsync(default)).Reachable));
+        Assert.Equal(moved.Address, Assert.Single((await moved.Peers.SurveyAcceptorsAsync(default)).Reachable));
     }
 
     /// <summary>The mismatch looks like an unreachable node, but no restart fixes it.</summary>
@@ -117,11 +118,11 @@ public sealed class RegisterNodeTests
         await cluster.StopAsync(1);
         var (open, locked) = (cluster.Nodes[0], await cluster.StartNodeAsync(1, options => options.Identity = ClusterIdentity.FromSecret(ClusterSecret.Create())));
 
-        Assert.Equal(open.Address, Assert.Single((await locked.SurveyAcceptorsAsync(default)).Unreachable));
-        Assert.Equal(locked.Address, Assert.Single((await open.SurveyAcceptorsAsync(default)).Unreachable));
+        Assert.Equal(open.Address, Assert.Single((await locked.Peers.SurveyAcceptorsAsync(default)).Unreachable));
+        Assert.Equal(locked.Address, Assert.Single((await open.Peers.SurveyAcceptorsAsync(default)).Unreachable));
 
-        Assert.StartsWith("it does not encrypt", locked.GetRejectionReason(open.Address), StringComparison.Ordinal);
-        Assert.Equal(Handshake.Wanted, open.GetRejectionReason(locked.Address));
+        Assert.StartsWith("it does not encrypt", locked.Peers.GetRejectionReason(open.Address), StringComparison.Ordinal);
+        Assert.Equal(Handshake.Wanted, open.Peers.GetRejectionReason(locked.Address));
     }
 
     /// <summary>The node was started with an empty disk and without the node list.</summary>
@@ -137,13 +138,13 @@ public sealed class RegisterNodeTests
         });
         var address = stranger.Address;
 
-        Assert.Equal(address, Assert.Single((await cluster.Nodes[0].SurveyAcceptorsAsync(default)).Unreachable));
-        Assert.Equal("other", cluster.Nodes[0].OtherClusterAt(address));
+        Assert.Equal(address, Assert.Single((await cluster.Nodes[0].Peers.SurveyAcceptorsAsync(default)).Unreachable));
+        Assert.Equal("other", cluster.Nodes[0].Peers.OtherClusterAt(address));
 
         await cluster.StopAsync(1);
         await cluster.StartNodeAsync(1);
-        await cluster.Nodes[0].SurveyAcceptorsAsync(default);
-        Assert.Null(cluster.Nodes[0].OtherClusterAt(address));
+        await cluster.Nodes[0].Peers.SurveyAcceptorsAsync(default);
+        Assert.Null(cluster.Nodes[0].Peers.OtherClusterAt(address));
     }
 
     [Fact]
@@ -370,7 +371,7 @@ public sealed class RegisterNodeTests
         await cluster.Nodes[0].UpdateAsync(state => state with { TableVersion = 1 });
         for (var old = 0; old < 3; old++)
         {
-            await cluster.Nodes[old].LeaveAsync(default);
+            await cluster.Nodes[old].AcceptorSet.LeaveAsync(default);
             await cluster.StopAsync(old);
             await StartAsync(old + 3);
         }

@@ -80,7 +80,7 @@ public sealed class ReplacedClusterTests
 
         await using var survivor = await StartSurvivorAsync(Recovered(cluster.ClusterId, 7), address, old.Address);
 
-        await old.CheckIdentityAsync(default);
+        await old.Monitor.CheckAsync(probesMembers: false, default);
         Assert.Equal(1, told);
     }
 
@@ -203,9 +203,9 @@ public sealed class ReplacedClusterTests
         await cluster.StartNodeAsync(1, options => Attach(options, address));
         await using var alone = await StartAloneAsync(address, told.Add);
 
-        await cluster.Nodes[0].CheckIdentityAsync(default);
+        await cluster.Nodes[0].Monitor.CheckAsync(probesMembers: false, default);
         Assert.Empty(told);
-        await cluster.Nodes[1].CheckIdentityAsync(default);
+        await cluster.Nodes[1].Monitor.CheckAsync(probesMembers: false, default);
 
         Assert.Equal([cluster.ClusterId], told);
     }
@@ -230,7 +230,7 @@ public sealed class ReplacedClusterTests
             address, (_, _, _, _) => Task.FromResult<RegisterReply>(new WelcomeReply(id, "test", keepers[0].Node, acceptors, [.. keepers], 1)), NullLogger.Instance);
         restored.Start();
 
-        await old.CheckIdentityAsync(default);
+        await old.Monitor.CheckAsync(probesMembers: false, default);
 
         Assert.Equal(expected, isTold);
     }
@@ -255,7 +255,7 @@ public sealed class ReplacedClusterTests
         var starting = StartSurvivorAsync(Restored("new", 7, [$"{address}", old.Address]), address, serves ? [] : [old.Address]);
         await using var restored = serves ? await starting : null;
 
-        await old.CheckIdentityAsync(default);
+        await old.Monitor.CheckAsync(probesMembers: false, default);
 
         Assert.Equal(serves, isTold);
         await cluster.StopAsync(0);
@@ -273,7 +273,7 @@ public sealed class ReplacedClusterTests
         await cluster.StopAsync(2);
         await using var alone = await StartAloneAsync(address, told.Add);
 
-        await cluster.Nodes[0].CheckIdentityAsync(default);
+        await cluster.Nodes[0].Monitor.CheckAsync(probesMembers: false, default);
 
         Assert.Contains(cluster.ClusterId, told);
     }

@@ -28,6 +28,7 @@ public sealed partial class LayerTests
 
     [Theory]
     [InlineData("src/Orleans.Doozer.Server", "Settings Diagnostics Endpoints Replacement Lifecycle Embedding")]
+    [InlineData("src/Orleans.Doozer.Clustering", "Protocol Storage Settings Transport Replica Identity Node Membership Hosting")]
     [InlineData("silo", "Native Threading Tuning Configuration Boot Recovery Lifecycle")]
     public void HostingLayers_EachFile_UsesOnlyItsOwnAndEarlierOnes(string project, string lowestFirst)
     {

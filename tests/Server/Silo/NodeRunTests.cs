@@ -84,7 +84,7 @@ public sealed class NodeRunTests : IAsyncLifetime
         var silo = await StartAsync(0, 1, AddEndpoints);
         using var stop = new CancellationTokenSource();
         first.Monitor.Host = new() { ClusterAge = () => null };
-        var monitoring = first.MonitorIdentityAsync(stop.Token);
+        var monitoring = first.Monitor.RunAsync(stop.Token);
 
         await UntilAsync(() => Get<IHostApplicationLifetime>(silo).ApplicationStopping.IsCancellationRequested, "it stops");
         var fence = Assert.IsType<RegisterConfigurationException>(Get<NodeFault>(silo).Reason);

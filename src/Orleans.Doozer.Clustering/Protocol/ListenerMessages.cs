@@ -10,7 +10,19 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 /// <param name="Node">The sender, or none if the sender is not a node.</param>
 /// <param name="Address">The sender's current listener address. It lets nodes find each other after all have moved.</param>
-public sealed record HelloRequest(NodeId Node = default, string Address = "") : RegisterRequest;
+public sealed record HelloRequest(NodeId Node = default, string Address = "") : RegisterRequest
+{
+    /// <summary>Classifies the hello by the cluster IDs of both sides, and by whether it names the receiver's node ID.</summary>
+    internal HelloMeaning Classify(string ownCluster, string senderCluster, bool isAddressed) => ownCluster switch
+    {
+        _ when Node.Value == RegisterCallers.OrleansClient => HelloMeaning.OrleansClient,
+        "" when Address.Length > 0 && senderCluster.Length > 0 => HelloMeaning.Invitation,
+        "" when Address.Length > 0 && isAddressed => HelloMeaning.PromiseRequest,
+        not "" when senderCluster == ownCluster => HelloMeaning.AddressReport,
+        not "" when !Node.IsNone => HelloMeaning.Probe,
+        _ => HelloMeaning.Query,
+    };
+}
 
 /// <summary>The identity of a listener.</summary>
 /// <param name="ClusterId">The cluster id, or an empty string if the node has not joined a cluster.</param>

@@ -27,6 +27,8 @@ internal sealed class KnownPeers(NodeId self, TimeProvider? time = null)
     /// <summary>Gets the number of changes of the acceptor set.</summary>
     public long Version => _acceptors.Item1;
 
+    public void Learn(RegisterVotes votes) => Learn(votes.KnownVersion, votes.KnownAcceptors);
+
     public void Learn(long version, ImmutableArray<RegisterPeer> acceptors)
     {
         if (version > Version && acceptors.Length > 0)

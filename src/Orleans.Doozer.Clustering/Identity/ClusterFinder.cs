@@ -144,7 +144,7 @@ internal sealed class ClusterFinder(
         }));
     }
 
-    /// <summary>Returns the members of this cluster that respond, by the address at which each was probed.</summary>
+    /// <summary>Probes the node list, the acceptors and the senders of hellos. Returns the members, by address.</summary>
     public async Task<IReadOnlyDictionary<string, NodeId>> ProbeMembersAsync(CancellationToken cancellationToken)
     {
         var addresses = (await FindAddressesAsync(new PeerErrors(), cancellationToken))

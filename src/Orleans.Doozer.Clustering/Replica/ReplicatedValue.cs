@@ -6,8 +6,8 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>Reads and changes the register's value, retrying until it is decided or the timeout expires.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A call may outlive the node; the semaphore holds nothing but memory.")]
 internal sealed class ReplicatedValue(
-    KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, ClusterFinder finder, TimeSpan timeout, TimeProvider time,
-    CancellationToken stopping)
+    KnownPeers peers, DurableAcceptor acceptor, AcceptorCalls calls, Func<PeerErrors, CancellationToken, Task> findAcceptors,
+    TimeSpan timeout, TimeProvider time, CancellationToken stopping)
 {
     private static readonly TimeSpan BackoffStep = TimeSpan.FromMilliseconds(20);
     private readonly RegisterProposer _proposer = new(peers.Self);
@@ -78,7 +78,7 @@ internal sealed class ReplicatedValue(
                 await Task.Delay(maxDelay * RandomNumberGenerator.GetInt32(25, 100) / 100, time, linked.Token);
                 if (peers.Acceptors.IsEmpty || tries % 2 == 0)
                 {
-                    await finder.FindAcceptorsAsync(problems, linked.Token);
+                    await findAcceptors(problems, linked.Token);
                 }
             }
         }
