@@ -92,6 +92,7 @@ internal sealed record SiloSettings(
         ReplacesDamaged = ReplacesDamaged,
         Restores = Restore is not null,
         Recovers = Recover,
+        IgnoresMarkerWithoutId = Embedded is not null,
         IsWebUiOpen = true,
         CreateListenError = (_, failure) => new SettingsException($"{failure}; choose another address with -l"),
     };

@@ -52,7 +52,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
             var plan = settings.Plan with { IsRestored = isRestored, Notices = () => address.Warnings };
             var exit = await new SiloRun(settings, plan, metrics, _viewer, OnServing).RunAsync(address, stop);
             exit = NodeRun.RejoinIfEmpty(plan, exit, settings.HasSource);
-            await ReportAsync(exit);
+            Report(exit);
             if (exit.Kind != ExitKind.Restart)
             {
                 return exit.Kind == ExitKind.Stopped;
@@ -118,7 +118,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
         StartupGarbage.Release();
     }
 
-    private async Task ReportAsync(NodeExit exit)
+    private void Report(NodeExit exit)
     {
         if (exit.Cause is not { } cause)
         {
@@ -129,7 +129,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
         {
             _ when cause.GetBaseException() is OutOfMemoryException => ProcessLimits.OutOfMemoryMessage,
             _ when exit.Kind == ExitKind.Fenced && settings.DataDirectory is { } directory =>
-                await FenceMarkers.WriteAsync(directory, cause.Message),
+                FenceMarkers.Describe(cause.Message, directory),
             RegisterConfigurationException { Decision.Reason: IdentityReason.OtherCluster }
                 when settings.DataDirectory is { } directory => $"{cause.Message} {FenceMarkers.DescribeExport(directory)}",
             _ => cause.Message.ReplaceLineEndings(" "),

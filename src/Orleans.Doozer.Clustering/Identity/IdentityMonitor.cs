@@ -73,7 +73,9 @@ internal sealed class IdentityMonitor(
             var (self, decision) = await DecideAsync(probesMembers: true, cancellationToken);
             if (Stopped.IsCompleted || decision.Outcome > IdentityOutcome.Wait)
             {
-                throw Stopped.IsCompleted ? await Stopped : ToException(decision, self);
+                var conflict = Stopped.IsCompleted ? await Stopped : ToException(decision, self);
+                await Host.RecordConflict(conflict);
+                throw conflict;
             }
 
             _waitReason = decision.Outcome == IdentityOutcome.Wait ? Describe(decision) : null;

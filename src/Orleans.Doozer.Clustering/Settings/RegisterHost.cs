@@ -17,4 +17,7 @@ internal sealed record RegisterHost
 
     /// <summary>Gets the source of the reply to a <see cref="VotingRequest"/>.</summary>
     public Func<CancellationToken, Task<VotingReply>>? DescribeVoting { get; init; }
+
+    /// <summary>Gets the function that persists a conflict before it fails the start.</summary>
+    public Func<RegisterConfigurationException, Task> RecordConflict { get; init; } = _ => Task.CompletedTask;
 }

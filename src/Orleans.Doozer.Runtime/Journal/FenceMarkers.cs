@@ -11,6 +11,7 @@ namespace Orleans.Doozer.Runtime.Node;
 public static class FenceMarkers
 {
     private const string FileName = "cluster-is-over.txt";
+    private const string ClusterLine = "\nFenced cluster: ";
     private const string Record = "barred";
 
     /// <summary>Verifies that a data directory has no marker file.</summary>
@@ -19,43 +20,18 @@ public static class FenceMarkers
     /// <exception cref="JournalException">The node is fenced.</exception>
     public static void RequireNone(string? directory, bool restores)
     {
-        if (directory is null)
+        if (FindFence(directory, restores, ignoresMarkerWithoutId: false) is { } fence)
         {
-            return;
+            throw new JournalException(fence);
         }
-
-        var file = PathIn(directory);
-        if (!File.Exists(file))
-        {
-            return;
-        }
-
-        if (restores || JournalFile.Exists(directory))
-        {
-            throw new JournalException(Describe(File.ReadAllText(file), directory));
-        }
-
-        // The node has no data of the fenced cluster, so it may join the other one.
-        File.Delete(file);
     }
 
-    /// <summary>Writes the marker file.</summary>
+    /// <summary>Writes a marker file that names no cluster, as a refused restore does.</summary>
     /// <returns>The message for the operator, which every later start repeats.</returns>
-    public static async Task<string> WriteAsync(string directory, string reason)
-    {
-        var file = PathIn(directory);
-        try
-        {
-            await Task.Factory.StartNew(
-                () => Write(directory, reason), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            return Describe(reason, directory);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            return $"{reason} {DescribeExport(directory)} Do not start it with this data again: "
-                + $"the marker '{file}' could not be written: {exception.Message}";
-        }
-    }
+    public static async Task<string> WriteAsync(string directory, string reason) =>
+        await TryWriteAsync(directory, reason, clusterId: null) is { } failure
+            ? $"{reason} {DescribeExport(directory)} {failure}"
+            : Describe(reason, directory);
 
     /// <summary>Names the command that exports the files of a stopped node.</summary>
     public static string DescribeExport(string directory) =>
@@ -71,8 +47,48 @@ public static class FenceMarkers
         }
     }
 
-    /// <summary>Determines whether a data directory has the marker file.</summary>
-    internal static bool HasFile(string directory) => File.Exists(PathIn(directory));
+    /// <summary>Returns why the marker file fences a directory, or null. Deletes a marker whose data is gone.</summary>
+    internal static string? FindFence(string? directory, bool restores, bool ignoresMarkerWithoutId)
+    {
+        if (directory is null || ReadFile(directory) is not var (reason, fenced))
+        {
+            return null;
+        }
+
+        if (restores)
+        {
+            return Describe(reason, directory);
+        }
+
+        if (!JournalFile.Exists(directory) || (fenced is not null && HasOtherCluster(directory, fenced)))
+        {
+            // The node has no data of the fenced cluster, so it may start in another one.
+            File.Delete(PathIn(directory));
+            return null;
+        }
+
+        return fenced is null && ignoresMarkerWithoutId ? null : Describe(reason, directory);
+    }
+
+    /// <summary>Writes the marker file, and returns the warning for the operator if that fails.</summary>
+    internal static async Task<string?> TryWriteAsync(string directory, string reason, string? clusterId)
+    {
+        var text = clusterId is null ? reason : $"{reason}{ClusterLine}{clusterId}\n";
+        try
+        {
+            await Task.Factory.StartNew(
+                () => Write(directory, text), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return "Do not start this node with its data again: "
+                + $"the marker '{PathIn(directory)}' could not be written: {exception.Message}";
+        }
+    }
+
+    /// <summary>Determines whether a data directory has a marker file with a cluster ID.</summary>
+    internal static bool NamesCluster(string directory) => ReadFile(directory)?.ClusterId is not null;
 
     /// <summary>Returns the text of the marker record, or null if there is none.</summary>
     internal static string? Read(SqliteReader reader) =>
@@ -82,18 +98,45 @@ public static class FenceMarkers
     internal static Task WriteAsync(IJournal journal, string reason) =>
         journal.PutRecordAsync(Record, Encoding.UTF8.GetBytes(reason), CancellationToken.None);
 
+    /// <summary>Adds the operator's choices to the reason for a fence.</summary>
+    internal static string Describe(string reason, string directory) => !JournalFile.Exists(directory) ? reason
+        : $"{reason} {DescribeExport(directory)} To resume with this data instead, stop the other cluster permanently, "
+            + $"delete '{PathIn(directory)}', and do the same on every node of this cluster.";
+
+    private static (string Reason, string? ClusterId)? ReadFile(string directory)
+    {
+        if (!File.Exists(PathIn(directory)))
+        {
+            return null;
+        }
+
+        var parts = File.ReadAllText(PathIn(directory)).Split(ClusterLine, 2, StringSplitOptions.TrimEntries);
+        return (parts[0], parts is [_, { Length: > 0 } id] ? id : null);
+    }
+
+    private static bool HasOtherCluster(string directory, string fenced)
+    {
+        try
+        {
+            // A silo that is fenced at its first start, for example after a restore, has not recorded its cluster yet.
+            using var data = DataDirectory.OpenForReading(directory);
+            return data.ClusterId is { } own && own != fenced;
+        }
+        catch (JournalException)
+        {
+            // An unreadable journal does not disprove the marker, which the caller then reports.
+            return false;
+        }
+    }
+
     private static void Write(string directory, string reason)
     {
         DataDirectory.EnsureCreated(directory);
 
-        // The file's existence is the marker, so the node stays fenced even if the disk has no room for the text.
+        // The file's existence is the marker, so doozerd stays fenced even if the disk has no room for the text.
         File.Open(PathIn(directory), FileMode.OpenOrCreate).Dispose();
         DurableFile.Write(PathIn(directory), reason, isPrivate: false);
     }
-
-    private static string Describe(string reason, string directory) => !JournalFile.Exists(directory) ? reason
-        : $"{reason} {DescribeExport(directory)} To resume with this data instead, stop the other cluster permanently, "
-            + $"delete '{PathIn(directory)}', and do the same on every node of this cluster.";
 
     private static string PathIn(string directory) => Path.Combine(Path.GetFullPath(directory), FileName);
 }

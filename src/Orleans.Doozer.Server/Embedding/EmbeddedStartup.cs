@@ -32,7 +32,7 @@ internal static partial class EmbeddedStartup
             Doubts = silo.GetService<StartupCheck>()?.FindDoubts() ?? [],
             ReplacesDamaged = section is { ReplacesDamaged: true },
             JoinsDespiteDoubts = true,
-            IgnoresMarker = true,
+            IgnoresMarkerWithoutId = true,
             Announce = (level, notice) => Log(logger.Value, level, notice),
             CreateListenError = (port, failure) => EmbeddedSettings.CannotListen(endpoints, port, failure),
         };

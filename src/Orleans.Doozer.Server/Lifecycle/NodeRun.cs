@@ -36,14 +36,14 @@ internal sealed class NodeRun(
     public bool IsNew { get; } = plan.IsRestored || identity.ClusterId is null;
 
     /// <summary>
-    /// Step 1. A doozerd node that was <b>fenced</b> earlier fails here. So does an <b>empty</b> one with a doubtful setting.
-    /// doozerd then performs a requested restore or recovery.
+    /// Step 1. A node that was <b>fenced</b> earlier has a marker, and fails here in both hosts. So does an <b>empty</b> doozerd
+    /// node with a doubtful setting. doozerd then performs a requested restore or recovery.
     /// </summary>
     public static void CheckDirectory(NodePlan plan)
     {
-        if (!plan.IgnoresMarker)
+        if (FenceMarkers.FindFence(plan.DataDirectory, plan.Restores, plan.IgnoresMarkerWithoutId) is { } fence)
         {
-            FenceMarkers.RequireNone(plan.DataDirectory, plan.Restores);
+            throw new RegisterConfigurationException(fence) { Decision = new(IdentityOutcome.Fence, IdentityReason.None) };
         }
 
         // Only a node with doubts needs to open its data this early.
@@ -83,7 +83,7 @@ internal sealed class NodeRun(
     /// Step 3. Gives the register the facts with which it enters the cluster in step 4. An <b>empty</b> node then joins
     /// a cluster that it finds. If there is none and the node is first on its list, or has no list,
     /// <see cref="IdentityRules.MayCreateCluster"/> decides: it bootstraps, waits because it must join, or fails because of a
-    /// doubtful setting. A node with data is <b>fenced</b> if it meets a cluster that has replaced its own.
+    /// doubtful setting. A node with data that meets its cluster's successor is <b>fenced</b>: it writes the marker and fails.
     /// </summary>
     public void PrepareEntry()
     {
@@ -99,6 +99,7 @@ internal sealed class NodeRun(
             MustJoin = mustJoin,
             HasCluster = identity.ClusterId is not null,
             Doubts = plan.Doubts,
+            RecordConflict = RecordIfFencedAsync,
             ClusterAge = () => ClusterAge.Of(_store is { HasJoined: true } store ? store.Current : null, IsNew, time),
             DescribeVoting = stop =>
                 VotingReports.CreateAsync(identity, journal.Journal, settings.Stores, _serving?.All ?? [], time, stop),
@@ -121,7 +122,7 @@ internal sealed class NodeRun(
 
     /// <summary>
     /// Step 5. From here on, a node that is <b>fenced</b>, or is <b>damaged</b> and may replace itself, reports a
-    /// <see cref="NodeFault"/>. Its stores stop serving at once, and its host stops.
+    /// <see cref="NodeFault"/>. Its stores stop serving at once, and its host stops. A fenced node also writes the marker.
     /// </summary>
     public void StartMonitors()
     {
@@ -217,7 +218,21 @@ internal sealed class NodeRun(
     {
         var conflict = await register!.Monitor.Stopped.WaitAsync(stop);
         plan.Announce(LogLevel.Critical, $"Stopping the application. {conflict.Message}");
+
+        // The stores must not serve while a slow disk takes the marker. The shutdown waits for it.
+        var recording = RecordIfFencedAsync(conflict);
         fault.Report(conflict);
+        await recording;
+    }
+
+    private async Task RecordIfFencedAsync(RegisterConfigurationException conflict)
+    {
+        var cluster = identity.ClusterId ?? register!.ClusterId;
+        if (conflict.IsReplaced && plan.DataDirectory is { } directory
+            && await FenceMarkers.TryWriteAsync(directory, conflict.Message, cluster) is { } failure)
+        {
+            plan.Warn(failure);
+        }
     }
 
     private async Task RunMonitorAsync(Func<CancellationToken, Task> monitor)

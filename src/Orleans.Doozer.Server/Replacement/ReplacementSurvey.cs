@@ -38,7 +38,7 @@ internal sealed class ReplacementSurvey : IDisposable
             ListsOthers = plan.Peers.Count > 0,
             HasDoubtfulSettings = plan.Doubts.Count > 0,
             IsRestoring = plan.Restores || plan.Recovers,
-            IsClusterOver = FenceMarkers.HasFile(directory),
+            IsClusterOver = FenceMarkers.NamesCluster(directory),
             HasDamagedCopy = DamagedCopy.Exists(directory),
             SpareBytes = (DiskSpace.FreeBytes(directory) ?? long.MaxValue) - new DiskReserve(directory).ReserveBytes,
         };

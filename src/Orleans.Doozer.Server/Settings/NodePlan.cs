@@ -32,8 +32,8 @@ internal sealed record NodePlan(string? DataDirectory, Action<ILoggingBuilder> L
     /// <summary>Gets whether an empty node with doubts may still join a cluster. An embedded silo may, as released.</summary>
     public bool JoinsDespiteDoubts { get; init; }
 
-    /// <summary>Gets whether the fence marker is ignored, as by an embedded silo.</summary>
-    public bool IgnoresMarker { get; init; }
+    /// <summary>Gets whether a marker without a cluster ID is ignored. A refused restore can leave one in a silo.</summary>
+    public bool IgnoresMarkerWithoutId { get; init; }
 
     /// <summary>Gets whether the host has opened the web UI before the run. In doozerd, it outlives a restart.</summary>
     public bool IsWebUiOpen { get; init; }

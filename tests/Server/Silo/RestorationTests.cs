@@ -93,7 +93,7 @@ public sealed class RestorationTests : IDisposable
         var message = await FenceMarkers.WriteAsync(_root, "it is over.");
         var parsed = SiloCommandLine.Create().Parse(["-l", "127.0.0.1:8046", "-d", _root]);
 
-        Assert.Equal(message, Assert.Throws<JournalException>(() =>
+        Assert.Equal(message, Assert.Throws<RegisterConfigurationException>(() =>
             NodeRun.CheckDirectory(SiloCommandLine.Read(parsed, TestSettings.Of()).Plan)).Message);
 
         Assert.StartsWith("it is over. ", message, StringComparison.Ordinal);

@@ -30,6 +30,8 @@ public sealed class StartupTableTests
         },
         new("fenced at its start", Fenced) { From = Member, Peer = PeerKind.Successor },
         new("fenced while it serves", Fenced) { From = Member, Peer = PeerKind.LateSuccessor },
+        new("fenced at an earlier start", Fenced) { From = "fenced at its start" },
+        new("fenced while it served", Fenced) { From = "fenced while it serves" },
         new("damaged", Damaged) { From = Member, Change = DiskChange.Damage, Peer = PeerKind.Down },
         new("recovered", Data) { From = "damaged", Change = DiskChange.Recover, Peer = PeerKind.Down },
 
@@ -47,9 +49,7 @@ public sealed class StartupTableTests
         // Released silos join with such a setting, so it only keeps them from creating a cluster.
         new("doubtful beside a cluster", Data) { IsDoubtful = true, Peer = PeerKind.Member, Doozerd = Doubted },
 
-        // Only doozerd writes and reads the marker.
-        new("fenced at an earlier start", Data) { From = "fenced at its start", Doozerd = Fenced },
-        new("fenced while it served", Data) { From = "fenced while it serves", Doozerd = Fenced },
+        // A refused restore may have left such a marker in the directory of a healthy, released silo.
         new("marker without a cluster ID", Data) { From = Member, Change = DiskChange.ReleasedMarker, Doozerd = Fenced },
     ];
 
