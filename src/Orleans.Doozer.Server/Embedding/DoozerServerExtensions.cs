@@ -27,6 +27,7 @@ public static class DoozerServerExtensions
         var services = AddNodeState(builder.Services).Configure(configure);
         services.TryAddSingleton(EmbeddedStartup.CreatePlan);
         services.TryAddSingleton<NodeIdentity.Opener>(silo => store => EmbeddedStartup.OpenDirectory(silo, store));
+        StartupSignals.AddTo(services);
         NodeRun.AddTo(services);
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
             (store, endpoints, silo) =>

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Server;
 
 namespace Orleans.Doozer.Embedded;
 
@@ -27,6 +28,7 @@ public static class EmbeddedNode
         plan = plan with { ReplacesDamaged = settings.ReplaceDamaged };
         AddMembership(builder, settings, plan);
         FilteredSiloLifecycle.AddTo(builder.Services);
+        StartupSignals.AddTo(builder.Services);
         builder.Services.AddSingleton(plan);
         StartupCheck.AddTo(builder.Services, settings, plan);
         if (plan.DataDirectory is not null)
@@ -71,6 +73,11 @@ public static class EmbeddedNode
             endpoints.Web = ListenAt(plan, plan.Self.WebPort);
         });
         builder.Services.AddHealthChecks().AddDoozerNode();
+        if (plan.ReplacesDamaged)
+        {
+            builder.Services.AddSingleton<StartToken>();
+            builder.Services.AddSingleton<IHostLifetime>(silo => silo.GetRequiredService<StartToken>());
+        }
     }
 
     private static string ListenAt(SiloPlan plan, int port) => new IPEndPoint(plan.Listen, port).ToString();

@@ -42,7 +42,11 @@ internal static partial class EmbeddedStartup
     {
         var plan = silo.GetRequiredService<NodePlan>();
         var viewer = silo.GetRequiredService<ViewerNode>();
-        var stop = silo.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+
+        // Only a silo that may replace itself can wait here.
+        var application = plan.ReplacesDamaged ? silo.GetService<IHostApplicationLifetime>() : null;
+        var stop = silo.GetService<StartToken>()?.Token ?? application?.ApplicationStopping ?? default;
+        StartupSignals.ListenUntilStarted(application);
         NodeRun.CheckDirectory(plan);
 
         // Orleans reads the silo's name while the host constructs its services, so the starting thread must wait here.

@@ -72,6 +72,7 @@ internal abstract class StartedNode : IAsyncDisposable
     {
         private readonly LogLines _log = new();
         private readonly NodeFault _fault = new(() => { });
+        private readonly CancellationTokenSource _stop = new();
         private readonly IHost _host;
         private readonly Task _starting;
 
@@ -84,7 +85,7 @@ internal abstract class StartedNode : IAsyncDisposable
             builder.UseOrleans(silo => Embed(silo, host, setup));
             _host = builder.Build();
             _starting = Task.Factory.StartNew(
-                () => _host.StartAsync(), default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+                () => _host.StartAsync(_stop.Token), default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
         }
 
         public override string Log => string.Join('\n', _log.All.Append(Error?.Message));
@@ -97,7 +98,8 @@ internal abstract class StartedNode : IAsyncDisposable
 
         public override async ValueTask DisposeAsync()
         {
-            _host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            // The token alone must end every wait.
+            await _stop.CancelAsync();
             await Task.WhenAny(_starting).WaitAsync(TestTimes.Hang);
             if (HasServed)
             {
@@ -105,6 +107,7 @@ internal abstract class StartedNode : IAsyncDisposable
             }
 
             await ((IAsyncDisposable)_host).DisposeAsync();
+            _stop.Dispose();
             _log.Dispose();
         }
 
