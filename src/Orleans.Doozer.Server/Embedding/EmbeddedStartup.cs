@@ -29,7 +29,7 @@ internal static partial class EmbeddedStartup
             notice => Log(logger.Value, LogLevel.Warning, notice))
         {
             Peers = [.. section?.Peers.Select(peer => peer.Register).Except([section.Self.Register]) ?? []],
-            Doubts = silo.GetService<StartupCheck>()?.FindDoubts() ?? [],
+            Doubts = silo.GetService<StartupCheck>()?.Doubts ?? [],
             ReplacesDamaged = section is { ReplacesDamaged: true },
             JoinsDespiteDoubts = true,
             IgnoresMarkerWithoutId = true,

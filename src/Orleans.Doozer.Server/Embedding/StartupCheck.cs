@@ -34,7 +34,8 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         services.AddSingleton(check).AddSingleton<IConfigurationValidator, Validator>();
     }
 
-    public List<string> FindDoubts() => [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
+    /// <summary>Gets the doubtful settings. They are found once, when the host has all its configuration sources.</summary>
+    public IReadOnlyList<string> Doubts => field ??= [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
 
     private IEnumerable<string> FindChangedKeys()
     {
@@ -62,7 +63,7 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         RequireSameStore();
         _isValidated = true;
         var late = FindChangedKeys().Select(key => $"{settings.PathOf(key)} {LateRemedy}");
-        foreach (var warning in FindDoubts().Concat(plan.Warnings).Concat(late))
+        foreach (var warning in Doubts.Concat(plan.Warnings).Concat(late))
         {
             LogWarning(loggers.CreateLogger<StartupCheck>(), warning);
         }

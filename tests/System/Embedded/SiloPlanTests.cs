@@ -107,6 +107,7 @@ public sealed class SiloPlanTests
     [InlineData("ORLEANS_DOOZER_DATA_DIR=a", true)]
     [InlineData("Orleans.Doozer.Secret=a", true)]
     [InlineData("Orleans:Dozer:Peers:0=a", true)]
+    [InlineData("Orleans=a Orleans:Dozer:Peers=a", true)]
     [InlineData("Orleans:Peers=a Orleans:Doozer:Peers=b", true)]
     [InlineData("DOOZER_PEERS=a Orleans:Doozer:Peers=b", true)]
     [InlineData("Orleans:Dozer:Peers=a Orleans:Doozer:Peers=b", true)]
@@ -126,6 +127,25 @@ public sealed class SiloPlanTests
         var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine(keys.Split(' ')).Build(), "Orleans:Doozer");
 
         Assert.Equal(isDoubtful ? 1 : 0, DoubtfulSettings.Find(settings).Count());
+    }
+
+    [Theory]
+    [InlineData("Orleans:Dozer:Peers")]
+    [InlineData("Logging:LogLevel:Orleans:Doozer:Address")]
+    [InlineData("Tenants:999:Orleans:Doozer:Peers:0")]
+    public void StrayKey_AmongManySections_IsFoundWithABoundedNumberOfScans(string key)
+    {
+        var source = new CountingSource();
+        source.Set(key, "a");
+        for (var tenant = 0; tenant < 1000; tenant++)
+        {
+            source.Set($"Tenants:{tenant}:Name", "shop");
+        }
+
+        using var configuration = new ConfigurationRoot([source]);
+
+        Assert.Single(DoubtfulSettings.Find(new(configuration, "Orleans:Doozer")));
+        Assert.InRange(source.Scans, 1, 200);
     }
 
     [Theory]
@@ -157,5 +177,16 @@ public sealed class SiloPlanTests
             .Select(setting => $"Orleans:Doozer:{setting}");
         var configuration = new ConfigurationBuilder().AddCommandLine([.. arguments]).Build();
         return SiloPlan.Create(new(configuration, "Orleans:Doozer"), machine);
+    }
+
+    private sealed class CountingSource : ConfigurationProvider
+    {
+        public int Scans { get; private set; }
+
+        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+        {
+            Scans++;
+            return base.GetChildKeys(earlierKeys, parentPath);
+        }
     }
 }

@@ -7,6 +7,8 @@ namespace Orleans.Doozer.Embedded;
 /// <summary>Finds settings that probably lack their intended effect. The messages omit values, which may be secret.</summary>
 internal static class DoubtfulSettings
 {
+    private const int MaxListedSections = 128;
+
     // These are doozerd's name for the list, and the key one level too high.
     private static readonly string[] PeerAliases = ["DOOZERATTACH", "ORLEANSDOOZERATTACH", "ORLEANSPEERS"];
     private static readonly string[] OwnPrefixes = ["ORLEANS", "DOOZER"];
@@ -42,10 +44,10 @@ internal static class DoubtfulSettings
 
     private static IEnumerable<string> OfStrayKeys(SiloSection settings)
     {
-        var paths = settings.Configuration.AsEnumerable()
-            .Where(entry => !string.IsNullOrEmpty(entry.Value) && !SimilarNames.IsServiceVariable(entry.Key, entry.Value))
-            .Where(entry => !entry.Key.StartsWith(settings.PathOf(""), StringComparison.OrdinalIgnoreCase))
-            .Select(entry => WithoutIndex(entry.Key));
+        var paths = ListKeys(settings)
+            .Where(entry => !string.IsNullOrEmpty(entry.Value) && !SimilarNames.IsServiceVariable(entry.Path, entry.Value))
+            .Where(entry => !entry.Path.StartsWith(settings.PathOf(""), StringComparison.OrdinalIgnoreCase))
+            .Select(entry => WithoutIndex(entry.Path));
         foreach (var path in paths.Distinct().Order(StringComparer.Ordinal))
         {
             if (FindIntendedKey(settings, path) is { } key)
@@ -56,6 +58,34 @@ internal static class DoubtfulSettings
             }
         }
     }
+
+    /// <summary>
+    /// Lists the keys in linear time. Listing one section scans the whole configuration, so only a fixed number of sections are
+    /// listed: first those with a related name, then the shallowest. In the others, only a nested copy of the section is found.
+    /// </summary>
+    private static IEnumerable<IConfigurationSection> ListKeys(SiloSection settings)
+    {
+        var names = settings.Name.Split(':').Select(Spelling.Normalize).Union(OwnPrefixes).ToList();
+        var sections = new PriorityQueue<IConfiguration, int>([(settings.Configuration, 0)]);
+        for (var listed = 0; sections.TryDequeue(out var section, out _); listed++)
+        {
+            var isListed = listed < MaxListedSections;
+            foreach (var key in isListed ? section.GetChildren() : LookUpNested(section.GetSection(settings.Name)))
+            {
+                yield return key;
+                if (isListed && (string.IsNullOrEmpty(key.Value) || IsRelated(key.Key)))
+                {
+                    var parts = key.Path.Split(':');
+                    sections.Enqueue(key, parts.Any(IsRelated) ? 0 : parts.Length);
+                }
+            }
+        }
+
+        bool IsRelated(string part) => names.Exists(name => Spelling.EditDistance(Spelling.Normalize(part), name) <= 1);
+    }
+
+    private static IEnumerable<IConfigurationSection> LookUpNested(IConfiguration section) =>
+        SiloSection.StoreKeys.Append($"{nameof(SiloSection.Peers)}:0").Select(section.GetSection);
 
     private static string? FindIntendedKey(SiloSection settings, string path)
     {

@@ -49,10 +49,10 @@ internal sealed record SiloPlan(
             var data = DataLocation.Find(settings, machine);
             return ChooseRole(settings, machine, data?.Directory).AddWarnings(settings, machine, data);
         }
-        catch (OrleansConfigurationException exception) when (DoubtfulSettings.Find(settings).Any())
+        catch (OrleansConfigurationException exception) when (DoubtfulSettings.Find(settings).ToList() is [_, ..] doubts)
         {
             // A missing setting may have been misspelled.
-            throw new OrleansConfigurationException(string.Join(' ', DoubtfulSettings.Find(settings).Prepend(exception.Message)));
+            throw new OrleansConfigurationException(string.Join(' ', doubts.Prepend(exception.Message)));
         }
     }
 
