@@ -73,13 +73,7 @@ public sealed class NodeRunTests : IAsyncLifetime
     {
         await using var first = new RegisterNode(RegisterAt(1, "FIRST", cluster: "established"));
         await first.StartAsync();
-        var options = RegisterAt(0, "LOST", cluster: null);
-        options.Attach.Add(first.Address);
-        await using (var lost = new RegisterNode(options))
-        {
-            await lost.StartAsync();
-            await first.AddAcceptorAsync(lost.Self, lost.Address);
-        }
+        await AddLostAcceptorAsync(first);
 
         var silo = await StartAsync(0, 1, AddEndpoints);
         using var stop = new CancellationTokenSource();
@@ -119,6 +113,26 @@ public sealed class NodeRunTests : IAsyncLifetime
         await Wait.UntilAsync(async () => (await hooks.FindReplaced(default)).SequenceEqual([address]), "the silo is replaced");
     }
 
+    [Fact]
+    public async Task Start_RegisterHasNoQuorum_WaitsBeforeOrleansStartsItsServices()
+    {
+        await using var first = new RegisterNode(RegisterAt(1, "FIRST", cluster: "established"));
+        await first.StartAsync();
+        await AddLostAcceptorAsync(first);
+        using var log = new LogLines();
+
+        var starting = StartAsync(2, 3, silo => silo.ConfigureLogging(logging => logging.AddProvider(log))
+            .Configure<DoozerClusteringOptions>(options => options.OperationTimeout = options.CallTimeout));
+
+        await log.UntilAsync(line => line.StartsWith("Waiting for the membership table", StringComparison.Ordinal));
+        await using var host = (IAsyncDisposable)_silos[0];
+        var stage = Get<ISiloLifecycleSubject>(_silos[0]).HighestCompletedStage;
+        Get<IHostApplicationLifetime>(_silos[0]).StopApplication();
+        _silos.Clear();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
+        Assert.True(stage < ServiceLifecycleStage.RuntimeServices, $"the silo waited after stage {stage}");
+    }
+
     private static void AddEndpoints(ISiloBuilder silo) => silo.AddDoozerEndpoints(_ => { });
 
     private static T Get<T>(IHost silo)
@@ -131,6 +145,15 @@ public sealed class NodeRunTests : IAsyncLifetime
 
     private RegisterNodeOptions RegisterAt(int index, string node, string? cluster) =>
         new() { Self = NodeId.Parse(node), ClusterId = cluster, ListenEndpoint = new(IPAddress.Loopback, _ports[index]) };
+
+    private async Task AddLostAcceptorAsync(RegisterNode first)
+    {
+        var options = RegisterAt(0, "LOST", cluster: null);
+        options.Attach.Add(first.Address);
+        await using var lost = new RegisterNode(options);
+        await lost.StartAsync();
+        await first.AddAcceptorAsync(lost.Self, lost.Address);
+    }
 
     private async Task<IHost> StartAsync(int index, int count, Action<ISiloBuilder> configure)
     {
