@@ -12,6 +12,8 @@ namespace Orleans.Doozer.SystemTests.Embedded;
 public sealed class EmbeddedRunbookTests(SharedNode shared, PackageFolder folder, ITestOutputHelper output)
     : IClassFixture<PackageFolder>
 {
+    private const string OperationsPage = "docs/operations/embedded-silos.md";
+    private const string RecoveryPage = "docs/operations/embedded-recovery.md";
     private static Task<string>? _program;
 
     [Theory]
@@ -33,24 +35,24 @@ public sealed class EmbeddedRunbookTests(SharedNode shared, PackageFolder folder
             Array.ForEach([0, 1, 2], cluster.Start);
             await DoozerAsync(cluster.Uri, "status", "--wait");
         });
-        await StepAsync("rolling deployment", () => cluster.FollowAsync("Deploy a new version"));
+        await StepAsync("rolling deployment", () => cluster.FollowAsync(OperationsPage, "Deploy a new version"));
         cluster.LoseDisk(2);
-        await StepAsync("one lost disk", () => cluster.FollowAsync("Replace one disk"));
+        await StepAsync("one lost disk", () => cluster.FollowAsync(RecoveryPage, "Replace one disk"));
 
         // A recovery loses the writes that only the lost silos stored. These reads wait until the survivor has all of them.
         await DoozerAsync(cluster.UriOf(2), "rev");
         await DoozerAsync(cluster.UriOf(2), "--store", "prices", "rev");
         Array.ForEach([0, 1], cluster.LoseDisk);
-        await StepAsync("two lost disks", () => cluster.FollowAsync("Recover from the loss of a majority"));
+        await StepAsync("two lost disks", () => cluster.FollowAsync(RecoveryPage, "Recover from the loss of a majority"));
 
         var backedUp = load.Acknowledged;
-        await StepAsync("backup", () => cluster.FollowAsync("Back up"));
+        await StepAsync("backup", () => cluster.FollowAsync(OperationsPage, "Back up"));
         var later = load.Last;
         await StepAsync("orders after the backup", () => Task.CompletedTask);
         var discarded = load.Acknowledged.Where(order => order > later).ToList();
         Array.ForEach([0, 1, 2], cluster.LoseDisk);
         load.KeepOnly(backedUp);
-        var restored = await StepAsync("all disks lost", () => cluster.FollowAsync("Restore a backup"));
+        var restored = await StepAsync("all disks lost", () => cluster.FollowAsync(RecoveryPage, "Restore a backup"));
 
         Assert.NotEmpty(discarded);
         Assert.Empty(restored.Intersect(discarded));

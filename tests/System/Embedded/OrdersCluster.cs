@@ -18,7 +18,6 @@ public enum Membership
 internal sealed partial class OrdersCluster(string program, Membership membership, string tableUri) : IDisposable
 {
     public const int Count = 3;
-    private const string Page = "docs/operations/embedded-silos.md";
     private readonly int[][] _ports = [.. Enumerable.Range(0, Count).Select(_ => TestPorts.Take(6))];
     private readonly ChildProcess?[] _silos = new ChildProcess?[Count];
 
@@ -55,9 +54,9 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
     }
 
     /// <summary>Runs the shell blocks of a section. The first line of each block names its hosts.</summary>
-    public async Task FollowAsync(string heading)
+    public async Task FollowAsync(string page, string heading)
     {
-        var blocks = Manual.Blocks(Manual.Section(Page, heading), "sh").ToList();
+        var blocks = Manual.Blocks(Manual.Section(page, heading), "sh").ToList();
         Assert.NotEmpty(blocks);
         foreach (var block in blocks)
         {
@@ -70,7 +69,7 @@ internal sealed partial class OrdersCluster(string program, Membership membershi
                 "# On app1 and app2" => [0, 1],
                 "# On app2 and app3" => [1, 2],
                 var other =>
-                    throw new InvalidOperationException($"{Page}: a block must start with its hosts, not with '{other}'"),
+                    throw new InvalidOperationException($"{page}: a block must start with its hosts, not with '{other}'"),
             };
             foreach (var host in hosts)
             {
