@@ -25,7 +25,8 @@ internal sealed class StatusCommand : Verb
         exit code is 0 if a write would succeed, and 2 otherwise.
 
         One line for each store shows its use, its limit, and whether size, memory or disk
-        sets that limit. From 80% on, a warning names the remedy.
+        sets that limit. From 80% on, a warning names the remedy. A store with access tokens
+        warns from 70% of its size limit.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if

@@ -190,7 +190,7 @@ internal sealed class VersionsCommand : Verb
         {
             context.Console.WriteWarning(
                 $"versions are limited to {ServerError.Printable(limit.Value.ToStringUtf8())}, because the leader is short of "
-                + "memory; to keep more, delete files or give the nodes more memory");
+                + "memory or disk space; 'doozer status' shows how full the store is");
         }
     }
 

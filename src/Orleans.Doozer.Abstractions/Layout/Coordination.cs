@@ -6,7 +6,10 @@ internal enum WritePriority
     /// <summary>Ordinary files, to which every limit applies.</summary>
     Data,
 
-    /// <summary>Grants a lease, takes a lock, claims or schedules a job, or registers a service. It may use a reserve.</summary>
+    /// <summary>
+    /// Grants a lease, takes a lock, claims or schedules a job, registers a service, or changes an application's membership.
+    /// It may use a reserve.
+    /// </summary>
     Acquisition,
 
     /// <summary>Completes a job, or administers tokens or nodes. It may use more of the reserve than an acquisition.</summary>
@@ -25,7 +28,7 @@ internal static class Coordination
     private const int MaxValueBytes = 4 << 10;
     private const int MaxStateBytes = 64 << 10;
 
-    // The deepest file is /lock/NAME/shared/NUMBER.
+    // The deepest files are /lock/NAME/shared/NUMBER and /orleans/CLUSTER/silo/ADDRESS.
     private const int MaxDepth = 4;
 
     private static readonly string[] EphemeralDirectories =
@@ -35,9 +38,18 @@ internal static class Coordination
         [ControlPaths.Root + "/access", ControlPaths.Root + "/access-keys", ControlPaths.TokenLimits, ControlPaths.Nodes,
             ControlPaths.Voters, ControlPaths.Root + "/versions"];
 
+    private static readonly string[] AllDirectories =
+        [ControlPaths.Leases, OrleansFiles.Membership, .. EphemeralDirectories, .. AdministrativeDirectories];
+
     /// <summary>Gets the directories that contain every file for which <see cref="Contains"/> is true.</summary>
-    public static IReadOnlyList<string> Directories { get; } =
-        [ControlPaths.Leases, .. EphemeralDirectories, .. AdministrativeDirectories];
+    public static IReadOnlyList<string> Directories => AllDirectories;
+
+    /// <summary>Determines whether a path is in one of the <see cref="Directories"/>.</summary>
+    public static bool Covers(string path) => IsWithin(path, AllDirectories);
+
+    /// <summary>Determines whether a transaction can write or delete a file that is neither coordination nor in /ctl.</summary>
+    public static bool ChangesData(DoozerTransaction transaction) =>
+        ChangesData(transaction.Then) || ChangesData(transaction.Else);
 
     /// <summary>Returns the lowest priority of a transaction's writes. Either branch may run, so both count.</summary>
     public static WritePriority PriorityOf(DoozerTransaction transaction) =>
@@ -51,17 +63,36 @@ internal static class Coordination
             return IsWithin(path, EphemeralDirectories) && IsSmall(path, valueLength, MaxValueBytes);
         }
 
+        if (LeaseId.IsBelowDirectory(path) || DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership))
+        {
+            return IsSmall(path, valueLength, MaxValueBytes);
+        }
+
         if (!ControlPaths.Contains(path))
         {
             return IsJobState(path) && IsSmall(path, valueLength, MaxStateBytes);
         }
 
-        if (LeaseId.IsBelowDirectory(path))
+        return IsWithin(path, AdministrativeDirectories) && IsSmall(path, valueLength, MaxStateBytes);
+    }
+
+    private static bool ChangesData(DoozerWrite[] writes)
+    {
+        for (var i = 0; i < writes.Length; i++)
         {
-            return IsSmall(path, valueLength, MaxValueBytes);
+            var write = writes[i];
+            if (write.Kind == WriteKind.Nop || ControlPaths.Contains(write.Path))
+            {
+                continue;
+            }
+
+            if (!Covers(write.Path) || PriorityOf(write, writes.AsSpan(i + 1)) == WritePriority.Data)
+            {
+                return true;
+            }
         }
 
-        return IsWithin(path, AdministrativeDirectories) && IsSmall(path, valueLength, MaxStateBytes);
+        return false;
     }
 
     private static WritePriority PriorityOf(DoozerWrite[] writes)

@@ -12,6 +12,16 @@ public static class DiskLimits
     /// <summary>The file below <c>/ctl/node/ID</c> with the node's share in bytes. An empty file sets no limit.</summary>
     public const string FileName = "disk-limit";
 
+    /// <summary>
+    /// The file below <c>/ctl/node/ID</c> that is not empty while the node has no room for a snapshot. A share of zero cannot
+    /// express that, because an older leader would then leave no reserve for coordination.
+    /// </summary>
+    public const string NeedsSpaceFileName = "needs-disk-space";
+
+    /// <summary>Determines whether a node has published that it has no room for a snapshot.</summary>
+    public static bool NeedsSpace(StoreView view, NodeId node) =>
+        !view.Get(ControlFiles.NodeFile(node, NeedsSpaceFileName)).Value.IsEmpty;
+
     /// <summary>Returns the share that a node has published, or null.</summary>
     public static long? Read(StoreView view, NodeId node)
     {
@@ -43,11 +53,21 @@ public static class DiskLimits
 
     /// <summary>Returns the largest share that a leader and enough other voters for a majority can hold.</summary>
     /// <remarks>The leader applies its own share directly, so its file does not count.</remarks>
-    public static long OfMajority(StoreView view, NodeId leader)
+    public static DiskLimit OfMajority(StoreView view, NodeId leader)
     {
         var voters = ControlFiles.Voters(view);
         return voters.Where(voter => voter != leader && !ControlFiles.IsDiskBad(view, voter))
-            .Select(voter => Read(view, voter) ?? long.MaxValue)
-            .OrderDescending().Take(voters.Count / 2).LastOrDefault(long.MaxValue);
+            .Select(voter => new DiskLimit(Read(view, voter) ?? long.MaxValue, NeedsSpace(view, voter)))
+            .OrderBy(static limit => limit.NeedsDiskSpace).ThenByDescending(static limit => limit.ShareBytes)
+            .Take(voters.Count / 2).LastOrDefault(DiskLimit.None);
     }
+}
+
+/// <summary>The limit that another voter's disk sets for a leader.</summary>
+/// <param name="ShareBytes">The files' share of that disk.</param>
+/// <param name="NeedsDiskSpace">Whether that disk has no room for a snapshot.</param>
+public sealed record DiskLimit(long ShareBytes, bool NeedsDiskSpace)
+{
+    /// <summary>Gets the limit that restricts nothing.</summary>
+    public static DiskLimit None { get; } = new(long.MaxValue, NeedsDiskSpace: false);
 }

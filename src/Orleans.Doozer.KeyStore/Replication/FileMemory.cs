@@ -16,14 +16,17 @@ public readonly record struct FileMemory(long ShareBytes)
     /// <summary>Gets the memory in use.</summary>
     public long UsedBytes { get; init; }
 
-    /// <summary>Gets whether versions count like files, and are never evicted to make room.</summary>
-    public bool KeepsVersions { get; init; }
-
-    /// <summary>Gets whether data may not even be overwritten, because its log would take the space that deletes need.</summary>
-    public bool RejectsOverwrites { get; init; }
+    /// <summary>
+    /// Gets whether the disk has no room for a snapshot. The log then cannot be truncated, so even a delete takes space, and an
+    /// eviction of versions frees none. The remaining space is left to coordination.
+    /// </summary>
+    public bool NeedsDiskSpace { get; init; }
 
     /// <summary>Gets the part of <see cref="UsedBytes"/> that versions give up before a write is rejected.</summary>
     public long EvictableBytes { get; private init; }
+
+    /// <summary>Gets the use that the status reports, which omits the versions that would yield to a write.</summary>
+    public long RequiredBytes => NeedsDiskSpace ? UsedBytes : UsedBytes - EvictableBytes;
 
     /// <summary>Gets the memory that data may fill.</summary>
     public long MaxDataBytes => ShareBytes - (2 * ReserveBytes);
@@ -32,7 +35,7 @@ public readonly record struct FileMemory(long ShareBytes)
     public long FreeBytes => MaxDataBytes - UsedBytes;
 
     /// <summary>Gets the size of the versions that each versioned directory keeps when memory is short.</summary>
-    internal long VersionFloorBytes => KeepsVersions ? long.MaxValue : Math.Min(ShareBytes / 64, 4 * MiB);
+    internal long VersionFloorBytes => Math.Min(ShareBytes / 64, 4 * MiB);
 
     /// <summary>Gets the memory that versions leave free, so that a write seldom waits for an eviction.</summary>
     internal long HeadroomBytes => Math.Min(ShareBytes / 16, 8 * MiB);

@@ -28,7 +28,7 @@ internal sealed class MemoryAdmission
         }
 
         // Each result is an upper bound.
-        verdict = Check(store, command, memory, pendingBytes, out var memoryGrowth);
+        verdict = Check(store, command, memory with { NeedsDiskSpace = disk.NeedsDiskSpace }, pendingBytes, out var memoryGrowth);
         growth = Math.Min(growth, memoryGrowth);
         return verdict;
     }
@@ -37,9 +37,7 @@ internal sealed class MemoryAdmission
     public MemoryVerdict Check(StateMachine store, Command command, FileMemory memory, long pendingBytes, out long growth)
     {
         growth = MemoryCost.MaxGrowth(command);
-        if (memory.RejectsOverwrites && MemoryCost.IsNewRequest(store, command)
-            && Coordination.PriorityOf(command.Transaction) == WritePriority.Data
-            && NetGrowth.LogsMoreThanItFrees(store.Current, command.Transaction))
+        if (memory.NeedsDiskSpace && MemoryCost.IsNewRequest(store, command) && Coordination.ChangesData(command.Transaction))
         {
             return MemoryVerdict.Full;
         }
@@ -68,6 +66,51 @@ internal sealed class MemoryAdmission
             return pendingBytes == 0 ? MemoryVerdict.Fits : MemoryVerdict.Later;
         }
 
+        return memory.NeedsDiskSpace ? MemoryVerdict.Full : CheckEviction(store, memory, growth);
+    }
+
+    /// <summary>Returns the command that sets or lifts the <see cref="VersionLimit"/>, or null if none is needed.</summary>
+    public Command? PlanVersionLimit(StoreView view, FileMemory memory, FileMemory disk)
+    {
+        var wanted = _wantedBytes;
+        _wantedBytes = 0;
+        if (disk.NeedsDiskSpace)
+        {
+            return null;
+        }
+
+        // If both shares are short, a later tick evicts what the disk still lacks.
+        var table = view.Versions.Table;
+        var needed = FindLimit(table, memory, wanted) ?? FindLimit(table, disk, wanted);
+        if (needed is { } limit && !view.Stat(ControlPaths.VersionLimit).IsDirectory)
+        {
+            return new(null, WriteKind.Set, ControlPaths.VersionLimit, limit.Encode(), Revision.Clobber);
+        }
+
+        if (table.Rules.Limit is not null && IsAmple(memory) && IsAmple(disk))
+        {
+            return new(null, WriteKind.Delete, ControlPaths.VersionLimit, default, Revision.Clobber);
+        }
+
+        return null;
+    }
+
+    // The margins here and in IsAmple keep a store at its limit from logging a new one after every write.
+    private static VersionLimit? FindLimit(VersionTable table, FileMemory share, long wantedBytes)
+    {
+        var missing = Math.Max(share.HeadroomBytes, wantedBytes) - share.FreeBytes;
+        if (missing <= 0 || table.BytesAbove(share.VersionFloorBytes) == 0)
+        {
+            return null;
+        }
+
+        return new VersionLimit(Math.Max(0, table.Index.Bytes - missing - (share.HeadroomBytes / 2)), share.VersionFloorBytes);
+    }
+
+    private static bool IsAmple(FileMemory share) => share.FreeBytes > 2 * share.HeadroomBytes;
+
+    private MemoryVerdict CheckEviction(StateMachine store, FileMemory memory, long growth)
+    {
         if (growth <= memory.FreeBytes + store.Current.Versions.Table.BytesAbove(memory.VersionFloorBytes))
         {
             _wantedBytes = Math.Max(_wantedBytes, growth);
@@ -77,28 +120,5 @@ internal sealed class MemoryAdmission
         // The leaders of other stores do not know of this command, and evict only until the headroom is free.
         var expected = Math.Min(memory.HeadroomBytes, memory.FreeBytes + memory.EvictableBytes);
         return growth <= expected ? MemoryVerdict.Later : MemoryVerdict.Full;
-    }
-
-    /// <summary>Returns the command that sets or lifts the <see cref="VersionLimit"/>, or null if none is needed.</summary>
-    public Command? PlanVersionLimit(StoreView view, FileMemory memory)
-    {
-        var table = view.Versions.Table;
-        var missing = Math.Max(memory.HeadroomBytes, _wantedBytes) - memory.FreeBytes;
-        _wantedBytes = 0;
-
-        // The margins on both sides keep a store at its limit from logging a new one after every write.
-        if (missing > 0 && table.BytesAbove(memory.VersionFloorBytes) > 0 && !view.Stat(ControlPaths.VersionLimit).IsDirectory)
-        {
-            var total = Math.Max(0, table.Index.Bytes - missing - (memory.HeadroomBytes / 2));
-            var limit = new VersionLimit(total, memory.VersionFloorBytes);
-            return new(null, WriteKind.Set, ControlPaths.VersionLimit, limit.Encode(), Revision.Clobber);
-        }
-
-        if (table.Rules.Limit is not null && memory.FreeBytes > 2 * memory.HeadroomBytes)
-        {
-            return new(null, WriteKind.Delete, ControlPaths.VersionLimit, default, Revision.Clobber);
-        }
-
-        return null;
     }
 }

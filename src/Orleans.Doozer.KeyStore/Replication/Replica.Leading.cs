@@ -97,7 +97,7 @@ public sealed partial class Replica
             }
 
             _commands.AddOwn(_leases.Tick(_machine!.Leases, mayExpire: _commands.OwnCount == 0, nowMs));
-            if (_commands.OwnCount == 0 && _admission.PlanVersionLimit(_machine.Current, Memory) is { } limit)
+            if (_commands.OwnCount == 0 && _admission.PlanVersionLimit(_machine.Current, Memory, Disk.Share) is { } limit)
             {
                 _commands.AddOwn([limit]);
             }

@@ -164,7 +164,7 @@ public sealed partial class Replica
     /// </summary>
     public FileMemory Memory { get; set; } = FileMemory.Unlimited;
 
-    /// <summary>Gets whether the next tick needs a current <see cref="Memory"/>, to set or lift the limit of versions.</summary>
+    /// <summary>Gets whether the next tick needs current shares of memory and disk, to set or lift the version limit.</summary>
     public bool MayLimitVersions =>
         IsLeading && _machine!.Current.Versions.Table is { Index.Bytes: > 0 } or { Rules.Limit: not null };
 

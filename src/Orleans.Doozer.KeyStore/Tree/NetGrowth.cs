@@ -7,10 +7,6 @@ public static class NetGrowth
     public static bool EnlargesSize(StoreView view, DoozerTransaction transaction) =>
         IsPositive(transaction, write => SizeChange(view, write));
 
-    /// <summary>Determines whether a transaction adds more values to the log than it removes from the next snapshot.</summary>
-    internal static bool LogsMoreThanItFrees(StoreView view, DoozerTransaction transaction) =>
-        IsPositive(transaction, write => SizeChange(view, write) + write.Value.Length + 1);
-
     /// <summary>Sums the <paramref name="change"/> of the writes that determine the final state of each file.</summary>
     internal static bool IsPositive(DoozerTransaction transaction, Func<DoozerWrite, long> change) =>
         FinalWrites(transaction.Then).Sum(change) > 0 || FinalWrites(transaction.Else).Sum(change) > 0;

@@ -47,11 +47,11 @@ internal static class ClusterNotices
             reported = reported.Prepend(difference.Describe(state));
         }
 
-        // In a full store, the leader's limit is the one that rejects writes.
-        bool isReported = node.LacksRoom && (!state.IsStoreFull || node.Report!.Node == state.Leader);
+        // In a full store, the leader's limit is the one that rejects writes. A node that deletes would harm is named too.
+        bool isReported = node.LacksRoom && (!state.IsStoreFull || node.Report!.Node == state.Leader || node.NeedsDiskSpace);
         if (isReported)
         {
-            return reported.Prepend(DescribeLackOfRoom(node.Report!));
+            return reported.Prepend(DescribeLackOfRoom(node.Report!, node.NeedsDiskSpace ? null : state.DiskSpaceRemedy));
         }
 
         return FindNearlyFull(state) is { } fullest && fullest.Node == node.Id ? reported.Prepend(fullest.Warning) : reported;
@@ -60,13 +60,15 @@ internal static class ClusterNotices
     /// <summary>Returns the warning about a nearly full store, or null. The fullest node stands for all.</summary>
     internal static (string Node, string Warning)? FindNearlyFull(ClusterState state)
     {
-        NodeState? node = state.Nodes.Where(other => !other.LacksRoom).MaxBy(other => other.Capacity?.Percent);
+        NodeState? node = state.Nodes
+            .Where(other => other is { LacksRoom: false, Report.DiskFull: false }).MaxBy(other => other.Capacity?.Urgency);
         if (state.IsStoreFull || node?.Capacity is not { NeedsWarning: true } capacity)
         {
             return null;
         }
 
-        return (node.Id, $"The store is nearly full on {state.NameOf(node)}: {capacity.Description}. {capacity.Remedy}");
+        string remedy = state.DiskSpaceRemedy ?? capacity.Remedy;
+        return (node.Id, $"The store is nearly full on {state.NameOf(node)}: {capacity.Description}. {remedy}");
     }
 
     /// <summary>Returns the first notice with the name of its node, or null if there is none.</summary>
@@ -82,12 +84,16 @@ internal static class ClusterNotices
     }
 
     /// <summary>Describes a node whose size limit, memory or disk is too small for the store.</summary>
-    internal static string DescribeLackOfRoom(StatusReport report)
+    internal static string DescribeLackOfRoom(StatusReport report, string? remedy = null)
     {
         string node = ServerError.Printable(report.Address);
-        return StoreCapacity.Of(report) is { Resource: CapacityResource.Disk } disk
-            ? $"{node} has too little disk space: its stores use {disk.Description}. {disk.Remedy}"
-            : $"{node} has too little memory: {DescribeExhaustedLimit(report)}. Give it more, or delete files ('doozer du').";
+        if (StoreUsage.Of(report)?.Reported is { Resource: CapacityResource.Disk } disk)
+        {
+            return $"{node} has too little disk space: its stores use {disk.Description}. {remedy ?? disk.Remedy}";
+        }
+
+        remedy ??= "Give it more, or delete files ('doozer du').";
+        return $"{node} has too little memory: {DescribeExhaustedLimit(report)}. {remedy}";
     }
 
     private static bool DependsOnMemory(ClusterState state)

@@ -90,7 +90,7 @@ internal sealed class ClusterState
             && Nodes.All(node => node.LacksRoom || node.Report is not { Joined: true, Broken: "" }));
 
     /// <summary>Gets how full the store is on the leader, whose limits decide, or else on the fullest node.</summary>
-    internal StoreCapacity? Capacity => Find(Leader)?.Capacity ?? Nodes.MaxBy(node => node.Capacity?.Percent)?.Capacity;
+    internal StoreCapacity? Capacity => Find(Leader)?.Capacity ?? Nodes.MaxBy(node => node.Capacity?.Urgency)?.Capacity;
 
     /// <summary>Gets whether all kinds of writes succeed.</summary>
     internal bool TakesWrites => IsHealthy && !IsStoreFull;
@@ -107,7 +107,24 @@ internal sealed class ClusterState
 
     /// <summary>Gets what the nodes with a full store need more of.</summary>
     internal string LackingResource =>
-        Nodes.Any(node => node.Capacity is { IsFull: true, Resource: CapacityResource.Disk }) ? "disk space" : "memory";
+        Nodes.Any(node => node is { LacksRoom: true, Capacity.Resource: CapacityResource.Disk }) ? "disk space" : "memory";
+
+    /// <summary>Gets the advice that replaces "delete files" while deletes would fill a voter's disk, or else null.</summary>
+    internal string? DiskSpaceRemedy
+    {
+        get
+        {
+            // The leader also reports the need of its majority, so its own disk may be large.
+            List<NodeState> nodes = [.. VoterNodes.Where(node => node.NeedsDiskSpace)];
+            if (nodes.Count == 0)
+            {
+                return null;
+            }
+
+            NodeState first = nodes.Find(node => node.Id != Leader) ?? nodes[0];
+            return $"First give {NameOf(first)} more disk space: no snapshot fits there, so deletes free no space.";
+        }
+    }
 
     /// <summary>Gets whether one more voter may fail.</summary>
     internal VoterReserve Reserve => VoterReserve.Of(this);

@@ -19,8 +19,8 @@ internal enum ClusterHealth
 /// <param name="Remedy">The next step, or an empty string if there is none.</param>
 internal sealed record HealthSummary(ClusterHealth Status, string Description, string Remedy)
 {
-    /// <summary>Gets whether reads and deletes succeed although other writes are unavailable.</summary>
-    internal bool AcceptsDeletes { get; init; }
+    /// <summary>Gets whether only a full store stops the writes, so that reads and coordination succeed.</summary>
+    internal bool IsStoreFull { get; init; }
 
     /// <summary>Gets whether the cluster has a quorum, and lacks only a leader.</summary>
     internal bool IsElecting { get; init; }
@@ -50,8 +50,8 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
         {
             var full = Stopped(
                 "the store is full and rejects whatever enlarges it",
-                state.Capacity?.Remedy ?? "Delete files, or give the nodes more memory.");
-            return full with { AcceptsDeletes = true };
+                state.DiskSpaceRemedy ?? state.Capacity?.Remedy ?? "Delete files, or give the nodes more memory.");
+            return full with { IsStoreFull = true };
         }
 
         return state.Reserve.MayFail switch
@@ -97,7 +97,7 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
         {
             return Warning(
                 $"{state.NameOf(last)} must not fail: no other voter has enough {state.LackingResource} for the store",
-                $"Give the others more {state.LackingResource}, or delete files.");
+                state.DiskSpaceRemedy ?? $"Give the others more {state.LackingResource}, or delete files.");
         }
 
         return state.Voters.Count == 2

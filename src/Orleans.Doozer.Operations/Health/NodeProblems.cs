@@ -196,14 +196,14 @@ internal static class NodeProblems
         {
             // An election usually ends long before the summary is refreshed.
             { IsElecting: true } when await HasLeaderAsync(node).ConfigureAwait(false) => null,
-            { Status: ClusterHealth.Stopped, AcceptsDeletes: false } cluster => $"{cluster.Description} {cluster.Remedy}",
+            { Status: ClusterHealth.Stopped, IsStoreFull: false } cluster => $"{cluster.Description} {cluster.Remedy}",
             _ => null,
         }),
 
-        // A full store is only a warning: if no node were ready, no client could delete files.
+        // A full store is only a warning: if no node were ready, no client could use its locks or delete files.
         new([Ready("writes")], node => node switch
         {
-            { Cluster: { AcceptsDeletes: true } cluster } => $"{cluster.Description} {cluster.Remedy}",
+            { Cluster: { IsStoreFull: true } cluster } => $"{cluster.Description} {cluster.Remedy}",
             { Report: { StoreFull: true } report } => ClusterNotices.DescribeLackOfRoom(report),
             _ => null,
         })

@@ -89,10 +89,13 @@ internal sealed record NodeState(string Id, string Address)
     internal bool IsWaiting => Problem == NodeProblems.Waiting;
 
     /// <summary>Gets how full the store is on this node, or null if that is unknown.</summary>
-    internal StoreCapacity? Capacity => StoreCapacity.Of(Report);
+    internal StoreCapacity? Capacity => StoreUsage.Of(Report)?.Reported;
 
     /// <summary>Gets whether the store has reached one of this node's limits.</summary>
     internal bool LacksRoom => Report is { StoreFull: true };
+
+    /// <summary>Gets whether the node has no room for a snapshot, so that deletes would fill its disk.</summary>
+    internal bool NeedsDiskSpace => Report is { NeedsDiskSpace: true };
 
     /// <summary>Gets whether the node has no disk.</summary>
     internal bool IsInMemory => Report is { Journal: "memory" } || Entry is { IsInMemory: true };

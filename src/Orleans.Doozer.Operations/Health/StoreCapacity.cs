@@ -1,5 +1,4 @@
 using Orleans.Doozer.Operations.Console;
-using Orleans.Doozer.Protocol;
 
 namespace Orleans.Doozer.Operations.Health;
 
@@ -17,14 +16,24 @@ internal enum CapacityResource
 }
 
 /// <summary>How full a store is on one node. Admission, the log, the status, the web UI and the metrics all use it.</summary>
-/// <param name="Resource">The resource that is closest to its limit.</param>
+/// <param name="Resource">The resource, which <see cref="StoreUsage"/> selects.</param>
 /// <param name="UsedBytes">The use of that resource.</param>
 /// <param name="LimitBytes">Its limit, or 0 if there is none.</param>
 internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, long LimitBytes)
 {
-    internal const int WarningPercent = 80;
+    /// <summary>Access tokens may fill this percentage of the size limit, so that operators can still write.</summary>
+    internal const int TokenPercent = 80;
 
     private const long SmallFileBytes = 4096;
+
+    /// <summary>Gets whether access tokens exist whose writes are rejected at <see cref="TokenPercent"/>.</summary>
+    internal bool LimitsTokens { get; init; }
+
+    /// <summary>Gets whether the disk has no room for a snapshot, so that deleting files would only lengthen the log.</summary>
+    internal bool NeedsDiskSpace { get; private init; }
+
+    /// <summary>Gets the use at which the warning starts, which is below the limit of every writer.</summary>
+    internal int WarningPercent => LimitsTokens ? 70 : 80;
 
     /// <summary>
     /// Gets whether the store has no room for more data. The size limit rejects writes once it is exceeded, whereas the other
@@ -52,29 +61,35 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     /// <summary>Gets the action that raises the limit.</summary>
     internal string Enlargement => Resource switch
     {
+        _ when NeedsDiskSpace => "give the nodes more disk space",
         CapacityResource.Size => "give the nodes more memory (MaxStoreBytes defaults to 1/8 of the heap, at most 2GiB)",
         CapacityResource.Memory => "give the nodes more memory (all stores share it)",
         _ => "give the nodes more disk space (all stores together may fill 1/3 of it; a leader reports its majority's limit)",
     };
 
-    internal string Remedy => $"Delete files ('doozer du' shows the largest), or {Enlargement}.";
-
-    private double ExactPercent => LimitBytes > 0 ? 100.0 * UsedBytes / LimitBytes : 0;
-
-    /// <summary>Selects the resource that is closest to its limit.</summary>
-    internal static StoreCapacity Of((long Used, long Limit) size, (long Used, long Limit) memory, (long Used, long Limit) disk)
+    internal string Remedy => this switch
     {
-        StoreCapacity[] all =
-        [
-            new(CapacityResource.Size, size.Used, size.Limit),
-            new(CapacityResource.Memory, memory.Used, memory.Limit),
-            new(CapacityResource.Disk, disk.Used, disk.Limit),
-        ];
-        return all.MaxBy(capacity => (capacity.IsFull, capacity.ExactPercent))!;
-    }
+        { NeedsDiskSpace: true } =>
+            "Enlarge the volume, or remove other data from it. No snapshot fits, so deletes in the store free no space.",
+        { LimitsTokens: true } => $"{UsualRemedy} Access tokens cannot enlarge the store beyond {TokenPercent}%.",
+        _ => UsualRemedy,
+    };
 
-    /// <summary>Reads a node's report. Returns null if the node has no data, or is too old to report its use.</summary>
-    internal static StoreCapacity? Of(StatusReport? report) => report is { Joined: true, MemoryBytes: > 0 }
-        ? Of((report.Bytes, report.MaxBytes), (report.MemoryBytes, report.MaxMemoryBytes), (report.DiskBytes, report.MaxDiskBytes))
-        : null;
+    /// <summary>Gets a key that orders resources and nodes by how soon an operator must act.</summary>
+    internal (bool, bool, double) Urgency => (NeedsDiskSpace, IsFull, ExactPercent - WarningPercent);
+
+    internal double ExactPercent => LimitBytes > 0 ? 100.0 * UsedBytes / LimitBytes : 0;
+
+    private string UsualRemedy => $"Delete files ('doozer du' shows the largest), or {Enlargement}.";
+
+    /// <summary>Describes a disk. Without room for a snapshot, it takes no more data, whatever its share is.</summary>
+    internal static StoreCapacity OfDisk(long usedBytes, long limitBytes, bool needsSpace)
+    {
+        if (needsSpace)
+        {
+            return new(CapacityResource.Disk, usedBytes, Math.Min(usedBytes, limitBytes)) { NeedsDiskSpace = true };
+        }
+
+        return new(CapacityResource.Disk, usedBytes, limitBytes);
+    }
 }

@@ -20,8 +20,8 @@ internal sealed class DiskBudget(MemoryBudget memory)
     /// <summary>Returns how much data may wait for a disk of the given size. The WAL must hold it as one commit.</summary>
     public static long BacklogOf(long diskBytes) => Math.Max(MinBacklogBytes, diskBytes / 32);
 
-    /// <summary>Returns the files' share of the disk, and how the stores use it.</summary>
-    public FileMemory ShareOf(JournalSpace? space)
+    /// <summary>Returns the files' share of the disk, within the limit of the other voters, and how the stores use it.</summary>
+    public FileMemory ShareOf(JournalSpace? space, DiskLimit others)
     {
         // A node with a full disk stops leading, so clients should retry their writes instead of seeing them rejected.
         if (space is not { IsFull: false })
@@ -29,19 +29,20 @@ internal sealed class DiskBudget(MemoryBudget memory)
             return FileMemory.Unlimited;
         }
 
-        var share = new FileMemory(Math.Max(MinShareBytes, (space.RoomBytes - UnlistedBytes) / 3)) { KeepsVersions = true };
-        long largest = 0;
+        var bytes = (space.RoomBytes - UnlistedBytes) / 3;
+        var fitting = new DiskRoom(space.RoomBytes - space.SettledBytes, IsShort: true).MaxSnapshotBytes;
+        var needsSpace = memory.Machines.Any(store => store.SnapshotBytes > fitting);
+        if (needsSpace)
+        {
+            // The store predates the limit, or the disk is shared. An older leader learns of it only through the lower share.
+            bytes = Math.Min(bytes, fitting);
+        }
+
+        bytes = Math.Min(Math.Max(MinShareBytes, bytes), others.ShareBytes);
+        var share = new FileMemory(bytes) { NeedsDiskSpace = needsSpace || others.NeedsDiskSpace };
         foreach (var store in memory.Machines)
         {
             share = share.Add(store, store.SnapshotBytes);
-            largest = Math.Max(largest, store.SnapshotBytes);
-        }
-
-        // Without room for a snapshot, the log cannot be truncated. The store predates the limit, or the disk is shared.
-        var fitting = Math.Max(MinShareBytes, new DiskRoom(space.RoomBytes - space.SettledBytes, IsShort: true).MaxSnapshotBytes);
-        if (largest > fitting)
-        {
-            return share with { ShareBytes = Math.Min(share.ShareBytes, fitting), RejectsOverwrites = true };
         }
 
         return share;

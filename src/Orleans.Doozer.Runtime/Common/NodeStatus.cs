@@ -165,13 +165,21 @@ public sealed record NodeStatus
     [Id(52)]
     public long VersionBytes { get; init; }
 
-    /// <summary>Gets the size of one snapshot of each of this node's stores.</summary>
+    /// <summary>Gets the size of one snapshot of each of this node's stores. Versions that can be evicted do not count.</summary>
     [Id(53)]
     public long DiskBytes { get; init; }
 
     /// <summary>Gets the <see cref="DiskBytes"/> at which this node rejects more data, or 0 if there is no limit.</summary>
     [Id(54)]
     public long MaxDiskBytes { get; init; }
+
+    /// <summary>Gets whether no snapshot fits on this node's disk or, if it leads, on those of a majority.</summary>
+    [Id(55)]
+    internal bool NeedsDiskSpace { get; init; }
+
+    /// <summary>Gets whether the store has access tokens.</summary>
+    [Id(56)]
+    internal bool HasTokens { get; init; }
 
     /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
     [Id(35)]
@@ -234,11 +242,17 @@ public sealed record NodeStatus
     internal bool HasAdoptedChecksum { get; init; }
 
     /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
-    public bool IsStoreFull => IsMemoryFull || Capacity.IsFull;
+    public bool IsStoreFull => IsMemoryFull || Usage.Fullest.IsFull;
 
     /// <summary>Gets how full the store is.</summary>
-    internal StoreCapacity Capacity =>
-        StoreCapacity.Of((Bytes, MaxBytes), (MemoryBytes, MaxMemoryBytes), (DiskBytes, MaxDiskBytes));
+    internal StoreCapacity Capacity => Usage.Reported;
+
+    /// <summary>Gets the use of each resource.</summary>
+    internal StoreUsage Usage => new(
+        new(CapacityResource.Size, Bytes, MaxBytes) { LimitsTokens = HasTokens },
+        new(CapacityResource.Memory, MemoryBytes, MaxMemoryBytes),
+        StoreCapacity.OfDisk(DiskBytes, MaxDiskBytes, NeedsDiskSpace),
+        IsDiskFull);
 
     /// <summary>Gets whether the node can persist its votes.</summary>
     public bool CanWrite => !IsDiskFull && !IsDiskDamaged && !IsDiskHung && Broken is null;

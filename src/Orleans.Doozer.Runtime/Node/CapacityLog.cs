@@ -13,6 +13,7 @@ internal sealed partial class CapacityLog(string store, ILogger logger)
 
     private bool _hasWarned;
     private bool _wasFull;
+    private bool _neededDiskSpace;
 
     /// <summary>Warns if the request results of busy stores would take half of a share, because no delete frees them.</summary>
     public static void CheckFixedCosts(int stores, FileMemory memory, FileMemory disk, ILogger logger)
@@ -37,20 +38,23 @@ internal sealed partial class CapacityLog(string store, ILogger logger)
             _hasWarned = true;
             LogNearlyFull(logger, store, capacity.Description, capacity.Remedy);
         }
-        else if (_hasWarned && capacity.Percent < StoreCapacity.WarningPercent - HysteresisPercent)
+        else if (_hasWarned && capacity.Percent < capacity.WarningPercent - HysteresisPercent)
         {
             _hasWarned = false;
             LogHasRoom(logger, store, capacity.Description);
         }
 
-        if (capacity.IsFull && !_wasFull)
+        // A store that was already full logs again when deleting stops being a remedy.
+        if ((capacity.IsFull && !_wasFull) || (capacity.NeedsDiskSpace && !_neededDiskSpace))
         {
             _wasFull = true;
+            _neededDiskSpace = capacity.NeedsDiskSpace;
             LogFull(logger, store, capacity.Description, capacity.Remedy);
         }
         else if (capacity.Percent < 100 - HysteresisPercent)
         {
             _wasFull = false;
+            _neededDiskSpace = false;
         }
     }
 

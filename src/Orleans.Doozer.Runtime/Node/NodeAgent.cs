@@ -226,7 +226,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             _placement.Check(node.Current);
         }
 
-        host.MajorityDiskBytes = DiskLimits.OfMajority(node.Current, host.Self);
+        host.MajorityDisk = DiskLimits.OfMajority(node.Current, host.Self);
         await RegisterAsync(status.IsVoter, cancellationToken);
         _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
@@ -307,14 +307,27 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
 
     private async Task<bool> PublishDiskLimitAsync(CancellationToken cancellationToken)
     {
+        // This flag is set before the limit falls and cleared after it has risen, so that the leader evicts no versions for it.
+        var share = services.DiskShare;
+        if (share.NeedsDiskSpace)
+        {
+            await WriteOwnAsync(DiskLimits.NeedsSpaceFileName, "true", cancellationToken);
+        }
+
         var published = DiskLimits.Read(node.Current, host.Self);
-        var limit = DiskLimits.Choose(services.DiskShare, published);
+        var limit = DiskLimits.Choose(share, published);
         if (limit != published)
         {
             await WriteOwnAsync(DiskLimits.FileName, limit?.ToString(CultureInfo.InvariantCulture) ?? "", cancellationToken);
         }
 
-        return limit is not null;
+        var wasFlagged = DiskLimits.NeedsSpace(node.Current, host.Self);
+        if (wasFlagged && !share.NeedsDiskSpace && services.Journal.Space is not { IsFull: true })
+        {
+            await WriteOwnAsync(DiskLimits.NeedsSpaceFileName, "", cancellationToken);
+        }
+
+        return limit is not null || wasFlagged;
     }
 
     // This precedes the address, without which the node gets no vote. It follows the node's first file, by which a later

@@ -176,6 +176,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
                 {
                     // This visits every store, so an idle store does it only when it must.
                     _replica.Memory = _services.Memory.Files;
+                    _replica.Disk.Share = _host.DiskShare;
                 }
 
                 _replica.MayLead = !_host.IsLeaving;

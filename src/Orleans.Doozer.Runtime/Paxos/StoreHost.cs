@@ -78,18 +78,11 @@ internal sealed class StoreHost : IAsyncDisposable
     public Func<string, CancellationToken, Task>? CopyStarted { get; set; }
 
     /// <summary>Gets or sets the limit that the other voters' disks set while this node leads.</summary>
-    public long MajorityDiskBytes { get; set; } = long.MaxValue;
+    public DiskLimit MajorityDisk { get; set; } = DiskLimit.None;
 
     /// <summary>Gets the files' share of the disk. That of a leader is at most what a majority can hold.</summary>
-    public FileMemory DiskShare
-    {
-        get
-        {
-            var own = _services.DiskShare;
-            var isCapped = MajorityDiskBytes < own.ShareBytes && Leader.Node == Self && own != FileMemory.Unlimited;
-            return isCapped ? own with { ShareBytes = MajorityDiskBytes } : own;
-        }
-    }
+    public FileMemory DiskShare =>
+        _services.Memory.Disk.ShareOf(_services.Journal.Space, Leader.Node == Self ? MajorityDisk : DiskLimit.None);
 
     public ReadGate Reads { get; }
 

@@ -1,6 +1,7 @@
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Paxos;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Runtime.Requests;
 
@@ -22,7 +23,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
         var machine = host.Machine;
         var view = machine?.Current;
         var memory = services.Memory.Files;
-        var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.UsedBytes - memory.EvictableBytes, memory.MaxDataBytes);
+        var memoryUse = new StoreCapacity(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes);
         var disk = host.DiskShare;
         var checksums = machine?.Checksums.Read();
         return new NodeStatus
@@ -70,8 +71,10 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             IsMemoryFull = memoryUse.IsFull,
             MemoryBytes = memoryUse.UsedBytes,
             MaxMemoryBytes = memoryUse.LimitBytes,
-            DiskBytes = disk.UsedBytes,
+            DiskBytes = disk.RequiredBytes,
             MaxDiskBytes = disk == FileMemory.Unlimited ? 0 : disk.MaxDataBytes,
+            NeedsDiskSpace = disk.NeedsDiskSpace,
+            HasTokens = view?.Stat(AccessEntry.Directory).IsDirectory == true,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),

@@ -25,12 +25,17 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     {
         if (!await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
         {
+            if (await GetLeaderStatusAsync().ConfigureAwait(false) is { NeedsDiskSpace: true })
+            {
+                return await DescribeLeaderAsync().ConfigureAwait(false);
+            }
+
             return Describe(new(CapacityResource.Size, bytes, services.Options.MaxStoreBytes), "this node");
         }
 
         // This node may be smaller than the leader, whose limits decide.
-        if (WritesTombstone(transaction) && _status.Read().Capacity.Percent >= TombstonePercent
-            && await GetLeaderStatusAsync().ConfigureAwait(false) is { Capacity: { Percent: >= TombstonePercent } capacity })
+        if (WritesTombstone(transaction) && _status.Read().Usage.Fullest.Percent >= TombstonePercent
+            && await GetLeaderStatusAsync().ConfigureAwait(false) is { Usage.Fullest: { Percent: >= TombstonePercent } capacity })
         {
             return $"the store is too full to mark state as cleared: {capacity.Description}; delete the file instead";
         }
@@ -55,7 +60,7 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     public async Task<string> DescribeLeaderAsync()
     {
         var node = await GetLeaderStatusAsync().ConfigureAwait(false) ?? _status.Read();
-        return Describe((node with { MaxBytes = 0 }).Capacity, $"node {node.Node}");
+        return Describe((node with { MaxBytes = 0 }).Usage.Fullest, $"node {node.Node}");
     }
 
     private static bool WritesTombstone(DoozerTransaction transaction) => Array.Exists(transaction.Then, OrleansFiles.IsTombstone);
@@ -66,6 +71,12 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     private string Describe(StoreCapacity capacity, string node)
     {
         var problem = $"the store is full: {node} uses {capacity.Description}";
+        if (capacity.NeedsDiskSpace)
+        {
+            return $"{problem}; without room for a snapshot, deletes free no space either; nothing was changed; "
+                + capacity.Enlargement;
+        }
+
         var remedy = "delete files ('doozer du' shows the largest)";
         if (capacity.Resource != CapacityResource.Size && host.Machine?.Current is { } view)
         {

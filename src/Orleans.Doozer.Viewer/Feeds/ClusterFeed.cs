@@ -47,7 +47,7 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
         var capacity = state?.Capacity ?? serving.Store.Status.Capacity;
         return new(
             serving.Store.Store, capacity.ResourceName, capacity.UsedBytes, capacity.LimitBytes, capacity.Percent,
-            capacity.NeedsWarning ? capacity.Remedy : null);
+            capacity.NeedsWarning ? state?.DiskSpaceRemedy ?? capacity.Remedy : null);
     }
 
     private static ClusterNode AddHealth(ClusterNode node, ClusterObservation seen)

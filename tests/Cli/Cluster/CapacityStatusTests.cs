@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Tests.Cluster;
 
@@ -31,6 +32,69 @@ public sealed class CapacityStatusTests
     }
 
     [Theory]
+    [InlineData(40, "1MiB of 100MiB (1%), limited by size")]
+    [InlineData(500, "500MiB of 1000MiB (50%), limited by memory")]
+    public void Status_LargerResourceHasTheHigherPercentage_ShowsItOnlyOnceHalfUsed(long memory, string expected)
+    {
+        var state = States.Of(change: report => SetUse(report, sizeMiB: 1, memory));
+
+        Assert.Equal(expected, state.Capacity!.Description);
+    }
+
+    [Theory]
+    [InlineData(69, true, false)]
+    [InlineData(70, true, true)]
+    [InlineData(70, false, false)]
+    public void Status_StoreHasTokens_WarnsBeforeTheirLimit(long size, bool hasTokens, bool warns)
+    {
+        var state = States.Of(change: report =>
+        {
+            SetUse(report, size, memoryMiB: 750);
+            report.HasTokens = hasTokens;
+        });
+
+        Assert.Equal(warns, state.Notices.Any());
+        Assert.All(state.Notices, notice => Assert.Contains("beyond 80%", notice, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(1, "1", true)]
+    [InlineData(1, "23", false)]
+    [InlineData(85, "2", false)]
+    [InlineData(200, "2", true)]
+    [InlineData(200, "123", true)]
+    public void Status_NoSnapshotFitsOnAVoter_AdvisesOnlyDiskSpace(long size, string nodes, bool isFull)
+    {
+        var stores = StoreStates.Of(States.Of(change: report =>
+        {
+            SetUse(report, size, memoryMiB: 1);
+            (report.DiskBytes, report.MaxDiskBytes) = (size << 20, 500 << 20);
+            report.NeedsDiskSpace = nodes.Any(node => report.Node == States.Id(node - '0'));
+            report.StoreFull = report.NeedsDiskSpace || report.Bytes > report.MaxBytes;
+        }));
+
+        string output = StatusText.Of(stores) + StatusDocument.Of(stores);
+
+        Assert.DoesNotContain("delete files", output, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("(100%), limited by disk. Enlarge the volume", output, StringComparison.Ordinal);
+        Assert.Equal(isFull, stores.Summary.StartsWith("STORE FULL: ", StringComparison.Ordinal));
+        Assert.Null(stores.RestartObstacle);
+    }
+
+    [Fact]
+    public void Status_DiskIsFull_ShowsItAsFull()
+    {
+        var state = States.Of(change: report =>
+        {
+            SetUse(report, sizeMiB: 5, memoryMiB: 10);
+            report.DiskFull = true;
+        });
+
+        Assert.Equal("5MiB of 5MiB (100%), limited by disk", state.Capacity!.Description);
+        Assert.Empty(state.Notices);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(2)]
     public void RestartObstacle_OnlyOneNodeHasRoom_IsOnlyAMissingVoter(int enlarged)
@@ -58,5 +122,11 @@ public sealed class CapacityStatusTests
 
         Assert.Equal(2, (await CommandRun.OfAsync("-a", uri, "status")).ExitCode);
         Assert.Equal(0, (await CommandRun.OfAsync("-a", uri, "status", "--wait")).ExitCode);
+    }
+
+    private static void SetUse(StatusReport report, long sizeMiB, long memoryMiB)
+    {
+        (report.Bytes, report.MaxBytes) = (sizeMiB << 20, 100 << 20);
+        (report.MemoryBytes, report.MaxMemoryBytes) = (memoryMiB << 20, 1000 << 20);
     }
 }

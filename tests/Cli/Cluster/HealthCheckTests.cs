@@ -38,9 +38,9 @@ public sealed class HealthCheckTests
     [Theory]
     [InlineData(false, "-writes")]
     [InlineData(true, "!writes")]
-    public async Task CheckAsync_WritesAreUnavailable_OnlyWarnsIfDeletesSucceed(bool acceptsDeletes, string expected)
+    public async Task CheckAsync_WritesAreUnavailable_OnlyWarnsIfTheStoreIsFull(bool isStoreFull, string expected)
     {
-        var cluster = new HealthSummary(ClusterHealth.Stopped, "Stopped.", "Act.") { AcceptsDeletes = acceptsDeletes };
+        var cluster = new HealthSummary(ClusterHealth.Stopped, "Stopped.", "Act.") { IsStoreFull = isStoreFull };
         Assert.Equal(expected, await FindingsAsync(new() { Cluster = cluster }));
     }
 

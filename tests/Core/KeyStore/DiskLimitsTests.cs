@@ -22,7 +22,24 @@ public sealed class DiskLimitsTests
             store.Apply(Set($"/ctl/cal/{index}", $"N{index}"));
         }
 
-        Assert.Equal(expected, DiskLimits.OfMajority(store.Current, NodeId.Parse("N0")));
+        Assert.Equal(expected, DiskLimits.OfMajority(store.Current, NodeId.Parse("N0")).ShareBytes);
+    }
+
+    [Theory]
+    [InlineData("true,,true", false)]
+    [InlineData(",true,true", true)]
+    [InlineData(",true,true,,", false)]
+    [InlineData(",true,true,true,", true)]
+    public void OfMajority_VotersHaveNoRoomForASnapshot_NeedsSpaceIfEachMajorityHasOne(string flags, bool expected)
+    {
+        var store = NewMachine();
+        foreach (var (index, flag) in flags.Split(',').Index())
+        {
+            store.Apply(Set($"/ctl/node/N{index}/addr", $"{index}"), Set($"/ctl/cal/{index}", $"N{index}"));
+            store.Apply(Set($"/ctl/node/N{index}/{DiskLimits.NeedsSpaceFileName}", flag));
+        }
+
+        Assert.Equal(expected, DiskLimits.OfMajority(store.Current, NodeId.Parse("N0")).NeedsDiskSpace);
     }
 
     [Theory]

@@ -29,7 +29,7 @@ public sealed class MemoryAdmissionTests
         Assert.InRange(Fill(i => Write($"/data/{i}", 1000)), 450, 500);
         Assert.InRange(_store.Current.VersionBytes, Memory.VersionFloorBytes - 4000, Memory.VersionFloorBytes + 2000);
         Assert.Equal(2, new StoreVersions(_store.Current).ChangesIn("/flags").Count());
-        Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory));
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory, FileMemory.Unlimited));
 
         Assert.True(TryWrite(new DoozerWrite(WriteKind.Delete, "/large")));
         Assert.Equal(1000, Fill(_ => Write("/config/a/x", 3000)));
@@ -70,6 +70,8 @@ public sealed class MemoryAdmissionTests
         Assert.False(TryWrite(TakeLock, Write("/data/more", 10)));
         Assert.True(TryWrite(new DoozerWrite(WriteKind.Set, new LeaseId(8).Path, "1000 me"u8.ToArray())));
         Assert.True(TryWrite(Write("/job/a/claim", 40) with { Lease = Lease }, Write("/job/a/state", 200)));
+        Assert.False(TryWrite(Write("/orleans/blue/silo/a", 5000)));
+        Assert.True(TryWrite(Write("/orleans/blue/silo/a", 300), Write("/orleans/blue/version", 1)));
         Assert.InRange(Fill(_ => TakeLock), 10, 100);
 
         Assert.True(TryWrite(Write("/job/a/state", 2000), new(WriteKind.Delete, "/job/a/claim")));
@@ -95,19 +97,44 @@ public sealed class MemoryAdmissionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Check_DiskShareIsExceeded_AdmitsDeletesAndLocks(bool rejectsOverwrites)
+    public void Check_DiskShareIsExceeded_AdmitsCoordinationAndOnlyWithRoomForASnapshotDeletes(bool needsSpace)
     {
         Fill(i => Write($"/data/{i}", 10_000));
-        var disk = new FileMemory(1 << 19) { RejectsOverwrites = rejectsOverwrites }.Add(_store, _store.SnapshotBytes);
+        var disk = new FileMemory(1 << 19) { NeedsDiskSpace = needsSpace }.Add(_store, _store.SnapshotBytes);
 
         Assert.False(Fits(Write("/data/1", 10_001)));
-        Assert.Equal(!rejectsOverwrites, Fits(Write("/data/1", 10_000)));
-        Assert.True(Fits(new(WriteKind.Delete, "/data/1")));
-        Assert.True(Fits(Write("/data/1", 10)));
+        Assert.Equal(!needsSpace, Fits(Write("/data/1", 10_000)));
+        Assert.Equal(!needsSpace, Fits(Write("/data/1", 10)));
+        Assert.Equal(!needsSpace, Fits(Delete("/data/1")));
+        Assert.Equal(!needsSpace, Fits(Delete("/lock/b/1"), Delete("/data/1")));
         Assert.True(Fits(TakeLock));
+        Assert.True(Fits(new(WriteKind.Set, "/lock/b/1", LockQueueFiles.Released), Delete("/lock/b/1")));
+        Assert.True(Fits(Delete(Lease.Path)));
+        Assert.True(Fits(Delete("/ctl/access/shop")));
+        Assert.True(Fits(Write("/ctl/cal/1", 0)));
+        Assert.True(Fits(Write("/orleans/blue/silo/a", 300), Delete("/orleans/blue/alive/b")));
 
-        bool Fits(DoozerWrite write) => MemoryVerdict.Fits == _admission.Check(
-            _store, new(Request(1), new DoozerTransaction([], [write], [])), FileMemory.Unlimited, disk, 0, out _);
+        bool Fits(params DoozerWrite[] writes) => MemoryVerdict.Fits == _admission.Check(
+            _store, new(Request(1), new DoozerTransaction([], writes, [])), FileMemory.Unlimited, disk, 0, out _);
+
+        static DoozerWrite Delete(string path) => new(WriteKind.Delete, path);
+    }
+
+    [Fact]
+    public void PlanVersionLimit_VersionsExceedTheDiskShare_EvictsThemOnlyWhileASnapshotFits()
+    {
+        _store.Apply(Set(Format, "6"));
+        Fill(_ => Write("/config/a/x", 3000));
+        Assert.InRange(Disk().FreeBytes, long.MinValue, -1);
+        Assert.InRange(Disk().RequiredBytes, 0, 20_000);
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, Disk(), Disk() with { NeedsDiskSpace = true }));
+
+        _store.Apply(Assert.IsType<Command>(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk())));
+
+        Assert.InRange(Disk().FreeBytes, Disk().HeadroomBytes, 2 * Disk().HeadroomBytes);
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk()));
+
+        FileMemory Disk() => new FileMemory(1 << 19).Add(_store, _store.SnapshotBytes);
     }
 
     private static DoozerWrite Write(string path, int bytes) => new(WriteKind.Set, path, new byte[bytes]);
@@ -136,7 +163,7 @@ public sealed class MemoryAdmissionTests
 
     private void Tick()
     {
-        if (_admission.PlanVersionLimit(_store.Current, Memory) is { } limit)
+        if (_admission.PlanVersionLimit(_store.Current, Memory, FileMemory.Unlimited) is { } limit)
         {
             _store.Apply(limit);
         }

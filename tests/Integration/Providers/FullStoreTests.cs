@@ -1,4 +1,7 @@
+using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Serialization.Serializers;
 
@@ -18,6 +21,50 @@ public sealed class FullStoreTests
         await (await cluster.Client.AcquireLockAsync("a")).DisposeAsync();
 
         Assert.False((await cluster.Client.StatAsync("/lock/a")).IsDirectory);
+    }
+
+    [Fact]
+    public async Task Membership_InAFullStore_DeclaresAKilledSiloDeadAndAdmitsANewOne()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 5_000);
+        await cluster.Client.SetAsync("/large", new string('n', 10_000), Revision.Clobber);
+        using var survivor = await StartAsync();
+        var table = survivor.Services.GetRequiredService<IMembershipTable>();
+
+        // A killed silo leaves an active row and a closed port. A silo in this process cannot stop without updating its row.
+        var killed = await ReadAsync(AddressOf(survivor));
+        killed.SiloAddress = SiloAddress.New(IPAddress.Loopback, TestPorts.Take(), generation: 1);
+        Assert.True(await table.InsertRowAsync(killed, (await table.ReadAllAsync(default)).Version.Next(), default));
+        await Wait.UntilAsync(async () => (await ReadAsync(killed.SiloAddress)).Status == SiloStatus.Dead, "it is declared dead");
+
+        // With these short probes, two running silos could evict each other on a busy machine.
+        await survivor.StopAsync();
+        using var added = await StartAsync();
+
+        Assert.Equal(SiloStatus.Active, (await ReadAsync(AddressOf(added))).Status);
+        await Assert.ThrowsAnyAsync<DoozerException>(() => cluster.Client.SetAsync("/small", "1", Revision.Clobber));
+        await added.StopAsync();
+
+        async Task<MembershipEntry> ReadAsync(SiloAddress silo) => (await table.ReadRowAsync(silo, default)).Members[0].Item1;
+
+        Task<IHost> StartAsync() => Application.StartSiloAsync(cluster.Client, "shop", Configure).WaitAsync(TestTimes.Hang);
+
+        static SiloAddress AddressOf(IHost host) => host.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+
+        static void Configure(ISiloBuilder silo) => silo.UseDoozer(Application.Cluster).Configure<ClusterMembershipOptions>(
+            membership => membership.ProbeTimeout = membership.TableRefreshTimeout = TimeSpan.FromMilliseconds(500));
+    }
+
+    [Fact]
+    public async Task Status_FirstTokenIsAdded_ReportsItForTheEarlierWarning()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        Assert.False(cluster.Node(0).Store.Status.HasTokens);
+
+        await cluster.Client.SetAsync("/ctl/access/shop", "key unused\n", Revision.Clobber);
+
+        Assert.True(cluster.Node(0).Store.Status.HasTokens);
     }
 
     [Theory]

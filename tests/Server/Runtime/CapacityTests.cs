@@ -15,19 +15,46 @@ public sealed class CapacityTests
     [InlineData(60, 30, false, false)]
     [InlineData(70, 30, true, false)]
     [InlineData(82, 7, true, true)]
-    public void DiskBudget_LogGrows_KeepsRoomForTheNextSnapshot(long usedMiB, long shareMiB, bool isShort, bool rejectsOverwrites)
+    public void DiskBudget_LogGrows_KeepsRoomForTheNextSnapshot(long usedMiB, long shareMiB, bool isShort, bool needsSpace)
     {
         var budget = new MemoryBudget(new());
         var store = StateMachine.CreateGenesis([new(null, WriteKind.Set, "/a", new byte[10 * MiB], Revision.Clobber)], new());
         budget.Track(() => store);
         var space = new JournalSpace(90 * MiB, usedMiB * MiB, usedMiB * MiB);
 
-        var share = budget.Disk.ShareOf(space);
+        var share = budget.Disk.ShareOf(space, DiskLimit.None);
 
-        Assert.Equal((shareMiB, 10, rejectsOverwrites), (share.ShareBytes / MiB, share.UsedBytes / MiB, share.RejectsOverwrites));
+        Assert.Equal((shareMiB, 10, needsSpace), (share.ShareBytes / MiB, share.UsedBytes / MiB, share.NeedsDiskSpace));
         Assert.Equal(isShort, budget.Disk.RoomOf(space).IsShort);
-        Assert.Equal(30 * MiB, budget.Disk.ShareOf(space with { SettledBytes = 10 * MiB }).ShareBytes);
-        Assert.Equal(FileMemory.Unlimited, budget.Disk.ShareOf(space with { IsFull = true }));
+        Assert.Equal(30 * MiB, budget.Disk.ShareOf(space with { SettledBytes = 10 * MiB }, DiskLimit.None).ShareBytes);
+        Assert.Equal(FileMemory.Unlimited, budget.Disk.ShareOf(space with { IsFull = true }, DiskLimit.None));
+        Assert.True(budget.Disk.ShareOf(space, new(5 * MiB, true)) is { ShareBytes: 5 * MiB, NeedsDiskSpace: true });
+    }
+
+    [Fact]
+    public void DiskBudget_SmallSnapshotDoesNotFit_NeedsSpaceAndKeepsTheReserve()
+    {
+        var budget = new MemoryBudget(new());
+        var store = StateMachine.CreateGenesis([new(null, WriteKind.Set, "/a", new byte[2 * MiB], Revision.Clobber)], new());
+        budget.Track(() => store);
+
+        var share = budget.Disk.ShareOf(new(3 * MiB, 2 * MiB, 2 * MiB), DiskLimit.None);
+
+        Assert.Equal((4 * MiB, true), (share.ShareBytes, share.NeedsDiskSpace));
+    }
+
+    [Fact]
+    public void Observe_FullStoreLosesTheRoomForASnapshot_LogsTheNewRemedyOnce()
+    {
+        using var lines = new LogLines();
+        var log = new CapacityLog("default", lines.CreateLogger("store"));
+
+        foreach (var needsSpace in (bool[])[false, true, false, true])
+        {
+            log.Observe(StoreCapacity.OfDisk(MiB, MiB, needsSpace));
+        }
+
+        Assert.Single(lines.Of("store"), line => line.Contains("No snapshot fits", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -37,6 +37,8 @@ internal static class StatusReports
             MaxMemoryBytes = status.MaxMemoryBytes,
             DiskBytes = status.DiskBytes,
             MaxDiskBytes = status.MaxDiskBytes,
+            NeedsDiskSpace = status.NeedsDiskSpace,
+            HasTokens = status.HasTokens,
             VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
             DiskDamaged = status.IsDiskDamaged,

@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -12,9 +13,6 @@ internal static class Authorizer
 {
     /// <summary>Matches the 16-digit names that the store gives to appended files.</summary>
     private const string AppendedNames = "????????????????";
-
-    /// <summary>Access tokens may fill the store to this percentage, so that operators can still write.</summary>
-    private const int TokenQuotaPercent = 80;
 
     /// <summary>Requires permission to read something. The path appears only in the message.</summary>
     public static Denial? AuthorizeAnyRead(this Principal principal, string? path = null) =>
@@ -108,7 +106,7 @@ internal static class Authorizer
             return (request, denial);
         }
 
-        if (!await node.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / TokenQuotaPercent))
+        if (!await node.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / StoreCapacity.TokenPercent))
         {
             return (request, new(
                 DoozerErrorCode.LimitExceeded,

@@ -1,0 +1,47 @@
+using Orleans.Doozer.Protocol;
+
+namespace Orleans.Doozer.Operations.Health;
+
+/// <summary>A store's use of all three resources on one node. It selects the one that stands for the store.</summary>
+internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, StoreCapacity Disk, bool IsDiskFull)
+{
+    // Below this use, fixed costs can dominate a percentage, so it does not show which limit the store will reach.
+    private const int SignificantPercent = 50;
+
+    /// <summary>Gets the resource that is closest to its limit, which admission uses.</summary>
+    internal StoreCapacity Fullest => All.MaxBy(static use => (use.NeedsDiskSpace, use.IsFull, use.ExactPercent))!;
+
+    /// <summary>Gets the resource to show: the most urgent one that is half used, or else the one with the lowest limit.</summary>
+    internal StoreCapacity Reported
+    {
+        get
+        {
+            if (IsDiskFull)
+            {
+                // Such a node reports no figures for its disk, because it stops voting instead of rejecting writes.
+                return StoreCapacity.OfDisk(Size.UsedBytes, Size.UsedBytes, needsSpace: true);
+            }
+
+            return All.Where(static use => use.Percent >= SignificantPercent).MaxBy(static use => use.Urgency)
+                ?? All.Where(static use => use.LimitBytes > 0).MinBy(static use => use.LimitBytes)
+                ?? Size;
+        }
+    }
+
+    private StoreCapacity[] All => [Size, Memory, Disk];
+
+    /// <summary>Reads a node's report. Returns null if the node has no data, or is too old to report its use.</summary>
+    internal static StoreUsage? Of(StatusReport? report)
+    {
+        if (report is not { Joined: true, MemoryBytes: > 0 })
+        {
+            return null;
+        }
+
+        return new(
+            new(CapacityResource.Size, report.Bytes, report.MaxBytes) { LimitsTokens = report.HasTokens },
+            new(CapacityResource.Memory, report.MemoryBytes, report.MaxMemoryBytes),
+            StoreCapacity.OfDisk(report.DiskBytes, report.MaxDiskBytes, report.NeedsDiskSpace),
+            report.DiskFull);
+    }
+}
