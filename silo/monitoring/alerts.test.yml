@@ -100,6 +100,31 @@ tests:
               description: "Free space. The node stops voting at 32 MiB."
   - interval: 1m
     input_series:
+      - { series: 'doozer_store_bytes{instance="db1",store="default"}', values: 75+0x30 }
+      - { series: 'doozer_store_bytes{instance="db2",store="default"}', values: 75+0x30 }
+      - { series: 'doozer_store_bytes_max{instance="db1",store="default"}', values: 100+0x30 }
+      - { series: 'doozer_store_bytes_max{instance="db2",store="default"}', values: 100+0x30 }
+      - { series: 'doozer_token_bytes{instance="db1",token="shop"}', values: 45+0x30 }
+      - { series: 'doozer_token_bytes{instance="db1",token="mail"}', values: 30+0x30 }
+      - { series: 'doozer_token_bytes_max{instance="db1",token="shop"}', values: 50+0x30 }
+      - { series: 'doozer_token_bytes_max{instance="db1",token="mail"}', values: 50+0x30 }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: DoozerStoreAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: db1, store: default, limit: size }
+            exp_annotations:
+              summary: "The store is close to its size limit on db1."
+              description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
+      - eval_time: 25m
+        alertname: DoozerTokenQuotaAlmostFull
+        exp_alerts:
+          - exp_labels: { severity: warning, token: shop }
+            exp_annotations:
+              summary: "The access token shop uses over 80% of its quota."
+              description: "Delete some of its files, or raise the quota with 'doozer access limit'."
+  - interval: 1m
+    input_series:
       - { series: 'doozer_store_bytes{instance="db1"}', values: 90+0x30 }
       - { series: 'doozer_store_bytes{instance="db2"}', values: 10+0x30 }
       - { series: 'doozer_store_bytes_max{instance="db1"}', values: 100+0x30 }
@@ -116,16 +141,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: db1, limit: size }
             exp_annotations:
-              summary: "The store is over 80% of its size limit on db1."
-              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
+              summary: "The store is close to its size limit on db1."
+              description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
           - exp_labels: { severity: warning, instance: db2, limit: memory }
             exp_annotations:
-              summary: "The store is over 80% of its memory limit on db2."
-              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
+              summary: "The store is close to its memory limit on db2."
+              description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
           - exp_labels: { severity: warning, instance: db3, limit: disk, resource: disk }
             exp_annotations:
-              summary: "The store is over 80% of its disk limit on db3."
-              description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
+              summary: "The store is close to its disk limit on db3."
+              description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
   - interval: 1m
     input_series:
       - { series: 'doozer_write_duration_seconds_count{outcome="ok",instance="db1"}', values: 0+10x30 }

@@ -94,13 +94,21 @@ groups:
       - alert: DoozerStoreAlmostFull
         expr: |-
           label_replace(doozer_store_bytes / doozer_store_bytes_max > 0.8, "limit", "size", "", "")
+            or label_replace(doozer_store_bytes{store="default"} / doozer_store_bytes_max > 0.7 and on (instance) doozer_token_bytes, "limit", "size", "", "")
             or label_replace(doozer_files_memory_bytes / doozer_files_memory_bytes_max > 0.8, "limit", "memory", "", "")
             or label_replace(doozer_store_capacity_bytes{resource="disk"} / doozer_store_capacity_bytes_max > 0.8, "limit", "disk", "", "")
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The store is over 80% of its {{ $labels.limit }} limit on {{ $labels.instance }}."
-          description: "Delete files ('doozer du' shows the largest), or give the nodes more memory or disk space."
+          summary: "The store is close to its {{ $labels.limit }} limit on {{ $labels.instance }}."
+          description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
+      - alert: DoozerTokenQuotaAlmostFull
+        expr: max by (job, token) (doozer_token_bytes / (doozer_token_bytes_max > 0)) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The access token {{ $labels.token }} uses over 80% of its quota."
+          description: "Delete some of its files, or raise the quota with 'doozer access limit'."
       - alert: DoozerWritesFailing
         expr: |-
           sum by (instance) (rate(doozer_write_duration_seconds_count{outcome=~"Unavailable|OutcomeUnknown|ReadOnly|LimitExceeded"}[5m]))

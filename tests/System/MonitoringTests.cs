@@ -29,11 +29,15 @@ public sealed partial class MonitoringTests
                 new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } });
 #pragma warning restore CA5359
 
-            // The gauge of connections and the histograms appear with their first event.
-            await Programs.RunAsync(Programs.Doozer, ["nop"], uri: node.Uri, environment: new Dictionary<string, string>
+            // The gauges of connections and tokens, and the histograms, appear with their first event.
+            var trust = new Dictionary<string, string> { ["DOOZER_TLSCA"] = files.Authority! };
+            foreach (var (path, value) in new[] { ("/ctl/access/shop", "key unused\n"), ("/ctl/quota/shop", "quota=1000\n") })
             {
-                ["DOOZER_TLSCA"] = files.Authority!,
-            });
+                var put = await Programs.RunAsync(
+                    Programs.Doozer, ["put", path], uri: node.Uri, input: value, environment: trust);
+                Assert.True(put.ExitCode == 0, put.Error);
+            }
+
             await http.GetStringAsync(new Uri($"https://{web}/api/tree?path=/&fresh=true"));
             var exposed = (await http.GetStringAsync(new Uri($"https://{web}/metrics"))).Split('\n').Select(
                 line => line.Split('{', ' ')[0]);
