@@ -58,6 +58,29 @@ internal sealed class CapacityCluster(string resource, string[] stores) : IAsync
         await RunCliAsync("status", "--wait");
     }
 
+    /// <summary>Fills the followers' volumes until no snapshot fits, as another program would. Returns its files.</summary>
+    public async Task<List<string>> CrowdFollowersAsync()
+    {
+        var status = await ReadStatusAsync();
+        var leader = status.Nodes.Single(node => node.Id == status.Leader).Address;
+        List<string> files = [];
+        foreach (var (volume, port) in _volumes.Zip(_ports).Where(node => leader != $"127.0.0.1:{node.Second}"))
+        {
+            // The journal has an unknown number of free pages, so the free space shrinks in steps, down to its reserve.
+            for (var freeMiB = 11; freeMiB > 4 && !await NeedsSpaceAsync(port); freeMiB--)
+            {
+                var bytes = Math.Max(1, new DriveInfo(volume).AvailableFreeSpace - (freeMiB << 20));
+                files.Add(Path.Combine(volume, $"other{freeMiB}"));
+                await RequireAsync("fallocate", "-l", $"{bytes}", files[^1]);
+
+                // A node measures its disk after each commit.
+                await RunCliAsync("nop");
+            }
+        }
+
+        return files;
+    }
+
     /// <summary>Returns the status of the cluster, which must accept writes.</summary>
     public async Task<StatusDocument> ReadStatusAsync() => JsonSerializer.Deserialize(
         await RunCliAsync("status", "--json", "-t", "20s"), StatusJson.Default.StatusDocument)!;
@@ -90,6 +113,10 @@ internal sealed class CapacityCluster(string resource, string[] stores) : IAsync
             ? result.Output
             : throw new ScriptFailure($"{program} {string.Join(' ', arguments)}: {result.Error}{result.Output}");
     }
+
+    private async Task<bool> NeedsSpaceAsync(int port) => (await RunCliAsync("status", "--wait")).Split('\n').Any(line =>
+        line.StartsWith($"127.0.0.1:{port} ", StringComparison.Ordinal)
+        && line.Contains("No snapshot fits", StringComparison.Ordinal));
 
     private async Task SetRoomAsync(int node, int scale)
     {

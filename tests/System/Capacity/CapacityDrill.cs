@@ -89,9 +89,27 @@ internal sealed class CapacityDrill(ScriptRun run, CapacityCluster cluster, stri
         Require(rejection is null, $"a write was rejected {when}: {rejection}");
     }
 
+    private static async Task<bool> AdmitsDeletesAsync(StoreAccess store)
+    {
+        try
+        {
+            await store.Client.DeleteAsync("/missing", Revision.Clobber);
+            return true;
+        }
+        catch (DoozerException exception) when (exception.Message.Contains("store is full", StringComparison.Ordinal))
+        {
+            // After a leader change, the rejection is the last error of an unknown outcome.
+            return false;
+        }
+    }
+
     private async Task RunAsync()
     {
         var locks = await Task.WhenAll(stores.Select(store => store.Client.AcquireLockAsync("held")));
+        if (resource == "disk")
+        {
+            await CrowdOutSnapshotsAsync();
+        }
 
         // Small states come last, because their tombstones stay for an hour.
         foreach (var kind in run.Shuffle([GrowingData.Files, GrowingData.LargeStates]).Append(GrowingData.SmallStates))
@@ -127,6 +145,30 @@ internal sealed class CapacityDrill(ScriptRun run, CapacityCluster cluster, stri
             var fenced = await held.Transaction().Set("/fenced", "1").CommitAsync();
             Require(fenced.Succeeded && !held.Lost.IsCancellationRequested, "a lock was lost");
         }
+    }
+
+    /// <summary>Leaves a majority no room for a snapshot. This comes first, because the journals later have free pages.</summary>
+    private async Task CrowdOutSnapshotsAsync()
+    {
+        var store = stores[0];
+        await RequireGrowthAsync(new(GrowingData.Files, [store], new(run.Random.Next())), 10 << 20, "in an empty store");
+        var otherFiles = await cluster.CrowdFollowersAsync();
+        await Wait.UntilAsync(async () => !await AdmitsDeletesAsync(store), "deletes are rejected");
+
+        await (await store.Client.AcquireLockAsync("crowded")).DisposeAsync();
+        var status = await cluster.RunCliAsync("status", "--wait");
+        Require(status.Contains("No snapshot fits", StringComparison.Ordinal), status);
+        Require(!status.Contains("delete files", StringComparison.OrdinalIgnoreCase), status);
+        cluster.RequireVoting();
+
+        otherFiles.ForEach(File.Delete);
+        foreach (var each in stores)
+        {
+            await Wait.UntilAsync(() => AdmitsDeletesAsync(each), "deletes resume");
+        }
+
+        await DeleteAsync(store, GrowingData.Files);
+        run.Print("while no snapshot fitted on the followers, deletes were rejected and locks worked");
     }
 
     // Each gets its own generator, because the number of writes before a rejection depends on timing.
