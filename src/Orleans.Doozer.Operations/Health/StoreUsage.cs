@@ -11,7 +11,7 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
     /// <summary>Gets the resource that is closest to its limit, which admission uses.</summary>
     internal StoreCapacity Fullest => All.MaxBy(static use => (use.NeedsDiskSpace, use.IsFull, use.ExactPercent))!;
 
-    /// <summary>Gets the resource to show: the most urgent one that is half used, or else the one with the lowest limit.</summary>
+    /// <summary>Gets the resource to show: the most urgent one that is half used, or the one with the lowest limit.</summary>
     internal StoreCapacity Reported
     {
         get
