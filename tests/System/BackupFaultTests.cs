@@ -8,14 +8,13 @@ public sealed class BackupFaultTests : IDisposable
     private const string Sync = "fsync";
     private const string Rename = "/^rename";
 
-    // strace counts each thread's calls separately.
-    private static readonly Dictionary<string, string> OneThread = new() { ["DOTNET_ThreadPool_ForceMaxWorkerThreads"] = "1" };
-
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-backup-").FullName;
 
     private string Backups => Path.Combine(_root, "backups");
 
     private string Trace => Path.Combine(_root, "trace");
+
+    private string Library => Path.Combine(_root, "failing-write.so");
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
@@ -29,6 +28,8 @@ public sealed class BackupFaultTests : IDisposable
         var value = new string('x', 300_000);
         Assert.Equal(Outcome.Ok, (await client.SetAsync("/file", value)).Outcome);
         Directory.CreateDirectory(Backups);
+        var source = Path.Combine(Programs.Root, "tests", "System", "failing-write.c");
+        Assert.Equal(0, (await Programs.RunAsync("cc", ["-shared", "-fPIC", "-o", Library, source])).ExitCode);
 
         // A file system that does not support the sync is no failure.
         var first = await BackUpAsync(uri, $"{Sync}:error=EINVAL");
@@ -41,7 +42,7 @@ public sealed class BackupFaultTests : IDisposable
         {
             for (var number = 1; number <= count; number++)
             {
-                var result = await BackUpAsync(uri, $"{call}:error=ENOSPC:when={number}");
+                var result = await FailCallAsync(uri, call, number);
 
                 Assert.True(result is { ExitCode: 2, Output: "" }, $"call {number} of {call} failed: {result}");
                 Assert.Contains("No space left", result.Error, StringComparison.Ordinal);
@@ -61,11 +62,23 @@ public sealed class BackupFaultTests : IDisposable
            select call,
     ];
 
+    // strace counts each thread's calls separately. One thread syncs and renames the file, but any thread may write to it.
+    private Task<ProgramResult> FailCallAsync(string uri, string call, int number)
+    {
+        if (call != Write)
+        {
+            return BackUpAsync(uri, $"{call}:error=ENOSPC:when={number}");
+        }
+
+        var variables = new Dictionary<string, string> { ["LD_PRELOAD"] = Library, ["FAILING_WRITE"] = $"{number}" };
+        return Programs.RunAsync(Programs.BuiltDoozer, ["backup", "--keep", "1", Backups], uri: uri, environment: variables);
+    }
+
     private Task<ProgramResult> BackUpAsync(string uri, string injection) => Programs.RunAsync(
         "strace",
         [
             "-fy", "--seccomp-bpf", "-o", Trace, "-e", $"trace={Write},{Sync},{Rename}", "-e", $"inject={injection}",
             Programs.BuiltDoozer, "backup", "--keep", "1", Backups,
         ],
-        uri: uri, environment: OneThread);
+        uri: uri);
 }
