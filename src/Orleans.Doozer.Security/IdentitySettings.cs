@@ -141,7 +141,7 @@ public sealed record IdentitySettings
         text.Trim().Split(':').Any(part => part.Length >= ClusterSecret.Length && part.All(char.IsAsciiLetterOrDigit));
 
     /// <summary>Determines whether a file or its directory exists. Any other text may be a misplaced credential.</summary>
-    private static bool IsEvidentlyPath(string text)
+    internal static bool IsEvidentlyPath(string text)
     {
         if (Path.Exists(text))
         {

@@ -12,7 +12,7 @@ public sealed partial class LayerTests
 
     private static readonly string[] ClientLayers =
     [
-        "Common", "Connection", "Routing", "Calls", "Transport", "Watching", "Locks", "DistributedLocks", "Recipes",
+        "Common", "Encodings", "Connection", "Routing", "Calls", "Transport", "Watching", "Locks", "DistributedLocks", "Recipes",
         "Activations", "Health", "Configuration", "Discovery", "Jobs", "Membership", "Hosting",
     ];
 

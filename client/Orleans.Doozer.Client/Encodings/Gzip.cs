@@ -1,0 +1,75 @@
+using System.Buffers.Binary;
+using System.IO.Compression;
+using System.IO.Hashing;
+
+namespace Orleans.Doozer;
+
+/// <summary>Reads and writes compressed values, which consist of a prefix and one gzip member.</summary>
+internal static class Gzip
+{
+    private const int HeaderBytes = 10;
+    private const int TrailerBytes = 8;
+
+    // docs/performance.md compares the levels.
+    private static readonly ZLibCompressionOptions Level = new() { CompressionLevel = 6 };
+
+    public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
+
+    public static byte[] Compress(ReadOnlySpan<byte> value)
+    {
+        using var output = new MemoryStream(value.Length / 2);
+        output.Write(Prefix);
+        using (var gzip = new GZipStream(output, Level, leaveOpen: true))
+        {
+            gzip.Write(value);
+        }
+
+        return output.ToArray();
+    }
+
+    /// <summary>Decompresses a value. It inflates no more than the length that the value's trailer declares.</summary>
+    /// <exception cref="FormatException">The value is damaged, or exceeds the limit.</exception>
+    public static byte[] Decompress(ReadOnlySpan<byte> value, int maxBytes)
+    {
+        var member = value[Prefix.Length..];
+        if (member.Length <= HeaderBytes + TrailerBytes)
+        {
+            throw Damaged(maxBytes);
+        }
+
+        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(member[^TrailerBytes..]);
+        var length = BinaryPrimitives.ReadUInt32LittleEndian(member[^sizeof(uint)..]);
+        if (length > maxBytes)
+        {
+            throw Damaged(maxBytes);
+        }
+
+        // GZipStream reports no error if its input ends early, so the checksum is compared here.
+        var plain = new byte[length];
+        if (!TryInflateExactly(member, plain) || Crc32.HashToUInt32(plain) != checksum)
+        {
+            throw Damaged(maxBytes);
+        }
+
+        return plain;
+    }
+
+    private static bool TryInflateExactly(ReadOnlySpan<byte> member, Span<byte> plain)
+    {
+        using var gzip = new GZipStream(new MemoryStream(member.ToArray()), CompressionMode.Decompress);
+        try
+        {
+            gzip.ReadExactly(plain);
+            return gzip.ReadByte() < 0;
+        }
+        catch (Exception exception) when (exception is InvalidDataException or IOException)
+        {
+            return false;
+        }
+    }
+
+    // The last bytes of a truncated value look like a huge length, so the causes cannot be told apart.
+    private static FormatException Damaged(int maxBytes) => new(
+        $"its compressed data is truncated or damaged, or inflates to more than {maxBytes >> 20} MiB; "
+        + "roll the file back, or write it again");
+}
