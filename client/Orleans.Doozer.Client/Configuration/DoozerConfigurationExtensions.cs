@@ -19,6 +19,7 @@ public static class DoozerConfigurationExtensions
     /// <param name="directory">The directory, for example <c>/config/shop</c>.</param>
     /// <param name="configure">Configures the behavior while the cluster is unreachable.</param>
     /// <exception cref="DoozerUnavailableException">The cluster did not respond, and there is no local copy.</exception>
+    /// <exception cref="InvalidOperationException">A setting cannot be decrypted.</exception>
     public static IConfigurationBuilder AddDoozer(
         this IConfigurationBuilder builder, string uri, string directory, Action<DoozerConfigurationSource>? configure = null)
     {
@@ -38,7 +39,7 @@ public static class DoozerConfigurationExtensions
     /// hosts the store.
     /// </summary>
     /// <exception cref="InvalidOperationException">
-    /// The client's host has not started yet, and the settings are not optional.
+    /// The client's host has not started yet, and the settings are not optional. Or a setting cannot be decrypted.
     /// </exception>
     public static IConfigurationBuilder AddDoozer(
         this IConfigurationBuilder builder, IDoozer doozer, string directory, Action<DoozerConfigurationSource>? configure = null)

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
 /// <summary>Keeps an application's settings in sync with the files of a directory.</summary>
-internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource source, Func<IDoozer> connect)
+internal sealed class DoozerConfigurationProvider(
+    DoozerConfigurationSource source, Func<IDoozer> connect, StrongBox<bool> hasDecrypted)
     : ConfigurationProvider, IClusterWorker, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
@@ -22,6 +24,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private readonly StallMonitor _stalls =
         new(source.Time, problem => source.Warn($"The settings below {source.Directory} may be stale: {problem}."));
 
+    private readonly SettingDecoder _decoder = new(ValueCodec.Create(source.EncryptionKeys, source.Warn), hasDecrypted);
     private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
     private volatile IDoozer? _client;
     private volatile string? _problem;
@@ -38,6 +41,18 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
             ChainedConfigurationProvider chained => FindAll(chained.Configuration),
             _ => Enumerable.Empty<DoozerConfigurationProvider>(),
         });
+
+    /// <summary>Describes a failure whose message may quote a decrypted setting. Returns null if the message is safe.</summary>
+    public static string? Redact(Exception failure, IConfiguration? configuration)
+    {
+        var providers = FindAll(configuration).ToList();
+        if (!providers.Exists(provider => provider._decoder.HasDecrypted))
+        {
+            return null;
+        }
+
+        return SettingDecoder.DescribeWithoutValues(failure, providers.SelectMany(provider => provider.Data.Keys));
+    }
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
@@ -119,7 +134,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
             if (copy is not null)
             {
-                Data = copy;
+                StartFrom(copy);
                 WarnUnless(isHostUnstarted, $"The cluster at {source.Cluster} does not answer{DescribeFailure(doozer)}. Until it does, the "
                     + $"settings below {source.Directory} come from the last copy, {source.LastCopy}.");
                 return;
@@ -153,6 +168,19 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private static bool IsHostUnstarted(IDoozer doozer) =>
         doozer is DoozerClient { Connection: var connection }
         && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), HostStartTimeout);
+
+    private void StartFrom(Dictionary<string, string?> copy)
+    {
+        try
+        {
+            Data = _decoder.Decrypt(source.Directory, copy);
+        }
+        catch (ValueCodecException exception)
+        {
+            Dispose();
+            throw new InvalidOperationException($"The last copy, {source.LastCopy}, cannot be used: {exception.Message}.");
+        }
+    }
 
     private void WarnUnless(bool isExpected, string message)
     {
@@ -237,15 +265,18 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 }
                 catch (Exception exception) when (!_stop.IsCancellationRequested)
                 {
+                    var isNew = _problem != exception.Message;
                     _problem = exception.Message;
+                    _isReloading = false;
 
                     // Until the initial settings are loaded, an error fails the startup.
-                    if (!_initialLoad.TrySetException(exception))
+                    var failsStartup = _initialLoad.TrySetException(exception);
+                    if (isNew && !failsStartup)
                     {
                         source.Warn($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");
                     }
 
-                    await Task.Delay(RetryDelay, _stop.Token).ConfigureAwait(false);
+                    await Task.Delay(RetryDelay, source.Time, _stop.Token).ConfigureAwait(false);
                 }
             }
         }
@@ -265,7 +296,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
     private async Task ApplyChangesAsync(IDoozer doozer)
     {
         var glob = DoozerPath.Combine(source.Directory, "**");
-        var files = new SettingFiles(source.Directory, WarnOnce);
+        var files = new SettingFiles(source.Directory, WarnOnce) { Decoder = _decoder };
         await foreach (var (state, isContinuous) in doozer.FollowWithContinuityAsync(glob, _stop.Token).ConfigureAwait(false))
         {
             using var watch = _stalls.Watch(
@@ -281,12 +312,14 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
 
             _isReloading = true;
             var version = new SettingsVersion((doozer as DoozerClient)?.ClusterId, state.Revision);
-            await ApplyAsync(files.Apply(state), version, isContinuous).ConfigureAwait(false);
+            await ApplyAsync(files, state, version, isContinuous).ConfigureAwait(false);
         }
     }
 
-    private async Task ApplyAsync(Dictionary<string, string?> settings, SettingsVersion version, bool isContinuous)
+    private async Task ApplyAsync(SettingFiles files, DoozerState state, SettingsVersion version, bool isContinuous)
     {
+        var settings = files.Apply(state);
+
         // A deletion that the watch delivered is deliberate, whichever cluster the copy names.
         if (settings.Count == 0 && !isContinuous && _cache?.FindSettingsToKeep(version) is { } kept)
         {
@@ -297,7 +330,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
                 source.Warn($"The settings below {source.Directory} may be stale: {problem}.");
             }
 
-            Publish(kept, problem);
+            Publish(_decoder.Decrypt(source.Directory, kept), problem);
             return;
         }
 
@@ -308,7 +341,7 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
 
         Publish(settings, problem: null);
-        await (_cache?.SaveAsync(settings, version) ?? Task.CompletedTask).ConfigureAwait(false);
+        await (_cache?.SaveAsync(files.CopyForDisk(state), version) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     private void Publish(Dictionary<string, string?> settings, string? problem)
@@ -344,8 +377,13 @@ internal sealed class DoozerConfigurationProvider(DoozerConfigurationSource sour
         }
         catch (Exception exception)
         {
-            source.Warn($"The settings below {source.Directory} have changed, but a change listener failed: "
-                + $"{exception.GetBaseException().Message}");
+            var cause = exception.GetBaseException().Message;
+            if (_decoder.HasDecrypted)
+            {
+                cause = SettingDecoder.DescribeWithoutValues(exception, Data.Keys);
+            }
+
+            source.Warn($"The settings below {source.Directory} have changed, but a change listener failed: {cause}");
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -11,6 +12,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DefaultTimeoutWithCopy = TimeSpan.FromSeconds(5);
     private readonly Func<IDoozer> _connect;
+    private readonly StrongBox<bool> _hasDecrypted = new();
     private TimeSpan? _timeout;
 
     internal DoozerConfigurationSource(string cluster, string directory, Func<IDoozer> connect) =>
@@ -45,6 +47,12 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     public string? LastCopy { get; set; }
 
     /// <summary>
+    /// Gets or sets the keys that decrypt settings. The default, null, uses <c>DOOZER_ENCRYPTION_KEY</c> or
+    /// <c>DOOZER_ENCRYPTION_KEY_FILE</c>. Encrypted settings stay encrypted in the <see cref="LastCopy"/>.
+    /// </summary>
+    public EncryptionKeys? EncryptionKeys { get; set; }
+
+    /// <summary>
     /// Gets or sets the callback for warnings, such as waiting for the cluster, failing to write the local copy, or a failed
     /// change listener. By default, they go to the application's log while its host runs, if it called <c>AddDoozerClient</c>.
     /// Otherwise they go to standard error, because logging is not available while configuration is loaded.
@@ -57,7 +65,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     /// </summary>
     internal TimeSpan SlowStartThreshold { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Gets the clock for overdue listeners and repeated saves.</summary>
+    /// <summary>Gets the clock for overdue listeners and retries.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Gets the name of the process's entry assembly.</summary>
@@ -88,7 +96,11 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
     internal TimeSpan GetStartupTimeout(bool hasCopy) => _timeout ?? (hasCopy ? DefaultTimeoutWithCopy : DefaultTimeout);
 
     /// <inheritdoc/>
-    public IConfigurationProvider Build(IConfigurationBuilder builder) => new DoozerConfigurationProvider(this, _connect);
+    public IConfigurationProvider Build(IConfigurationBuilder builder)
+    {
+        var first = builder?.Sources.OfType<DoozerConfigurationSource>().FirstOrDefault() ?? this;
+        return new DoozerConfigurationProvider(this, _connect, first._hasDecrypted);
+    }
 
     private static void WriteToStandardError(string message) => Console.Error.WriteLine(message);
 }

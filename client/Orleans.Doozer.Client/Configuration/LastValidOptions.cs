@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -20,7 +21,8 @@ internal sealed class LastValidOptionsFactory<
 }
 
 /// <summary>The last valid value of all protected options, and which of them currently have an invalid configuration.</summary>
-internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger) : IClusterWorker
+internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger, IConfiguration? configuration = null)
+    : IClusterWorker
 {
     private readonly ConcurrentDictionary<Key, object> _values = [];
     private readonly ConcurrentDictionary<Key, string> _errors = [];
@@ -51,7 +53,8 @@ internal sealed partial class LastValidOptions(ILogger<LastValidOptions> logger)
             // IOptionsSnapshot creates the options for every request, so each error is logged only once.
             if (!_errors.TryGetValue(key, out var logged) || logged != exception.Message)
             {
-                LogInvalid(key, _errors[key] = exception.Message);
+                _errors[key] = exception.Message;
+                LogInvalid(key, DoozerConfigurationProvider.Redact(exception, configuration) ?? exception.Message);
             }
 
             return (TOptions)last;

@@ -12,7 +12,10 @@ internal sealed class SettingFiles(string directory, Action<string> report)
     private readonly HashSet<string> _ambiguous = new(StringComparer.OrdinalIgnoreCase);
     private Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
 
+    public SettingDecoder Decoder { get; init; } = new(ValueCodec.Create(), new());
+
     /// <summary>Converts the changed files of the next state, and returns all settings. The caller must not modify them.</summary>
+    /// <exception cref="ValueCodecException">The previous result is unchanged, and this object must be discarded.</exception>
     public Dictionary<string, string?> Apply(DoozerState state)
     {
         // Other threads read the previous result. Only the replacement of one value is atomic, and leaves their enumerators valid.
@@ -68,6 +71,22 @@ internal sealed class SettingFiles(string directory, Action<string> report)
         return _settings;
     }
 
+    /// <summary>Returns a copy of the settings of the last applied state, in which the encrypted ones are ciphertext.</summary>
+    public Dictionary<string, string?> CopyForDisk(DoozerState state)
+    {
+        var copy = new Dictionary<string, string?>(_settings, _settings.Comparer);
+        foreach (var file in state.Files.Values.Where(file => ValueCodec.IsEncrypted(file.Value.Span)))
+        {
+            var key = _keys[file.Path];
+            if (_paths[key] == file.Path)
+            {
+                copy[key] = SettingFormat.TextOf(file.Value);
+            }
+        }
+
+        return copy;
+    }
+
     /// <summary>Restores the order of a full read, because .NET takes a section's spelling from the order of its keys.</summary>
     private void OrderBy(IEnumerable<string> paths)
     {
@@ -93,7 +112,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
                 + "The second one is used; delete one of them.");
         }
 
-        var text = SettingFormat.TextOf(file.Value);
+        var text = Decoder.TextOf(file.Path, file.Value);
         if (IsObject(file.Path, text))
         {
             // Expanding the JSON into settings would break applications that use the text as it is.
