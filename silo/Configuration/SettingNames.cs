@@ -8,9 +8,12 @@ internal static partial class SettingNames
 {
     public const string Prefix = "DOOZER_";
 
-    // 'doozer' reads the first four, and passes the others to the commands that it runs, which may include doozerd.
+    // 'doozer' reads the first six, and passes the others to the commands that it runs, which may include doozerd.
     private static readonly string[] CliVariables =
-        ["URI", "TOKEN", "TOKEN_FILE", "COMPLETE_LINE", "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT"];
+    [
+        "URI", "TOKEN", "TOKEN_FILE", "ENCRYPTION_KEY", "ENCRYPTION_KEY_FILE", "COMPLETE_LINE",
+        "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT",
+    ];
     private static readonly Dictionary<string, Setting> Known =
         Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Normalize($"{setting}"), StringComparer.Ordinal);
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Doozer.Embedded;
 using Orleans.Providers;
 using Orleans.Storage;
@@ -16,7 +17,8 @@ public static class EmbeddedDoozerExtensions
     /// Without settings, the silo runs alone on loopback and keeps its data in <c>doozer-data</c>. With <c>Peers</c>, it is a
     /// storage silo if it has a <c>DataDirectory</c>, and a routing silo otherwise. All ports follow from <c>Address</c>.
     /// <c>Secret</c> or <c>DOOZER_SECRET</c> protects them, and is required off loopback. A cluster whose Doozer grain types have
-    /// no prefix sets <c>GrainPrefix</c> to false.
+    /// no prefix sets <c>GrainPrefix</c> to false. <c>CompressState</c> and <c>EncryptState</c> set the defaults of all the
+    /// silo's Doozer grain storages.
     /// </remarks>
     /// <param name="builder">The silo.</param>
     /// <param name="sectionName">The configuration section with the settings, which are read during this call. The startup
@@ -34,7 +36,21 @@ public static class EmbeddedDoozerExtensions
 
         builder.Services.AddDoozerClient();
         AddMissingProviders(builder);
+        AddStorageDefaults(builder, sectionName);
         return builder;
+    }
+
+    private static void AddStorageDefaults(ISiloBuilder builder, string sectionName)
+    {
+        var (compress, encrypt) = EmbeddedNode.ReadStateEncoding(builder, sectionName);
+        var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, options =>
+        {
+            options.Compress = compress;
+            options.Encrypt = encrypt;
+        });
+
+        // A storage's own options must win, even if it was added earlier.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(defaults));
     }
 
     private static void AddMissingProviders(ISiloBuilder builder)

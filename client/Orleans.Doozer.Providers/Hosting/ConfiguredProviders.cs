@@ -98,11 +98,37 @@ internal sealed class GrainStorageProvider : IProviderBuilder<ISiloBuilder>
             builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Store = store);
         }
 
+        if (ReadFlag(configurationSection, nameof(DoozerGrainStorageOptions.Compress)) is { } compress)
+        {
+            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Compress = compress);
+        }
+
+        if (ReadFlag(configurationSection, nameof(DoozerGrainStorageOptions.Encrypt)) is { } encrypt)
+        {
+            builder.Services.Configure<DoozerGrainStorageOptions>(name, options => options.Encrypt = encrypt);
+        }
+
         if (configurationSection["SerializerKey"] is { Length: > 0 } key)
         {
             builder.Services.AddOptions<DoozerGrainStorageOptions>(name)
                 .Configure<IServiceProvider>((options, services) =>
                     options.GrainStorageSerializer = services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
         }
+    }
+
+    // An empty setting is an error too, because a deployment's unset variable must not turn the encryption off.
+    private static bool? ReadFlag(IConfigurationSection section, string key)
+    {
+        if (section[key] is not { } text)
+        {
+            return null;
+        }
+
+        if (!bool.TryParse(SettingText.Unquote(text), out var value))
+        {
+            throw new OrleansConfigurationException($"{section.Path}:{key} is invalid. Write true or false.");
+        }
+
+        return value;
     }
 }

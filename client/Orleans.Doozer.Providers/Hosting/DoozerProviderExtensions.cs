@@ -126,9 +126,12 @@ public static class DoozerProviderExtensions
         var store = cluster.AddStore(
             builder.Services,
             provider => provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name).Store);
+        builder.Services.AddTransient<IConfigurationValidator>(provider =>
+            new StorageKeyValidator(name, provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>()));
         builder.Services.AddGrainStorage(name, (provider, storage) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
+            var logger = provider.GetRequiredService<ILogger<DoozerGrainStorage>>();
             return new DoozerGrainStorage(
                 store.GetClient(provider),
                 new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, storage),
@@ -137,7 +140,10 @@ public static class DoozerProviderExtensions
                 DoozerClock.Of(provider))
             {
                 Messages = provider.GetRequiredService<Serializer>(),
-                Rejections = new(storage, provider.GetRequiredService<ILogger<DoozerGrainStorage>>(), DoozerClock.Of(provider)),
+                Rejections = new(storage, logger, DoozerClock.Of(provider)),
+                Codec = ValueCodec.Create(options.EncryptionKeys, logger.Reported),
+                Compress = options.Compress,
+                Encrypt = options.Encrypt,
             };
         });
         return builder;

@@ -18,6 +18,12 @@ internal sealed class DoozerGrainStorage(
     /// <summary>Gets the serializer of Orleans' messages, which decides whether an exception can reach a caller.</summary>
     public Serializer? Messages { get; init; }
 
+    public ValueCodec Codec { get; init; } = ValueCodec.Create();
+
+    public bool Compress { get; init; }
+
+    public bool Encrypt { get; init; }
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
 
@@ -42,7 +48,7 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        var value = Serialize(stateName, grainId, grainState.State);
+        var value = Serialize(stateName, grainId, path, grainState.State);
         try
         {
             var revision = await WriteAsync(
@@ -99,33 +105,58 @@ internal sealed class DoozerGrainStorage(
     {
         try
         {
-            return serializer.Deserialize<T>(file.Value);
+            return serializer.Deserialize<T>(Codec.Decode(file.Path, file.Value));
+        }
+        catch (ValueCodecException exception)
+        {
+            throw Rejections.Report(
+                grainId,
+                $"The state '{stateName}' of grain {grainId} cannot be read at revision {file.Revision}: {exception.Message}.");
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            Rejections.ReportSerializerFailure(grainId, exception);
-            throw new OrleansException(
-                $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}: "
-                + $"{DescribeCause(exception)}. Correct the file or roll it back. If its value is right, check that the "
-                + "state's classes still match it and have [GenerateSerializer].",
-                KeepIfSendable(exception)!);
+            throw ReportSerializerFailure(
+                grainId,
+                exception,
+                isSecret: Encrypt || ValueCodec.IsEncrypted(file.Value.Span),
+                $"The state '{stateName}' of grain {grainId} cannot be read from {file.Path} at revision {file.Revision}",
+                "Correct the file or roll it back. If its value is right, check that the state's classes still match it and have "
+                    + "[GenerateSerializer].");
         }
     }
 
-    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, T state)
+    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, string path, T state)
     {
         try
         {
-            return serializer.Serialize(state).ToMemory();
+            return Codec.Encode(path, serializer.Serialize(state).ToMemory(), Compress, Encrypt);
+        }
+        catch (ValueCodecException exception)
+        {
+            throw Rejections.Report(grainId, $"The state '{stateName}' of grain {grainId} was not written: {exception.Message}.");
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            Rejections.ReportSerializerFailure(grainId, exception);
-            throw new OrleansException(
-                $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized: "
-                + $"{DescribeCause(exception)}. Change the state's classes or the storage's serializer.",
-                KeepIfSendable(exception)!);
+            throw ReportSerializerFailure(
+                grainId,
+                exception,
+                isSecret: Encrypt,
+                $"The state '{stateName}' of grain {grainId} was not written, because it cannot be serialized",
+                "Change the state's classes or the storage's serializer.");
         }
+    }
+
+    private OrleansException ReportSerializerFailure(
+        GrainId grainId, Exception cause, bool isSecret, string failure, string remedy)
+    {
+        if (isSecret)
+        {
+            return Rejections.Report(
+                grainId, $"{failure}: {cause.GetType().Name} (its message is omitted, because it may quote the state). {remedy}");
+        }
+
+        Rejections.ReportSerializerFailure(grainId, cause);
+        return new($"{failure}: {DescribeCause(cause)}. {remedy}", KeepIfSendable(cause)!);
     }
 
     /// <summary>Returns the exception if Orleans can send it with all its causes. Any other would fail the response.</summary>

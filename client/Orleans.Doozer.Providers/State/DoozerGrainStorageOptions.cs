@@ -1,3 +1,4 @@
+using Orleans.Doozer;
 using Orleans.Storage;
 
 #pragma warning disable IDE0130 // The options are in the namespace of the method that takes them.
@@ -14,4 +15,16 @@ public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOption
     /// <summary>Gets or sets the name of the store that holds the state. The default, null, is the store of the application's
     /// client. Changing the name moves no state.</summary>
     public string? Store { get; set; }
+
+    /// <summary>Gets or sets whether states are compressed when they are written. Plain and compressed states are always
+    /// readable, but not by earlier releases, so upgrade all silos first. The default is false.</summary>
+    public bool Compress { get; set; }
+
+    /// <summary>Gets or sets whether states are encrypted when they are written. A silo without a key then does not start.
+    /// Give all silos the key first. The default is false.</summary>
+    public bool Encrypt { get; set; }
+
+    /// <summary>Gets or sets the keys that encrypt and decrypt states. The default, null, uses <c>DOOZER_ENCRYPTION_KEY</c> or
+    /// <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>
+    public EncryptionKeys? EncryptionKeys { get; set; }
 }

@@ -4,7 +4,7 @@ using Orleans.Providers;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Explains why a limit has rejected a grain's state. The error is also logged, because Orleans retries the writes of event logs
+/// Explains why a grain's state was rejected. The error is also logged, because Orleans retries the writes of event logs
 /// and transactions without reporting it.
 /// </summary>
 internal sealed partial class RejectedStates(string storage, ILogger logger, TimeProvider time)
@@ -16,17 +16,21 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     private readonly HashSet<GrainId> _logged = [];
     private long _since = time.GetTimestamp();
 
+    /// <summary>Reports a state that exceeds one of the store's limits.</summary>
+    public OrleansException Report(string stateName, GrainId grain, DoozerException rejection) => Report(
+        grain,
+        $"The state '{stateName}' of grain {grain} was not written: {rejection.Message}. {DescribeRemedy(grain, rejection)}",
+        rejection);
+
     /// <summary>Creates the error, and logs it at most once a minute for each grain.</summary>
-    public OrleansException Report(string stateName, GrainId grain, DoozerException rejection)
+    public OrleansException Report(GrainId grain, string message, Exception? cause = null)
     {
-        var message = $"The state '{stateName}' of grain {grain} was not written: "
-            + $"{rejection.Message}. {DescribeRemedy(grain, rejection)}";
         if (IsNew(grain))
         {
             LogRejected(logger, message);
         }
 
-        return new(message, rejection);
+        return new(message, cause!);
     }
 
     /// <summary>Logs a serializer's exception at the same rate, because the caller may receive only its text.</summary>
@@ -54,8 +58,8 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
                 + $"{storage}.";
         }
 
-        return "If the state itself is too large, use a database or blob storage provider for it. Doozer is designed for small "
-            + "state, and not for data that keeps growing, such as an event log.";
+        return "If the state itself is too large, compress it, or use a database or blob storage provider for it. "
+            + "Doozer is designed for small state, and not for data that keeps growing, such as an event log.";
     }
 
     private bool IsNew(GrainId grain)

@@ -11,6 +11,14 @@ namespace Orleans.Doozer.Embedded;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class EmbeddedNode
 {
+    /// <summary>Reads the settings for the silo's grain storages.</summary>
+    public static (bool Compress, bool Encrypt) ReadStateEncoding(ISiloBuilder builder, string sectionName)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var settings = new SiloSection(builder.Configuration, sectionName);
+        return (settings.CompressState, settings.EncryptState);
+    }
+
     /// <summary>Adds membership and, on a storage silo, the store with its ports and health checks.</summary>
     /// <returns>Whether the silo is a storage silo.</returns>
     /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>

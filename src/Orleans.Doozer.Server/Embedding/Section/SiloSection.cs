@@ -11,7 +11,8 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     /// <summary>The keys that decide which store a silo uses.</summary>
     public static readonly string[] StoreKeys = [nameof(Peers), nameof(Address), nameof(DataDirectory)];
 
-    public static readonly string[] Keys = [.. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged)];
+    public static readonly string[] Keys =
+        [.. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged), nameof(CompressState), nameof(EncryptState)];
 
     private const string IsEmpty = "is empty. Give it a value, or remove it.";
     private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
@@ -57,6 +58,10 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     public bool GrainPrefix => ReadFlag(nameof(GrainPrefix)) ?? true;
 
     public bool ReplaceDamaged => ReadFlag(nameof(ReplaceDamaged)) ?? false;
+
+    public bool CompressState => ReadFlag(nameof(CompressState)) ?? false;
+
+    public bool EncryptState => ReadFlag(nameof(EncryptState)) ?? false;
 
     private IEnumerable<IConfigurationSection> Children => configuration.GetSection(name).GetChildren();
 

@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Serialization.Serializers;
+
+namespace Orleans.Doozer.Providers.Tests;
+
+/// <summary>Tests compressed and encrypted grain state.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class EncodedStateTests(SingleNode shared) : IClassFixture<SingleNode>, IDisposable
+{
+    private const string Name = "cart";
+    private static readonly GrainId Grain = GrainId.Parse("cart/1");
+    private static readonly ValueCodec Codec = ValueCodec.Create(EncryptionKeys.Parse(EncryptionKeys.Generate()));
+    private readonly StateFiles _files = new(shared.NewName(), "carts");
+    private readonly LogLines _log = new();
+
+    private string Path => _files.Of(Grain, Name);
+
+    public void Dispose() => _log.Dispose();
+
+    [Theory]
+    [InlineData(true, false, 10, "0 xxx")]
+    [InlineData(true, false, 4 << 20, "doozer:gzip:")]
+    [InlineData(false, true, 10, "doozer:jwe:")]
+    [InlineData(true, true, 4 << 20, "doozer:jwe:")]
+    public async Task State_Encoded_IsReadWithTheSettingsOffAndCleared(bool compress, bool encrypt, int size, string start)
+    {
+        var writer = Storage(Codec, compress, encrypt);
+        var state = new GrainState<Cart>(new() { Note = new('x', size) });
+
+        await writer.WriteStateAsync(Name, Grain, state);
+
+        Assert.StartsWith(start, (await shared.Client.GetAsync(Path))!.Text, StringComparison.Ordinal);
+        Assert.Equal(state.State!.Note, (await ReadAsync(Codec)).Note);
+        await writer.ClearStateAsync(Name, Grain, state);
+        Assert.Equal("(cleared)", (await shared.Client.GetAsync(Path))!.Text);
+    }
+
+    [Fact]
+    public async Task State_KeyIsMissing_FailsWithThePathAndTheKeyId()
+    {
+        await Storage(Codec, encrypt: true).WriteStateAsync(Name, Grain, new GrainState<Cart>(new()));
+
+        var error = await Assert.ThrowsAsync<OrleansException>(() => ReadAsync(new(() => null)));
+
+        Assert.Matches($"{Path} .*{Codec.RequireFirstKey().Id}", error.Message);
+    }
+
+    [Fact]
+    public async Task State_SerializerQuotesTheDecryptedValue_ReportsOnlyTheType()
+    {
+        await shared.Client.SetAsync(Path, Codec.Encrypt(Path, "hunter2 x"u8.ToArray()), Revision.Clobber);
+
+        var error = await Assert.ThrowsAsync<OrleansException>(() => ReadAsync(Codec));
+
+        Assert.Matches($"{Path} .*FormatException", error.Message);
+        Assert.DoesNotContain("hunter2", error.ToString(), StringComparison.Ordinal);
+        Assert.Equal([error.Message], _log.Of(typeof(DoozerGrainStorage).FullName!));
+    }
+
+    private async Task<Cart> ReadAsync(ValueCodec codec)
+    {
+        var state = new GrainState<Cart>(new());
+        await Storage(codec).ReadStateAsync(Name, Grain, state);
+        return state.State!;
+    }
+
+    private DoozerGrainStorage Storage(ValueCodec codec, bool compress = false, bool encrypt = false) => new(
+        shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0), new FakeTimeProvider())
+    {
+        Messages = shared.Cluster.GetService<Orleans.Serialization.Serializer>(0),
+        Rejections = new("carts", _log.CreateLogger<DoozerGrainStorage>(), TimeProvider.System),
+        Codec = codec,
+        Compress = compress,
+        Encrypt = encrypt,
+    };
+}
