@@ -37,7 +37,7 @@ internal static class Program
             console.WriteError($"Error: {exception.Message}");
             return ExitCode.Of(exception);
         }
-        catch (DoozerException exception)
+        catch (Exception exception) when (exception is DoozerException or ValueCodecException)
         {
             console.WriteError($"Error: {exception.Message}");
             return ExitCode.Failure;

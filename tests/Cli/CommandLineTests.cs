@@ -157,10 +157,10 @@ public sealed class CommandLineTests
     public void Verbs_OriginalAndAdded_AreAllPresent() =>
         Assert.Equal(
             [
-                "access", "add", "backup", "bench", "completion", "del", "delall", "du", "dump", "elect", "export", "find", "get",
-                "grain", "help", "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls", "members",
-                "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn", "versions",
-                "wait", "watch",
+                "access", "add", "backup", "bench", "completion", "del", "delall", "du", "dump", "elect", "encrypt", "export",
+                "find", "get", "grain", "help", "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls",
+                "members", "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn",
+                "versions", "wait", "watch",
             ],
             VerbList.All.Select(verb => verb.Name));
 

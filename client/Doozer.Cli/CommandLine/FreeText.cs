@@ -66,6 +66,11 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
     /// </summary>
     private bool IsOptionInTextPosition(Verb verb, string arg, string[] rest)
     {
+        if (verb.FindOption(arg) is not null)
+        {
+            return HasText(rest);
+        }
+
         if (arg == Dashes ? rest.Length > 0 : !withValue.Contains(arg.Split(Separators)[0]))
         {
             return false;
@@ -76,6 +81,19 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
             return rest.Length > 0 && !IsOption(rest[0]);
         }
 
+        if (HasText(rest))
+        {
+            return true;
+        }
+
+        throw new UsageException(
+            $"{verb.Name}: the value is ambiguous, because it looks like an option: "
+            + "write -- before a value, and options before the path",
+            verb.Name);
+    }
+
+    private bool HasText(string[] rest)
+    {
         for (int index = 0; index < rest.Length; index += TakesNextArgument(rest[index]) ? 2 : 1)
         {
             if (rest[index] == Dashes || !IsOption(rest[index]))
@@ -84,10 +102,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
             }
         }
 
-        throw new UsageException(
-            $"{verb.Name}: the value is ambiguous, because it looks like an option: "
-            + "write -- before a value, and options before the path",
-            verb.Name);
+        return false;
     }
 
     /// <summary>Determines whether an argument names an option whose value is the next argument.</summary>

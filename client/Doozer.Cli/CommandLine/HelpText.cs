@@ -39,6 +39,9 @@ internal static class HelpText
                                or DOOZER_TOKEN_FILE, a file that contains it
               DOOZER_TLSCA     for mTLS, the CA certificate file; DOOZER_TLSCERT and DOOZER_TLSKEY
                                are the client's certificate and key files
+              DOOZER_ENCRYPTION_KEY
+                               the keys of encrypted values ('doozer help encrypt'); or
+                               DOOZER_ENCRYPTION_KEY_FILE, a file that contains them
 
             Commands:
 

@@ -18,6 +18,15 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>The human-readable owner of the lock under which the program runs.</summary>
     internal string Owner => $"{Environment.MachineName} {Command[0]} (process {Environment.ProcessId})";
 
+    /// <summary>The codec of compressed and encrypted values. It reads the keys when it first needs one.</summary>
+    internal ValueCodec Codec { get; } = new(
+        () =>
+        {
+            SessionFactory.RequireOpenSsl();
+            return EncryptionKeys.FromEnvironment(Console.Variable);
+        },
+        Console.WriteWarning);
+
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartTimeout { get; init; } = () => { };
 

@@ -61,6 +61,30 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
         }
     }
 
+    /// <summary>Applies the edits whose files still have their revision, and returns their number.</summary>
+    internal async Task<int> WriteUnchangedAsync(List<TreeEdit> files, CancellationToken cancellationToken)
+    {
+        int written = 0;
+        for (int next = 0; next < files.Count;)
+        {
+            TransactionCall call = NextBatch(files, next);
+            List<TreeEdit> batch = files.GetRange(next, call.Then.Count);
+            next += batch.Count;
+            if ((await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+            {
+                written += batch.Count;
+            }
+            else if (batch.Count > 1)
+            {
+                int half = batch.Count / 2;
+                written += await WriteUnchangedAsync(batch[..half], cancellationToken);
+                written += await WriteUnchangedAsync(batch[half..], cancellationToken);
+            }
+        }
+
+        return written;
+    }
+
     private TransactionCall NextBatch(IReadOnlyList<TreeEdit> files, int first)
     {
         var call = new TransactionCall();

@@ -22,11 +22,25 @@ internal sealed partial class FeatureFlags
     private readonly bool _hasListedFlags;
     private readonly bool _keepsStoredList;
 
-    internal FeatureFlags(ImportFile file, IEnumerable<(string Key, ByteString Value)> stored, bool prune)
+    internal FeatureFlags(
+        ImportFile file, IEnumerable<(string Key, ByteString Value)> stored, bool prune,
+        Func<string, ByteString, ByteString> decode)
     {
         List<(string Key, ByteString Value)> storedFlags = [.. stored.Where(setting => FlagSection().IsMatch(setting.Key))];
-        ILookup<string, string> oldElements = ElementsById(storedFlags);
-        ILookup<string, string> newElements = ElementsById(file.Entries.Select(entry => (entry.Key, entry.Value)));
+        List<(string Key, ByteString Value)> oldIds = ListIds(storedFlags);
+        List<(string Key, ByteString Value)> newIds = ListIds(file.Entries.Select(entry => (entry.Key, entry.Value)));
+
+        // Encrypted IDs are decrypted only if their bytes do not settle the match, so that an export imports without the key.
+        bool hasOtherOld = oldIds.Select(id => id.Value).Except(newIds.Select(id => id.Value)).Any();
+        bool hasOtherNew = newIds.Select(id => id.Value).Except(oldIds.Select(id => id.Value)).Any();
+        if (hasOtherOld && (hasOtherNew || file.Entries.Any(entry => Definition().IsMatch(entry.Key))))
+        {
+            oldIds = oldIds.ConvertAll(id => (id.Key, decode(id.Key, id.Value)));
+            newIds = newIds.ConvertAll(id => (id.Key, decode(id.Key, id.Value)));
+        }
+
+        ILookup<string, string> oldElements = ElementsById(oldIds);
+        ILookup<string, string> newElements = ElementsById(newIds);
         _hasListedFlags = newElements.Count > 0;
 
         IEnumerable<string> keys = file.Entries.Select(entry => entry.Key).Concat(file.NullKeys);
@@ -89,9 +103,11 @@ internal sealed partial class FeatureFlags
     private static IEnumerable<string> InListOrder(IEnumerable<string> sections) =>
         sections.OrderBy(section => section.Length).ThenBy(section => section, Comparer);
 
-    private static ILookup<string, string> ElementsById(IEnumerable<(string Key, ByteString Value)> settings) => settings
-        .Where(setting => ListedId().IsMatch(setting.Key))
-        .ToLookup(setting => SettingFormat.TextOf(setting.Value.Memory), setting => SectionOf(setting.Key), Comparer);
+    private static List<(string Key, ByteString Value)> ListIds(IEnumerable<(string Key, ByteString Value)> settings) =>
+        [.. settings.Where(setting => ListedId().IsMatch(setting.Key))];
+
+    private static ILookup<string, string> ElementsById(List<(string Key, ByteString Value)> ids) =>
+        ids.ToLookup(id => SettingFormat.TextOf(id.Value.Memory), id => SectionOf(id.Key), Comparer);
 
     private static HashSet<string> SectionsOf(IEnumerable<string> keys) => new(keys.Select(SectionOf), Comparer);
 

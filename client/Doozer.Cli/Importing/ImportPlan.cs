@@ -9,7 +9,11 @@ namespace Doozer.Cli.Importing;
 /// <param name="Path">The file.</param>
 /// <param name="Value">Its new value.</param>
 /// <param name="Old">Its current value; null if it does not exist.</param>
-internal sealed record ImportChange(string Path, ByteString Value, ByteString? Old);
+internal sealed record ImportChange(string Path, ByteString Value, ByteString? Old)
+{
+    /// <summary>The file's revision if the change only encrypts its value, which needs no <c>--overwrite</c>.</summary>
+    internal long? EncryptsRevision { get; init; }
+}
 
 /// <summary>A file in the store, as an import read it.</summary>
 /// <param name="Path">The file.</param>
@@ -27,14 +31,18 @@ internal sealed class ImportPlan
     private readonly Dictionary<string, ImportEntry> targets = new(StringComparer.Ordinal);
     private readonly List<(int Line, string Text)> problems;
     private readonly FeatureFlags? _flags;
+    private readonly ImportSecrets _secrets;
 
     /// <param name="file">The input.</param>
     /// <param name="prefix">The directory to import into.</param>
     /// <param name="existing">The files in and above <see cref="ScopeOf"/>.</param>
     /// <param name="valueBytesMax">The cluster's limit for a value.</param>
     /// <param name="prune">Whether to delete the files below the prefix that the input does not have.</param>
-    internal ImportPlan(ImportFile file, string prefix, IEnumerable<ExistingFile> existing, int valueBytesMax, bool prune = false)
+    /// <param name="secrets">The keys, and the files to encrypt.</param>
+    internal ImportPlan(
+        ImportFile file, string prefix, IEnumerable<ExistingFile> existing, int valueBytesMax, bool prune, ImportSecrets secrets)
     {
+        _secrets = secrets;
         (this.file, this.prefix, problems) = (file, prefix, [.. file.Problems]);
         foreach (ExistingFile one in existing)
         {
@@ -45,7 +53,7 @@ internal sealed class ImportPlan
         if (file.HoldsSettings)
         {
             var settings = StoredSettings.Select(path => (SettingFormat.KeyOf(prefix, path), stored[path].Value));
-            _flags = new(file, settings, prune);
+            _flags = new(file, settings, prune, (key, value) => secrets.Decode(SettingFormat.PathOf(prefix, key), value));
         }
 
         PlaceEntries(valueBytesMax);
@@ -54,10 +62,19 @@ internal sealed class ImportPlan
         foreach ((string path, ImportEntry entry) in targets)
         {
             ByteString? old = stored.GetValueOrDefault(path)?.Value;
-            if (old is null || !IsSame(old, entry.Value))
+            if (secrets.IsSecret(path, old) || ImportSecrets.IsEncrypted(entry.Value))
+            {
+                PlanSecret(path, entry, valueBytesMax);
+            }
+            else if (old is null || !IsSame(old, entry.Value))
             {
                 Changes.Add(new(path, entry.Value, old));
             }
+        }
+
+        foreach (string pattern in secrets.FindUnused(targets.Keys))
+        {
+            problems.Add((0, $"--encrypt '{pattern}' matches no key of the input; write a path such as 'ConnectionStrings/*'"));
         }
     }
 
@@ -119,10 +136,19 @@ internal sealed class ImportPlan
             old => newDirectories.Contains(old.Path) || TreeFile.AncestorsOf(old.Path).Any(targets.ContainsKey),
             old => new TreeEdit(old.Path, null, old.Revision));
 
-        // A path that is still a directory when the conditions are checked does not count as missing.
-        IEnumerable<TreeEdit> writes = Changes.Select(change => new TreeEdit(
-            change.Path, change.Value, overwrite || oldDirectories.Contains(change.Path) ? null : DoozerRevision.Missing));
+        IEnumerable<TreeEdit> writes = Changes.Select(change => new TreeEdit(change.Path, change.Value, ConditionOf(change)));
         return [.. deletions[true], .. writes, .. deletions[false]];
+
+        long? ConditionOf(ImportChange change)
+        {
+            // A path that is still a directory when the conditions are checked does not count as missing.
+            if (overwrite || oldDirectories.Contains(change.Path))
+            {
+                return null;
+            }
+
+            return change.EncryptsRevision ?? DoozerRevision.Missing;
+        }
     }
 
     private static bool IsBelow(string directory, string path) =>
@@ -241,6 +267,44 @@ internal sealed class ImportPlan
                     entry,
                     $"would be the file {directory}, which is a directory in the cluster; delete it or use another --prefix");
             }
+        }
+    }
+
+    private void PlanSecret(string path, ImportEntry entry, int valueBytesMax)
+    {
+        try
+        {
+            ExistingFile? old = stored.GetValueOrDefault(path);
+            bool isSame = old is not null && HasSamePlaintext(path, old.Value, entry.Value);
+            if (isSame && ImportSecrets.IsEncrypted(old!.Value))
+            {
+                return;
+            }
+
+            ByteString value = _secrets.Encrypt(path, entry.Value);
+            if (value.Length > valueBytesMax)
+            {
+                Reject(entry, $"has {value.Length} bytes when it is encrypted; the cluster's limit is {valueBytesMax}");
+            }
+
+            Changes.Add(new(path, value, old?.Value) { EncryptsRevision = isSame ? old!.Revision : null });
+        }
+        catch (ValueCodecException exception)
+        {
+            Reject(entry, $"cannot be imported: {exception.Message}");
+        }
+    }
+
+    private bool HasSamePlaintext(string path, ByteString old, ByteString value)
+    {
+        try
+        {
+            return IsSame(old, value) || IsSame(_secrets.Decode(path, old), _secrets.Decode(path, value));
+        }
+        catch (ValueCodecException) when (ImportSecrets.IsEncrypted(value))
+        {
+            // An export imports without the key, so other ciphertext then counts as another value.
+            return false;
         }
     }
 

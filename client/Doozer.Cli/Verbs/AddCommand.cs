@@ -21,6 +21,8 @@ internal sealed class AddCommand : Verb
         {SetCommand.TextHelp}
         """;
 
+    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+
     internal override int ArgumentsMax => 2;
 
     internal override int? FreeTextIndex => 1;

@@ -8,6 +8,8 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer get</c></summary>
 internal sealed class GetCommand : Verb
 {
+    private static readonly VerbOption<bool> Decode = VerbOption.Flag("--decode");
+
     internal override string Name => "get";
 
     internal override string Arguments => "<path>";
@@ -24,7 +26,11 @@ internal sealed class GetCommand : Verb
 
         With -r, it prints the value at that revision.
 
+          --decode  decrypt and decompress the value, instead of printing the stored bytes
+
         """;
+
+    internal override IEnumerable<VerbOption> OwnOptions => [Decode];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -42,7 +48,13 @@ internal sealed class GetCommand : Verb
             return ExitCode.NoFile;
         }
 
-        context.Output.Write(response.Value.Span);
+        ReadOnlyMemory<byte> value = response.Value.Memory;
+        if (context.Get(Decode))
+        {
+            value = context.Codec.Decode(context.Path, value);
+        }
+
+        context.Output.Write(value.Span);
         return ExitCode.Success;
     }
 }

@@ -32,6 +32,8 @@ internal sealed class GrainCommand : Verb
         integer key is hexadecimal there: the key 42 has the ID cart/2A.
 
         <value> is escaped as in 'doozer dump'. A recently cleared state is '(cleared)'.
+        A compressed or encrypted state is decoded, and a note follows <author>. If it is
+        damaged or its key is missing, the other files are printed, and the exit code is 2.
 
         {StampText.Help}
         It searches all services, storages and stores. With --store, -r or an access token,
@@ -45,11 +47,19 @@ internal sealed class GrainCommand : Verb
             $"{Name}: write the ID as TYPE/KEY, such as cart/k7; 'doozer du /grain' lists the types", Name);
         DoozerUri cluster = await context.FindClusterAsync(cancellationToken);
         using var session = new Session(cluster, context.Console, context.Options.Timeout);
-        int count = await PrintAsync(context, session, grain, "", cancellationToken);
+        List<string> errors = [];
+        int count = await PrintAsync(context, session, grain, "", errors, cancellationToken);
         foreach (string store in await ListOtherStoresAsync(context, cluster, session, cancellationToken))
         {
             using var other = new Session(cluster with { Store = store }, context.Console, context.Options.Timeout);
-            count += await PrintAsync(context, other, grain, $" (--store {ServerError.Printable(store)})", cancellationToken);
+            string note = $" (--store {ServerError.Printable(store)})";
+            count += await PrintAsync(context, other, grain, note, errors, cancellationToken);
+        }
+
+        if (errors.Count > 0)
+        {
+            errors.ForEach(error => context.Console.WriteError($"Error: {error}"));
+            return ExitCode.Failure;
         }
 
         if (count > 0)
@@ -85,7 +95,8 @@ internal sealed class GrainCommand : Verb
 
     /// <summary>Prints the grain's files in one store, and returns their number.</summary>
     private static async Task<int> PrintAsync(
-        VerbContext context, Session session, GrainQuery grain, string storeNote, CancellationToken cancellationToken)
+        VerbContext context, Session session, GrainQuery grain, string storeNote, List<string> errors,
+        CancellationToken cancellationToken)
     {
         var search = new PermittedSearch(session, await context.GetRevisionAsync(session, cancellationToken));
         List<SnapshotFile> files = await search.FindAsync(grain.Globs, cancellationToken);
@@ -93,8 +104,18 @@ internal sealed class GrainCommand : Verb
         {
             context.Output.Write($"{(IsState(file.Path) ? "state" : "reminder")} {file.Path}{storeNote}\n");
             context.Output.Write(
-                $"  revision {file.Revision}, changed {StampText.Time(file.TimeMs)} by {StampText.Author(file.AuthorName)}\n  ");
-            DumpFormat.WriteValue(context.Output, file.Value.Span);
+                $"  revision {file.Revision}, changed {StampText.Time(file.TimeMs)} by {StampText.Author(file.AuthorName)}");
+            try
+            {
+                PrintValue(context, file);
+            }
+            catch (ValueCodecException exception)
+            {
+                context.Output.Write("\n  (cannot be decoded)\n");
+                errors.Add(exception.Message);
+            }
+
+            await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 
         await context.Output.FlushAsync(cancellationToken);
@@ -109,5 +130,21 @@ internal sealed class GrainCommand : Verb
         }
 
         return files.Count;
+    }
+
+    private static void PrintValue(VerbContext context, SnapshotFile file)
+    {
+        if (ValueCodec.FindKeyId(file.Path, file.Value.Span) is { } key)
+        {
+            context.Output.Write($" (encrypted with key {key})");
+        }
+        else if (ValueCodec.IsCompressed(file.Value.Span))
+        {
+            context.Output.Write(" (compressed)");
+        }
+
+        ReadOnlyMemory<byte> value = context.Codec.Decode(file.Path, file.Value.Memory);
+        context.Output.Write("\n  ");
+        DumpFormat.WriteValue(context.Output, value.Span);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class ImportCommand : Verb
     private static readonly VerbOption<string?> Prefix = VerbOption.Text("--prefix") with { IsPath = true };
     private static readonly VerbOption<string?> Format = VerbOption.Text("--format") with { Choices = ImportFile.Formats.Keys };
     private static readonly VerbOption<string?> Label = VerbOption.Text("--label");
+    private static readonly VerbOption<string[]> Encrypt = VerbOption.List("--encrypt");
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
     private static readonly VerbOption<bool> Prune = VerbOption.Flag("--prune");
@@ -43,6 +44,8 @@ internal sealed class ImportCommand : Verb
           --prefix PATH  the directory to import into (default /)
           --format NAME  appsettings, env, azure, consul or etcd, instead of detecting it
           --label LIST   the labels of an Azure export in rising priority; \0 means no label
+          --encrypt GLOB encrypt the matching files, such as 'ConnectionStrings/*'. GLOB is
+                         absolute or relative to --prefix, ignores case, and may be repeated
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
           --prune        delete the files below --prefix that the input does not have
@@ -60,6 +63,9 @@ internal sealed class ImportCommand : Verb
         Characters that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
         A feature flag replaces the whole stored flag with its ID. A skipped key is never pruned.
 
+        An encrypted file stays encrypted, is compared by its plaintext, and is never printed.
+        That needs its key ('doozer help encrypt'), unless the input has ciphertext too.
+
         The whole file is checked first, and every problem is listed. Up to {{BatchWriter.FilesMax}} changes that
         total at most the cluster's value limit (1 MiB by default), paths included, are one
         transaction; with --overwrite, {{OverwritesMax}} are, and a deletion counts as two. A larger
@@ -72,7 +78,7 @@ internal sealed class ImportCommand : Verb
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, DryRun, Overwrite, Prune, Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, Encrypt, DryRun, Overwrite, Prune, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -87,13 +93,14 @@ internal sealed class ImportCommand : Verb
             throw new UsageException($"{Name}: --prune would delete every application's files; add --prefix PATH", Name);
         }
 
+        var secrets = new ImportSecrets(context.Codec, prefix, context.Get(Encrypt));
         var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format, context.Get(Label));
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         string scope = prune ? prefix : ImportPlan.ScopeOf(file, prefix);
         (List<ExistingFile> stored, long revision) = await ReadStoreAsync(session, scope, cancellationToken);
-        var plan = new ImportPlan(file, prefix, stored, bytesMax, prune);
+        var plan = new ImportPlan(file, prefix, stored, bytesMax, prune, secrets);
         Check(context, file, plan);
         if (prune && plan.DeletesAll)
         {
@@ -109,7 +116,7 @@ internal sealed class ImportCommand : Verb
 
         if (context.Get(DryRun))
         {
-            await PrintDifferencesAsync(context.Output, plan, cancellationToken);
+            await PrintDifferencesAsync(context.Output, plan, secrets, cancellationToken);
             string hint = FindConflicts(context, plan).Count > 0 ? "; needs --overwrite" : "";
             context.Output.Write($"dry run for {prefix}: {counts}{hint}\n");
         }
@@ -118,6 +125,11 @@ internal sealed class ImportCommand : Verb
             await new BatchWriter(session, bytesMax, context.Console)
                 .WriteAsync(plan.ToEdits(context.Get(Overwrite)), cancellationToken);
             context.Output.Write($"imported into {prefix}: {counts}\n");
+            if (plan.Changes.Exists(ReplacesPlaintext))
+            {
+                context.Console.WriteWarning(
+                    EncodableFiles.DescribeEarlierPlaintext(context.Options.Program, CommandHint.Quote(prefix)));
+            }
         }
 
         ReportKept(context.Console, file, plan);
@@ -154,6 +166,9 @@ internal sealed class ImportCommand : Verb
             console.WriteError($"doozer: {first} is not in the input and is kept{AndMore(kept.Count)}");
         }
     }
+
+    private static bool ReplacesPlaintext(ImportChange change) =>
+        change.Old is not null && !ImportSecrets.IsEncrypted(change.Old) && ImportSecrets.IsEncrypted(change.Value);
 
     private static string AndMore(int total) => total > 1 ? $" (and {total - 1} more)" : "";
 
@@ -230,28 +245,41 @@ internal sealed class ImportCommand : Verb
     /// <summary>Returns the files whose value the plan replaces, with another one or with null, although no option allows it.</summary>
     private static List<string> FindConflicts(VerbContext context, ImportPlan plan)
     {
-        IEnumerable<string> replaced = plan.Changes.Where(change => change.Old is not null).Select(change => change.Path);
+        IEnumerable<string> replaced =
+            plan.Changes.Where(change => change is { Old: not null, EncryptsRevision: null }).Select(change => change.Path);
         IEnumerable<string> nulled = context.Get(Prune) ? [] : plan.Deletions.Select(old => old.Path);
         return context.Get(Overwrite) ? [] : [.. replaced, .. nulled];
     }
 
-    private static async Task PrintDifferencesAsync(OutputWriter output, ImportPlan plan, CancellationToken cancellationToken)
+    private static async Task PrintDifferencesAsync(
+        OutputWriter output, ImportPlan plan, ImportSecrets secrets, CancellationToken cancellationToken)
     {
         foreach (ImportChange change in plan.Changes)
         {
+            bool isSecret = ImportSecrets.IsEncrypted(change.Value);
             if (change.Old is not null)
             {
-                DumpFormat.Write(output, $"- {change.Path}", change.Old.Span);
+                DumpFormat.Write(output, $"- {change.Path}", Mask(change.Old, isSecret));
             }
 
-            DumpFormat.Write(output, $"+ {change.Path}", change.Value.Span);
+            DumpFormat.Write(output, $"+ {change.Path}", Mask(change.Value, isSecret));
             await output.FlushIfLargeAsync(cancellationToken);
         }
 
         foreach (ExistingFile old in plan.Deletions)
         {
-            DumpFormat.Write(output, $"- {old.Path}", old.Value.Span);
+            DumpFormat.Write(output, $"- {old.Path}", Mask(old.Value, secrets.IsSecret(old.Path, old.Value)));
             await output.FlushIfLargeAsync(cancellationToken);
         }
+    }
+
+    private static ReadOnlySpan<byte> Mask(ByteString value, bool isSecret)
+    {
+        if (ImportSecrets.IsEncrypted(value))
+        {
+            return "(encrypted)"u8;
+        }
+
+        return isSecret ? "(plaintext, not shown)"u8 : value.Span;
     }
 }

@@ -26,6 +26,8 @@ internal sealed class PutCommand : Verb
         {SetCommand.TextHelp}
         """;
 
+    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+
     internal override int ArgumentsMax => 2;
 
     internal override int? FreeTextIndex => 1;

@@ -1,5 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
+using Orleans.Doozer;
 using Orleans.Doozer.Security;
 
 namespace Doozer.Cli.Verbs;
@@ -7,9 +8,11 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer secret</c></summary>
 internal sealed class SecretCommand : Verb
 {
+    private static readonly VerbOption<bool> ForValues = VerbOption.Flag("--encryption-key");
+
     internal override string Name => "secret";
 
-    internal override string Summary => "generate a cluster secret";
+    internal override string Summary => "generate a cluster secret or an encryption key";
 
     internal override string Details => """
         Prints a new random secret, without contacting a cluster. On all nodes and clients,
@@ -28,12 +31,17 @@ internal sealed class SecretCommand : Verb
           3. Delete the old secret. This closes the connections and web UI sessions that
              authenticated with it.
 
+          --encryption-key  print a key for encrypted values instead ('doozer help encrypt')
+
         """;
+
+    internal override IEnumerable<VerbOption> OwnOptions => [ForValues];
 
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         SessionFactory.RequireOpenSsl();
-        context.Output.Write(ClusterSecret.Create() + "\n");
+        string secret = context.Get(ForValues) ? EncryptionKeys.Generate() : ClusterSecret.Create();
+        context.Output.Write(secret + "\n");
         return Task.FromResult(ExitCode.Success);
     }
 }

@@ -8,10 +8,11 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer set</c></summary>
 internal sealed class SetCommand : Verb
 {
-    internal const string TextHelp = """
+    internal const string TextHelp = $"""
         A value may look like an option. In scripts, write -- before the value: without it,
         a value such as "-a=x" is ambiguous and is rejected.
 
+        {EncodingOptions.Help}
         """;
 
     internal override string Name => "set";
@@ -32,6 +33,8 @@ internal sealed class SetCommand : Verb
         {TextHelp}
         """;
 
+    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+
     internal override int ArgumentsMax => 3;
 
     internal override int? FreeTextIndex => 2;
@@ -46,7 +49,7 @@ internal sealed class SetCommand : Verb
     internal static async Task<int> WriteAsync(
         VerbContext context, long revision, string? value, CancellationToken cancellationToken)
     {
-        ByteString body = value is null ? await context.ReadBodyAsync(cancellationToken) : ByteString.CopyFromUtf8(value);
+        ByteString body = await EncodingOptions.ReadValueAsync(context, value, cancellationToken);
         using Session session = await context.OpenSessionAsync(cancellationToken);
         long written = await new FileWriter(session).SetAsync(context.Path, body, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");

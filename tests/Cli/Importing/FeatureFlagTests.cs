@@ -55,7 +55,8 @@ public sealed class FeatureFlagTests
 
     private static ImportPlan Import(Dictionary<string, ExistingFile> store, string input, bool prune)
     {
-        var plan = new ImportPlan(ImportFile.Parse(Encoding.UTF8.GetBytes(input)), Prefix, store.Values, 1 << 20, prune);
+        var secrets = new ImportSecrets(new(() => null), Prefix, []);
+        var plan = new ImportPlan(ImportFile.Parse(Encoding.UTF8.GetBytes(input)), Prefix, store.Values, 1 << 20, prune, secrets);
         Assert.Empty(plan.Problems);
         plan.Deletions.ForEach(old => store.Remove(old.Path));
         plan.Changes.ForEach(change => store[change.Path] = new(change.Path, change.Value, 1, IsDeletable: true));

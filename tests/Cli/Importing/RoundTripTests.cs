@@ -86,7 +86,8 @@ public sealed class RoundTripTests
     }
 
     private static ImportPlan Plan(byte[] input, List<TreeFile> existing) =>
-        new(ImportFile.Parse(input), Prefix, existing.Select(file => new ExistingFile(file.Path, file.Value, 1, true)), 1 << 20);
+        new(ImportFile.Parse(input), Prefix, existing.Select(file => new ExistingFile(file.Path, file.Value, 1, true)), 1 << 20,
+            prune: false, new ImportSecrets(new(() => null), Prefix, []));
 
     private static string[] ReadByDotNet(byte[] json) =>
         Lines(new ConfigurationBuilder().AddJsonStream(new MemoryStream(json)).Build().AsEnumerable());

@@ -1,0 +1,23 @@
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>Decides which files may be compressed or encrypted.</summary>
+internal static class EncodableFiles
+{
+    internal const string Refusal = "cannot be compressed or encrypted, because Doozer itself must read it";
+
+    private const string DataProtectionKeys = "/keys";
+
+    private static readonly string[] DoozersDirectories =
+        [ControlPaths.Root, OrleansFiles.Reminders, OrleansFiles.Membership, DataProtectionKeys, .. Coordination.Directories];
+
+    /// <summary>Determines whether a file is outside the directories that Doozer itself reads without decoding.</summary>
+    internal static bool Contains(string path) =>
+        !Array.Exists(DoozersDirectories, directory => DoozerPath.IsAtOrBelow(path, directory));
+
+    /// <summary>Describes where the plaintext remains after the files in a directory were encrypted.</summary>
+    internal static string DescribeEarlierPlaintext(string program, string quotedDirectory) =>
+        "the earlier plaintext remains in the history, the journals and backups; "
+        + $"if 'doozer versions' lists the directory, erase its versions: {program} versions purge {quotedDirectory} --force";
+}

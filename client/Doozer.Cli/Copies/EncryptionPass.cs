@@ -1,0 +1,102 @@
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore.Protocol;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>Decides the new value of each file in one pass of <c>doozer encrypt</c>, and counts the files.</summary>
+/// <param name="codec">The codec.</param>
+/// <param name="targetKey">The ID of the key that all files should have, or null to decode them.</param>
+/// <param name="bytesMax">The cluster's limit for a value.</param>
+internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int bytesMax)
+{
+    private const int ProblemsMax = 1000;
+
+    /// <summary>The number of files for each description of an encoding.</summary>
+    internal Dictionary<string, int> Encodings { get; } = [];
+
+    /// <summary>The reasons of the first files that cannot be rewritten.</summary>
+    internal List<string> Problems { get; } = [];
+
+    internal int Failed { get; private set; }
+
+    internal int Skipped { get; private set; }
+
+    internal int Edits { get; private set; }
+
+    internal bool HasStateEdits { get; private set; }
+
+    /// <summary>Whether a file that was not encrypted is now to be encrypted.</summary>
+    internal bool ReplacesPlaintext { get; private set; }
+
+    /// <summary>Returns the write that a file needs, or null.</summary>
+    internal TreeEdit? Plan(SnapshotFile file)
+    {
+        if (file.Lease != 0 || !EncodableFiles.Contains(file.Path) || OrleansFiles.IsCleared(file.Path, file.Value.Span))
+        {
+            Skipped++;
+            return null;
+        }
+
+        try
+        {
+            return Rewrite(file);
+        }
+        catch (ValueCodecException exception)
+        {
+            Fail(exception.Message);
+            return null;
+        }
+    }
+
+    private TreeEdit? Rewrite(SnapshotFile file)
+    {
+        string? key = ValueCodec.FindKeyId(file.Path, file.Value.Span);
+        string encoding = Describe(key, file.Value);
+        Encodings[encoding] = Encodings.GetValueOrDefault(encoding) + 1;
+        ReadOnlyMemory<byte> value = file.Value.Memory;
+        if (targetKey is null)
+        {
+            value = codec.Encode(file.Path, codec.Decode(file.Path, value), compress: false, encrypt: false);
+        }
+        else if (key != targetKey)
+        {
+            value = codec.Encrypt(file.Path, value);
+        }
+
+        if (value.Span.SequenceEqual(file.Value.Span))
+        {
+            return null;
+        }
+
+        if (value.Length > bytesMax)
+        {
+            Fail($"{file.Path} would have {value.Length} bytes, but the cluster's limit is {bytesMax}; make the value smaller");
+            return null;
+        }
+
+        Edits++;
+        HasStateEdits |= DoozerPath.IsAtOrBelow(file.Path, OrleansFiles.States);
+        ReplacesPlaintext |= key is null && targetKey is not null;
+        return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision);
+    }
+
+    private string Describe(string? key, ByteString value)
+    {
+        if (key is null)
+        {
+            return ValueCodec.IsCompressed(value.Span) ? "compressed, not encrypted" : "not encrypted";
+        }
+
+        return key == targetKey ? $"key {key} (first key)" : $"key {key}";
+    }
+
+    private void Fail(string problem)
+    {
+        Failed++;
+        if (Problems.Count < ProblemsMax)
+        {
+            Problems.Add(problem);
+        }
+    }
+}

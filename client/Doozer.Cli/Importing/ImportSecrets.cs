@@ -1,0 +1,59 @@
+using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Importing;
+
+/// <summary>Decides which values of an import are secret, and encrypts and decrypts them.</summary>
+internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable<string> patterns)
+{
+    private readonly Dictionary<string, Glob> _globs =
+        patterns.Distinct().ToDictionary(pattern => pattern, pattern => Parse(prefix, pattern));
+
+    /// <summary>Returns the patterns that match no path. A misspelled one would leave a secret in plaintext.</summary>
+    internal IEnumerable<string> FindUnused(IEnumerable<string> paths) =>
+        _globs.Keys.Where(pattern => !paths.Any(path => IsMatch(_globs[pattern], path)));
+
+    /// <summary>Determines whether a file must be encrypted, and its values must not be printed.</summary>
+    internal bool IsSecret(string path, ByteString? old) => IsEncrypted(old) || _globs.Values.Any(glob => IsMatch(glob, path));
+
+    internal static bool IsEncrypted(ByteString? value) => value is not null && ValueCodec.IsEncrypted(value.Span);
+
+    /// <exception cref="ValueCodecException">The value is damaged, or its key is missing.</exception>
+    internal ByteString Decode(string path, ByteString value) =>
+        UnsafeByteOperations.UnsafeWrap(codec.Decode(path, value.Memory));
+
+    /// <summary>Encrypts a value of the input. Ciphertext passes through if it is well formed.</summary>
+    /// <exception cref="ValueCodecException">The value cannot be stored encrypted.</exception>
+    internal ByteString Encrypt(string path, ByteString value)
+    {
+        if (ValueCodec.FindKeyId(path, value.Span) is not null)
+        {
+            return value;
+        }
+
+        if (!EncodableFiles.Contains(path))
+        {
+            throw new ValueCodecException($"{path} {EncodableFiles.Refusal}; use another --prefix");
+        }
+
+        return UnsafeByteOperations.UnsafeWrap(codec.Encrypt(path, value.Memory));
+    }
+
+    // The keys of settings are case-insensitive, and a stored file keeps its spelling.
+    private static bool IsMatch(Glob glob, string path) => glob.IsMatch(path.ToUpperInvariant());
+
+    private static Glob Parse(string prefix, string pattern)
+    {
+        string absolute = pattern.StartsWith('/') ? pattern : $"{prefix.TrimEnd('/')}/{pattern}";
+        if (!Glob.TryParse(absolute.ToUpperInvariant(), out Glob? glob))
+        {
+            throw new UsageException(
+                $"import: --encrypt: '{ServerError.Printable(pattern)}' is not a glob; write it like 'ConnectionStrings/*'",
+                "import");
+        }
+
+        return glob;
+    }
+}

@@ -1,0 +1,56 @@
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary>The options with which <c>put</c>, <c>set</c> and <c>add</c> encode a value.</summary>
+internal static class EncodingOptions
+{
+    internal const string Help = """
+        Write these options before the path:
+
+          --encrypt   encrypt the value with the first key ('doozer help encrypt')
+          --compress  compress a grain's state, which may then have up to 16 MiB
+
+        """;
+
+    private static readonly VerbOption<bool> Encrypt = VerbOption.Flag("--encrypt");
+    private static readonly VerbOption<bool> Compress = VerbOption.Flag("--compress");
+
+    internal static IEnumerable<VerbOption> All => [Encrypt, Compress];
+
+    /// <summary>Reads the value from the argument, or else from standard input, and returns the bytes to store.</summary>
+    internal static async Task<ByteString> ReadValueAsync(VerbContext context, string? text, CancellationToken cancellationToken)
+    {
+        if (All.Any(option => option.Name == text))
+        {
+            context.Console.WriteWarning($"the text {text} is written as the value; to use the option, put it before the path");
+        }
+
+        ByteString value = text is null ? await context.ReadBodyAsync(cancellationToken) : ByteString.CopyFromUtf8(text);
+        if (!context.Get(Encrypt) && !context.Get(Compress))
+        {
+            return value;
+        }
+
+        if (!EncodableFiles.Contains(context.Path))
+        {
+            throw new UsageException($"{context.Path} {EncodableFiles.Refusal}; leave out the option", "encrypt");
+        }
+
+        return UnsafeByteOperations.UnsafeWrap(Encode(context, value.Memory));
+    }
+
+    private static ReadOnlyMemory<byte> Encode(VerbContext context, ReadOnlyMemory<byte> value)
+    {
+        if (!ValueCodec.IsEncoded(value.Span))
+        {
+            return context.Codec.Encode(context.Path, value, context.Get(Compress), context.Get(Encrypt));
+        }
+
+        // The input is a stored value, as 'doozer get' prints it.
+        return context.Get(Encrypt) ? context.Codec.Encrypt(context.Path, value) : value;
+    }
+}

@@ -1,0 +1,212 @@
+using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
+using Orleans.Doozer;
+using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Verbs;
+
+/// <summary><c>doozer encrypt</c></summary>
+internal sealed class EncryptCommand : Verb
+{
+    private const string Settings = "/config";
+    private const int PassesMax = 5;
+
+    private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
+    private static readonly VerbOption<bool> Undo = VerbOption.Flag("--undo");
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+
+    internal override string Name => "encrypt";
+
+    internal override string Arguments => "<glob>";
+
+    internal override string Summary => "encrypt existing settings and grain state";
+
+    internal override IEnumerable<string> Synonyms => ["decrypt", "rekey"];
+
+    internal override string Details => """
+        Encrypts the matching values with the first key, unless they already have that key:
+
+          doozer secret --encryption-key > shop.key
+          export DOOZER_ENCRYPTION_KEY_FILE=$PWD/shop.key
+          doozer encrypt '/config/shop/ConnectionStrings/**'
+
+        The file has one key on each line. The first key encrypts, and all keys decrypt.
+        Give the application the keys first. Without its key, a value is lost.
+
+        Each write is a compare-and-set, and the command can be repeated. An active grain whose
+        state is rewritten fails one write. Ephemeral files are skipped, and so are the files that
+        Doozer itself must read: /ctl, locks, jobs, services, reminders, membership and /keys.
+
+          --dry-run  count the values of each key; write nothing
+          --undo     remove both encryption and compression
+          --force    required to encrypt outside /config and /grain, because only the
+                     configuration source and grain storage decrypt, and IDoozer does not
+
+        A value that cannot be decoded or would not fit is listed and kept, the others are
+        rewritten, and the exit code is 2. It is 1 if files keep changing, and 3 if none matches.
+
+        """;
+
+    internal override IEnumerable<VerbOption> OwnOptions => [DryRun, Undo, Force];
+
+    internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
+    {
+        string? key = null;
+        if (!context.Get(Undo))
+        {
+            RequireForceForOtherFiles(context);
+            key = context.Codec.RequireFirstKey().Id;
+        }
+
+        using Session session = await context.OpenSessionAsync(cancellationToken);
+        if (await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
+        {
+            throw new CommandException(hint);
+        }
+
+        int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
+        var writer = new BatchWriter(session, bytesMax, context.Console);
+        List<EncryptionPass> passes = [];
+        int total = 0;
+        int modified;
+        do
+        {
+            var pass = new EncryptionPass(context.Codec, key, bytesMax);
+            passes.Add(pass);
+            int written = await RewriteAsync(context, session, writer, pass, cancellationToken);
+            total += written;
+            modified = pass.Edits - written;
+        }
+        while (modified > 0 && passes.Count < PassesMax);
+
+        PrintSummary(context, passes[0], total);
+        await context.Output.FlushAsync(cancellationToken);
+        Warn(context, passes[0]);
+        RequireComplete(context, passes[^1], modified);
+        return ExitCode.Success;
+    }
+
+    /// <summary>Rewrites the files of a new snapshot, and returns how many were written or would be.</summary>
+    private static async Task<int> RewriteAsync(
+        VerbContext context, Session session, BatchWriter writer, EncryptionPass pass, CancellationToken cancellationToken)
+    {
+        int written = 0;
+        List<TreeEdit> pending = [];
+        var snapshot = new SnapshotReader(session, context.Path, DoozerRevision.Current);
+        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
+        {
+            if (pass.Plan(file) is { } edit)
+            {
+                pending.Add(edit);
+            }
+
+            if (pending.Count == BatchWriter.FilesMax)
+            {
+                written += await WriteAsync(context, writer, pending, cancellationToken);
+                pending.Clear();
+            }
+        }
+
+        return written + await WriteAsync(context, writer, pending, cancellationToken);
+    }
+
+    private static async Task<int> WriteAsync(
+        VerbContext context, BatchWriter writer, List<TreeEdit> edits, CancellationToken cancellationToken)
+    {
+        if (context.Get(DryRun))
+        {
+            return edits.Count;
+        }
+
+        try
+        {
+            return await writer.WriteUnchangedAsync(edits, cancellationToken);
+        }
+        catch (CommandException exception) when (exception is not OutcomeUnknownException)
+        {
+            throw new CommandException($"{exception.Message}; earlier files stay rewritten, and the command can be repeated");
+        }
+    }
+
+    private static void PrintSummary(VerbContext context, EncryptionPass pass, int written)
+    {
+        string action = context.Get(Undo) ? "decoded" : "encrypted";
+        if (context.Get(DryRun))
+        {
+            action = context.Get(Undo) ? "would decode" : "would encrypt";
+            foreach (string encoding in pass.Encodings.Keys.Order(StringComparer.Ordinal))
+            {
+                context.Output.Write($"{encoding}: {pass.Encodings[encoding]}\n");
+            }
+        }
+
+        context.Output.Write($"{action} {written} of {pass.Encodings.Values.Sum()} files");
+        if (pass.Skipped > 0)
+        {
+            context.Output.Write($"; skipped {pass.Skipped} that are ephemeral or that Doozer itself must read");
+        }
+
+        context.Output.Write("\n");
+    }
+
+    private static void Warn(VerbContext context, EncryptionPass pass)
+    {
+        if (pass.HasStateEdits)
+        {
+            context.Console.WriteWarning(
+                "each active grain whose state is rewritten fails one write with InconsistentStateException, and reloads it");
+        }
+
+        if (pass.ReplacesPlaintext && !context.Get(DryRun))
+        {
+            var glob = Glob.Parse(context.Path);
+            string scope = glob.IsLiteral ? glob.Pattern : glob.LiteralDirectory;
+            context.Console.WriteWarning(
+                EncodableFiles.DescribeEarlierPlaintext(context.Options.Program, CommandHint.Quote(scope)));
+        }
+    }
+
+    private static void RequireComplete(VerbContext context, EncryptionPass pass, int modified)
+    {
+        pass.Problems.ForEach(context.Console.WriteError);
+        if (pass.Failed > 0)
+        {
+            throw new CommandException(
+                $"{pass.Failed} of the files cannot be rewritten; correct them, and run the command again");
+        }
+
+        if (modified > 0)
+        {
+            throw new ExitException(
+                $"{modified} of the files keep being written with another encoding; check the application's settings and its "
+                    + "first key, and run the command again",
+                ExitCode.RevisionMismatch);
+        }
+
+        if (pass.Encodings.Count + pass.Skipped == 0)
+        {
+            throw new ExitException($"no file matches {context.Path}; 'doozer find /' lists all files", ExitCode.NoFile);
+        }
+    }
+
+    private void RequireForceForOtherFiles(VerbContext context)
+    {
+        bool isDecrypted =
+            DoozerPath.IsAtOrBelow(context.Path, Settings) || DoozerPath.IsAtOrBelow(context.Path, OrleansFiles.States);
+        if (isDecrypted || context.Get(Force))
+        {
+            return;
+        }
+
+        string problem = $"{context.Path} is not within {Settings} or {OrleansFiles.States}, and programs that read a file "
+            + "through IDoozer would get ciphertext; to encrypt it anyway, add --force";
+        if (!context.Get(DryRun))
+        {
+            throw new UsageException($"{Name}: {problem}", Name);
+        }
+
+        context.Console.WriteError($"the real run would be refused: {problem}");
+    }
+}

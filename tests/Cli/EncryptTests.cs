@@ -1,0 +1,115 @@
+using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
+using Orleans.Doozer.Grains;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Tests the commands that encode and decode values.</summary>
+public sealed class EncryptTests : EncryptionTest
+{
+    private const string Setting = "/config/db";
+    private const string State = "/grain/shop/Default/cart%2F1/state";
+
+    [Theory]
+    [InlineData("put", "--encrypt", Setting)]
+    [InlineData("add", Setting, "--encrypt", Password)]
+    [InlineData("set", Setting, "0", Password, "--encrypt")]
+    public async Task Write_WithEncrypt_IsReadableOnlyWithTheKey(params string[] args)
+    {
+        Keys = (await RunAsync("secret", "--encryption-key")).Output;
+        Assert.Equal(2, (await RunAsync(args)).ExitCode);
+        Assert.Null(Store.Current.GetEntry(Setting));
+
+        await PipeAsync(Password, args);
+
+        Assert.StartsWith("doozer:jwe:", (await WithKeysAsync("get", Setting)).Output, StringComparison.Ordinal);
+        Assert.Equal(Password, await DecodeAsync(Setting));
+        Assert.Matches($"^Error: {Setting} .*{FirstKeyId}", (await RunAsync("get", "--decode", Setting)).Error);
+    }
+
+    [Fact]
+    public async Task Put_OptionInPlaceOfTheValue_WritesItAsBeforeAndWarns()
+    {
+        CommandResult result = await WithKeysAsync("put", Setting, "--encrypt");
+
+        Assert.Equal("--encrypt", await DecodeAsync(Setting));
+        Assert.Contains("before the path", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Grain_LargeEncodedState_IsDecodedOrNamesItsKey()
+    {
+        string large = new('x', 4 << 20);
+        await PipeAsync(large, "put", "--compress", "--encrypt", State);
+        Store.Set($"{State}2", "plain");
+
+        CommandResult withKey = await WithKeysAsync("grain", "cart/1");
+        CommandResult without = await RunAsync("grain", "cart/1");
+
+        Assert.Contains($"(encrypted with key {FirstKeyId})\n  {large}\n", withKey.Output, StringComparison.Ordinal);
+        Assert.Equal(2, without.ExitCode);
+        Assert.EndsWith("  plain\n", without.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Encrypt_RepeatedRotatedAndUndone_KeepsTheValue()
+    {
+        string text = new('x', 1000);
+        await PipeAsync(text, "put", "--compress", State);
+        Assert.Matches("(?s)fails one write.*versions purge", (await WithKeysAsync("encrypt", "/grain/**")).Error);
+        Assert.Equal("encrypted 0 of 1 files\n", (await WithKeysAsync("encrypt", "/grain/**")).Output);
+        string oldId = FirstKeyId;
+        Keys = $"{EncryptionKeys.Generate()}\n{Keys}";
+
+        CommandResult planned = await WithKeysAsync("encrypt", "/grain/**", "--dry-run");
+
+        Assert.Equal(($"key {oldId}: 1\nwould encrypt 1 of 1 files\n", oldId), (planned.Output, KeyIdAt(State)));
+        await WithKeysAsync("encrypt", "/grain/**");
+        Assert.Equal(FirstKeyId, KeyIdAt(State));
+        await WithKeysAsync("encrypt", "--undo", "/**");
+        Assert.Equal(text, Store.Current.GetEntry(State)!.Text);
+    }
+
+    [Fact]
+    public async Task Encrypt_AllFiles_NeedsForceAndSkipsDoozersOwn()
+    {
+        string[] own = ["/reminder/shop/changed", "/orleans/blue/version", "/job/night/state", "/keys/shop/1", State];
+        Array.ForEach([.. own, "/app/x"], path => Store.Set(path, "(cleared)"));
+
+        Assert.Contains("--force", (await WithKeysAsync("encrypt", "/**")).Error, StringComparison.Ordinal);
+        Assert.Null(KeyIdAt("/app/x"));
+        await WithKeysAsync("encrypt", "/**", "--force");
+
+        Assert.Equal(FirstKeyId, KeyIdAt("/app/x"));
+        Assert.All(own, path => Assert.Null(KeyIdAt(path)));
+    }
+
+    [Fact]
+    public async Task Encrypt_FileIsWrittenMeanwhile_KeepsTheNewValue()
+    {
+        Enumerable.Range(0, 70).ToList().ForEach(number => Store.Set($"/config/{number}", "old"));
+        Store.OnWrite = _ =>
+        {
+            Store.OnWrite = null;
+            Store.Set("/config/13", "new");
+            return Task.FromResult<WriteReply?>(null);
+        };
+
+        Assert.Equal("encrypted 70 of 70 files\n", (await WithKeysAsync("encrypt", "/config/*")).Output);
+        Assert.Equal(("new", FirstKeyId), (await DecodeAsync("/config/13"), KeyIdAt("/config/13")));
+    }
+
+    [Theory]
+    [InlineData(900_000, "put", "encrypt")]
+    [InlineData(2_000_000, "put --compress", "encrypt --undo")]
+    public async Task Encrypt_ResultWouldNotFit_ListsTheFileAndFails(int length, string write, string rewrite)
+    {
+        await PipeAsync(new('x', length), [.. write.Split(' '), State]);
+
+        CommandResult result = await WithKeysAsync([.. rewrite.Split(' '), "/grain/**"]);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.StartsWith($"{State} would have", result.Error, StringComparison.Ordinal);
+        Assert.Equal(length, (await DecodeAsync(State)).Length);
+    }
+}
