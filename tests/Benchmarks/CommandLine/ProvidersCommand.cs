@@ -10,6 +10,7 @@ internal static class ProvidersCommand
 {
     private const string Short = "short";
     private const string Sustained = "sustained";
+    private const string Carts = "carts";
 
     private static readonly Option<int> Rounds = new("--rounds") { Description = "Rounds", DefaultValueFactory = _ => 3 };
     private static readonly Option<string?> Seconds = new("--seconds") { Description = "The sustained load's time (default 20)" };
@@ -27,7 +28,7 @@ internal static class ProvidersCommand
     {
         Description = "The phases, each of which starts new servers and silos",
         DefaultValueFactory = _ => [Short, Sustained],
-    }.AcceptOnlyFromAmong(Short, Sustained);
+    }.AcceptOnlyFromAmong(Short, Sustained, Carts);
 
     // Unlike the other load programs, an application has tiered compilation. Spinning threads would slow down the servers.
     private static readonly LoadProgram Silos = LoadProgram.Self.With("provider-silos") with
@@ -42,21 +43,31 @@ internal static class ProvidersCommand
             Systems, Only, Rounds, Seconds, Doozerd, Sql,
         };
         providers.SetAction(CompareAsync);
-        return [providers, CreateSilosCommand()];
+        return [providers, CreateSilosCommand(), CompressionCommand.Create()];
     }
 
     private static Command CreateSilosCommand()
     {
-        var phase = new Argument<string>("phase").AcceptOnlyFromAmong(Short, Sustained);
+        var phase = new Argument<string>("phase").AcceptOnlyFromAmong(Short, Sustained, Carts);
         var system = new Argument<ProviderSystem>("system");
         var connection = new Argument<string>("connection");
-        var command = new Command("provider-silos", "Run the silos of the providers command") { phase, system, connection, Seconds };
+        var encoding = new Argument<StateEncoding>("encoding");
+        var command = new Command("provider-silos", "Run the silos of the providers command")
+        {
+            phase, system, connection, encoding, Seconds,
+        };
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var silos = new ProviderSilos(parsed.GetValue(system), parsed.GetRequiredValue(connection));
+            var silos = new ProviderSilos(
+                parsed.GetValue(system), parsed.GetRequiredValue(connection), parsed.GetValue(encoding));
             await silos.StartAsync(cancellationToken);
             var workload = new ProviderWorkload(silos, cancellationToken);
-            await (parsed.GetValue(phase) == Short ? workload.RunShortAsync() : workload.RunSustainedAsync(DurationOf(parsed)));
+            await (parsed.GetValue(phase) switch
+            {
+                Short => workload.RunShortAsync(),
+                Carts => workload.RunCartsAsync(DurationOf(parsed)),
+                _ => workload.RunSustainedAsync(DurationOf(parsed)),
+            });
             Console.WriteLine(JsonSerializer.Serialize(workload.Results));
         });
         return command;
@@ -70,17 +81,27 @@ internal static class ProvidersCommand
             from round in Enumerable.Range(0, LoadOptions.AtLeast(1, "--rounds", parsed.GetValue(Rounds)))
             from phase in parsed.GetRequiredValue(Only)
             from system in parsed.GetRequiredValue(Systems)
-            select (phase, system);
-        foreach (var (phase, system) in runs)
+            from encoding in EncodingsOf(phase, system)
+            select (phase, system, encoding);
+        foreach (var (phase, system, encoding) in runs)
         {
             await using var servers = new ProviderServers(parsed.GetValue(Doozerd), parsed.GetValue(Sql), cancellationToken);
             var connection = await servers.StartAsync(system);
-            var results = await Silos.With(phase, system, connection, "--seconds", duration).RunAsync(cancellationToken);
-            samples.AddJson($"{system}", results, Console.Error);
+            var results = await Silos.With(phase, system, connection, encoding, "--seconds", duration)
+                .RunAsync(cancellationToken);
+            var column = phase == Carts ? $"{system}, {encoding}" : $"{system}";
+            samples.AddJson(column, results, Console.Error);
         }
 
         Console.Write(ComparisonReport.Format(samples));
     }
+
+    private static StateEncoding[] EncodingsOf(string phase, ProviderSystem system) => (phase, system) switch
+    {
+        (not Carts, _) => [StateEncoding.Plain],
+        (_, ProviderSystem.Redis or ProviderSystem.Postgres) => [StateEncoding.Plain, StateEncoding.Compressed],
+        _ => Enum.GetValues<StateEncoding>(),
+    };
 
     private static TimeSpan DurationOf(ParseResult parsed) =>
         LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(20);

@@ -1,18 +1,21 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Serialization;
+using Orleans.Storage;
 using StackExchange.Redis;
 
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>Three silos that use one system for membership, grain state and reminders. They run until the process exits.</summary>
-internal sealed class ProviderSilos(ProviderSystem system, string connection)
+internal sealed class ProviderSilos(ProviderSystem system, string connection, StateEncoding encoding)
 {
     public const int Count = 3;
 
     private const string Npgsql = "Npgsql";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
+    private readonly EncryptionKeys _keys = EncryptionKeys.Parse(EncryptionKeys.Generate());
     private readonly IHost[] _silos = new IHost[Count];
     private readonly int[] _ports = TestPorts.Take(Count);
     private readonly string[] _registers = [.. TestPorts.Take(Count).Select(port => $"127.0.0.1:{port}")];
@@ -22,6 +25,22 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection)
     /// <summary>Returns a grain that runs on the silo that calls it, so that only the provider uses the network.</summary>
     public IStateGrain Grain(long number) =>
         _silos[number % Count].Services.GetRequiredService<IGrainFactory>().GetGrain<IStateGrain>(number);
+
+    public ICartGrain Cart(long number) =>
+        _silos[number % Count].Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>(number);
+
+    /// <summary>Returns the mean size of the states in an embedded store, as its size limit counts them.</summary>
+    public async Task<double?> MeasureStateBytesAsync(CancellationToken cancellationToken)
+    {
+        if (system != ProviderSystem.Embedded)
+        {
+            return null;
+        }
+
+        var states = _silos[0].Services.GetRequiredService<IDoozer>()
+            .WalkAsync("/grain/**", cancellationToken: cancellationToken);
+        return await states.Select(state => state.Path.Length + state.Value.Length).AverageAsync(cancellationToken);
+    }
 
     /// <summary>Starts all silos, and waits until they know each other, and until every embedded node votes.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -37,6 +56,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(each => AddProviders(each.ConfigureEndpoints(IPAddress.Loopback, _ports[silo], gatewayPort: 0), silo));
+        AddEncoding(builder.Services);
         _silos[silo] = builder.Build();
         return _silos[silo].StartAsync(cancellationToken);
     }
@@ -59,6 +79,28 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection)
 
         var slots = _silos[0].Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/cal/*", cancellationToken: cancellationToken);
         return await slots.CountAsync(slot => slot.Value.Length > 0, cancellationToken) < Count;
+    }
+
+    private void AddEncoding(IServiceCollection services)
+    {
+        if (encoding == StateEncoding.Plain)
+        {
+            return;
+        }
+
+        if (system is ProviderSystem.Redis or ProviderSystem.Postgres)
+        {
+            services.AddSingleton<IGrainStorageSerializer>(provider =>
+                new GzipSerializer(new JsonGrainStorageSerializer(provider.GetRequiredService<OrleansJsonSerializer>())));
+            return;
+        }
+
+        services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
+        {
+            storage.Compress = true;
+            storage.Encrypt = encoding == StateEncoding.Encrypted;
+            storage.EncryptionKeys = _keys;
+        });
     }
 
     private ISiloBuilder AddProviders(ISiloBuilder builder, int silo) => system switch

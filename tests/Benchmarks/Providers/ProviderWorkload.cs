@@ -20,12 +20,23 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         await MeasureRestartAsync();
     }
 
+    public Task RunSustainedAsync(TimeSpan duration) => RunSustainedAsync(duration, grain => silos.Grain(grain).WriteAsync());
+
+    public async Task RunCartsAsync(TimeSpan duration)
+    {
+        await RunSustainedAsync(duration, grain => silos.Cart(grain).WriteAsync());
+        if (await silos.MeasureStateBytesAsync(cancellationToken) is { } bytes)
+        {
+            Results["One state with its path (bytes)"] = bytes;
+        }
+    }
+
     /// <summary>Measures writes after an equally long warm-up, so that snapshots and full collections count.</summary>
-    public async Task RunSustainedAsync(TimeSpan duration)
+    private async Task RunSustainedAsync(TimeSpan duration, Func<long, Task> writeAsync)
     {
         // Every grain is activated first, so that a slow system's activations are not measured.
         var warmUp = Stopwatch.StartNew();
-        await CallEachAsync(Grains, grain => silos.Grain(grain).WriteAsync());
+        await CallEachAsync(Grains, writeAsync);
         await CallForAsync(Math.Max(1, (duration - warmUp.Elapsed).TotalSeconds), Callers, WriteNextAsync);
 
         var allocated = GC.GetTotalAllocatedBytes();
@@ -38,7 +49,7 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         Results["Sustained, time in collections (%)"] = 100 * (GC.GetTotalPauseDuration() - paused) / run.Elapsed;
         Results["Sustained, RSS of the three silos (MiB)"] = UsageMeter.ReadMemoryMb(Environment.ProcessId);
 
-        Task WriteNextAsync(int caller, long call) => silos.Grain(call % Grains).WriteAsync();
+        Task WriteNextAsync(int caller, long call) => writeAsync(call % Grains);
     }
 
     private async Task MeasureStateAsync()

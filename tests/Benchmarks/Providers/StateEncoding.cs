@@ -1,0 +1,11 @@
+namespace Orleans.Doozer.Benchmarks.Providers;
+
+/// <summary>How the measured application stores its grain state.</summary>
+internal enum StateEncoding
+{
+    Plain,
+    Compressed,
+
+    /// <summary>Compressed, and then encrypted. Only Doozer's provider can do this.</summary>
+    Encrypted,
+}
