@@ -269,9 +269,16 @@ internal static class ScriptCommands
         var memory = new Option<bool>("--memory") { Description = "They keep nothing on disk." };
         var last = new Option<string?>("--last") { Description = "The application with the last version's packages: it is replaced by --next." };
         var next = new Option<string?>("--next") { Description = "The same with this version's packages." };
-        var command = new Command("silos", "The store inside the silos of an application: lost disks, restarts and deployments, under load.") { deployments, memory, last, next, seed };
+        var compress = new Option<bool>("--compress") { Description = "After the upgrade, turn CompressState on and off." };
+        var command = new Command(
+            "silos", "The store inside the silos of an application: lost disks, restarts and deployments, under load.")
+        {
+            deployments, memory, last, next, compress, seed,
+        };
         command.SetAction((parsed, stop) => parsed.GetValue(last) is { } old
-            ? Silos.UpgradeAsync(Path.GetFullPath(old), Path.GetFullPath(parsed.GetValue(next) ?? Programs.Orders), stop)
+            ? Silos.UpgradeAsync(
+                Path.GetFullPath(old), Path.GetFullPath(parsed.GetValue(next) ?? Programs.Orders),
+                parsed.GetValue(compress), stop)
             : Silos.RunAsync(parsed.GetValue(deployments), parsed.GetValue(memory), parsed.GetValue(seed), stop));
         command.Add(CreateOutages());
         command.Add(CreatePartitions());

@@ -12,12 +12,13 @@ internal sealed class Silos : IDisposable
 {
     private const int Count = 3;
     private const int HttpOffset = 200;
+    private const int ClientOffset = 300;
 
     // The upgrade runs a release's copy of the application, whose ports are fixed.
     private const int ReleasedBasePort = 7000;
 
     // Each port of a silo is the sum of the base port, one of these offsets and the silo's number.
-    private static readonly int[] PortOffsets = [0, 50, 100, HttpOffset, 300, 400];
+    private static readonly int[] PortOffsets = [0, 50, 100, HttpOffset, ClientOffset, 400];
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(45);
 
     // This mimics a rolling deployment that continues once the previous silo responds.
@@ -30,6 +31,7 @@ internal sealed class Silos : IDisposable
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
     private readonly Lock _gate = new();
     private readonly ConcurrentQueue<string> _wrong = new();
+    private readonly Dictionary<string, string> _variables = [];
     private bool _isDone;
     private long _highest;
     private long _orders;
@@ -57,11 +59,11 @@ internal sealed class Silos : IDisposable
         stop);
 
     /// <summary>Performs a rolling upgrade from the previous version to this one.</summary>
-    public static Task<int> UpgradeAsync(string last, string next, CancellationToken stop) => ScriptRun.RunAsync(
+    public static Task<int> UpgradeAsync(string last, string next, bool compresses, CancellationToken stop) => ScriptRun.RunAsync(
         async run =>
         {
             using var silos = new Silos(run, ReleasedBasePort) { _program = last, _isReleased = true };
-            return await silos.UpgradeAsync(next);
+            return await silos.UpgradeAsync(next, compresses);
         },
         stop);
 
@@ -103,13 +105,32 @@ internal sealed class Silos : IDisposable
         }
     });
 
-    private Task<string> UpgradeAsync(string next) => UnderLoadAsync(async () =>
+    private Task<string> UpgradeAsync(string next, bool compresses) => UnderLoadAsync(async () =>
     {
         (_program, _isReleased) = (next, false);
         await DeployAsync();
         await VerifyOrdersAsync("upgraded", TimeSpan.Zero);
+        if (compresses)
+        {
+            await DeployCompressionAsync(isOn: true);
+            await DeployCompressionAsync(isOn: false);
+        }
+
         await RestartAllAsync(isKilled: true);
     });
+
+    private async Task DeployCompressionAsync(bool isOn)
+    {
+        _variables["Orleans__Doozer__CompressState"] = $"{isOn}";
+        await DeployAsync();
+        await VerifyOrdersAsync($"CompressState={isOn}", TimeSpan.Zero);
+        var uri = $"doozer:?ca=127.0.0.1:{_basePort + ClientOffset + 1}";
+        var state = await Programs.RunAsync(Programs.Doozer, ["grain", "shop/books"], uri: uri);
+        if (state.ExitCode != 0 || state.Output.Contains("(compressed)", StringComparison.Ordinal) != isOn)
+        {
+            throw new ScriptFailure($"the state does not match CompressState={isOn}: {state}");
+        }
+    }
 
     private async Task<string> UnderLoadAsync(Func<Task> live)
     {
@@ -185,7 +206,8 @@ internal sealed class Silos : IDisposable
     private void Launch(int silo)
     {
         string[] arguments = ["--silo", $"{silo + 1}", "--memory", $"{IsInMemory}", "--base-port", $"{_basePort}"];
-        _silos[silo] = ChildProcess.StartWithLog($"{silo + 1}", Programs.StartInfo(_program, arguments, _root));
+        var start = Programs.StartInfo(_program, arguments, _root, environment: _variables);
+        _silos[silo] = ChildProcess.StartWithLog($"{silo + 1}", start);
     }
 
     private Task StopAsync(IEnumerable<int> silos, bool isKilled) =>
