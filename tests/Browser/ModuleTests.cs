@@ -130,6 +130,42 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
         return ['/a-b', '/a/c', '/a'].sort(compareWalk).join() === '/a,/a/c,/a-b' ? '' : 'files are not in walking order';
         """);
 
+    [SkippableFact]
+    public Task Preview_MetadataOrEncryptedValueCutAnywhere_ShowsOnlyDataOrTheKeyId() => RunAsync(
+        """
+        const { previewText } = await import('/js/lib/preview.js');
+        const preview = value => previewText('/a', { encoding: 'text', value }, false);
+        const state = JSON.stringify({ $id: '1', $type: 'Cart', a: { b: '{"$id":"2"}', $type: 'Cart' }, c: [1, '$id'] });
+        const data = JSON.stringify({ a: { b: '{"$id":"2"}' }, c: [1, '$id'] });
+        if (preview(state) !== data) { return `the preview is ${preview(state)}`; }
+        for (let end = 0; end < state.length; end++) {
+            if (preview(state.slice(0, end)).includes('C')) { return `the first ${end} characters show the type`; }
+        }
+        for (const kid of ['k'.repeat(43), '<img src=x>', 7, null]) {
+            const header = btoa(JSON.stringify({ alg: 'dir', kid }));
+            for (let end = 0; end <= header.length; end++) {
+                const label = preview(`doozer:jwe:${header.slice(0, end)}`);
+                if (!/^Encrypted, key ID (unknown|k+…|k{43})$/.test(label)) { return `the label is ${label}`; }
+            }
+        }
+        return '';
+        """);
+
+    [SkippableFact]
+    public Task Compression_AtAndAboveTheDecodedLimit_AcceptsOnlyTheLimit() => RunAsync(
+        """
+        const { compress, decompress, MAX_DECODED_BYTES } = await import('/js/lib/compression.js');
+        const { CompressingWriter } = await import('/js/model/compressing-writer.js');
+        const stored = await compress(new Uint8Array(5000));
+        const tooLarge = { encoding: 'text', value: 'é'.repeat(MAX_DECODED_BYTES / 2 + 1) };
+        const results = [
+            (await decompress(stored, 5000)).status,
+            (await decompress(stored, 4999)).status,
+            (await new CompressingWriter(null).set('/a', 1, tooLarge)).kind,
+        ].join();
+        return results === 'complete,tooLarge,refused' ? '' : results;
+        """);
+
     /// <summary>Runs a function body in the page. The function returns a description of any failure.</summary>
     private async Task RunAsync(string body)
     {

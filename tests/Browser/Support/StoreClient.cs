@@ -35,8 +35,10 @@ internal sealed class StoreClient : IDisposable
 
     public Task DeleteAsync(string path) => CallAsync(new Request { Verb = DoozerVerb.Delete, Path = path, Rev = Clobber });
 
-    public async Task<string> GetAsync(string path) =>
-        (await CallAsync(new Request { Verb = DoozerVerb.Get, Path = path })).Value.ToStringUtf8();
+    public async Task<string> GetAsync(string path) => (await GetBytesAsync(path)).ToStringUtf8();
+
+    public async Task<ByteString> GetBytesAsync(string path) =>
+        (await CallAsync(new Request { Verb = DoozerVerb.Get, Path = path })).Value;
 
     /// <summary>Counts the voters that the node knows, which is zero before it has joined.</summary>
     public async Task<int> CountVotersAsync() =>

@@ -4,6 +4,8 @@
 
 /** Deeper levels are not indented further: else 64 KiB of "[" would become gigabytes of spaces. */
 const MAX_INDENT = 40;
+/** Limits the memory that indenting a decompressed value takes. A larger document is shown as text. */
+const MAX_PARTS = 4_000_000;
 
 /**
  * @param {string} text
@@ -18,7 +20,10 @@ export function prettyJson(text) {
     const out = [];
     let depth = 0;
     const newLine = () => out.push('\n', '  '.repeat(Math.min(depth, MAX_INDENT)));
-    for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)) {
+    for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g)) {
+        if (out.length > MAX_PARTS) {
+            return null;
+        }
         const before = out[out.length - 1];
         if (token === '}' || token === ']') {
             depth--;

@@ -2,7 +2,9 @@
 // Shows a value on one line of a list, and masks one that looks like a secret.
 
 import { fill, h } from './dom.js';
+import { omitJsonMetadata } from './json-metadata.js';
 import { looksSecret } from './secrets.js';
+import { formatLabel } from './value-format.js';
 import { visible } from './visible.js';
 
 /** @typedef {Partial<import('../types.js').Value>} Preview */
@@ -22,7 +24,7 @@ const revealed = new WeakSet();
  * @returns {boolean}
  */
 export function isSecret(path, preview) {
-    return preview?.encoding === 'text' && looksSecret(path, preview.value ?? '');
+    return preview?.encoding === 'text' && formatLabel(preview) === null && looksSecret(path, preview.value ?? '');
 }
 
 /**
@@ -36,14 +38,19 @@ export function previewText(path, preview, showSecret) {
     if (preview?.value === undefined) {
         return '';
     }
+    const label = formatLabel(preview);
+    if (label !== null) {
+        return label;
+    }
     if (preview.encoding !== 'text') {
         return '(binary)';
     }
     if (!showSecret && isSecret(path, preview)) {
         return MASK;
     }
-    const line = preview.value.slice(0, CHARACTERS).replace(/\r?\n$/, '').replace(/\r?\n\s*|\t/g, ' ');
-    return preview.truncated || preview.value.length > CHARACTERS ? `${line}\u2026` : line;
+    const text = omitJsonMetadata(preview.value);
+    const line = text.slice(0, CHARACTERS).replace(/\r?\n$/, '').replace(/\r?\n\s*|\t/g, ' ');
+    return preview.truncated || text.length > CHARACTERS ? `${line}\u2026` : line;
 }
 
 /**

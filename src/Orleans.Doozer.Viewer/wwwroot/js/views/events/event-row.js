@@ -1,10 +1,12 @@
 // @ts-check
 // One change in the stream.
 
+import { createDecodedPreview } from '../../lib/decoded-preview.js';
 import { h, set } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
-import { createPreview } from '../../lib/preview.js';
+import { readable } from '../../lib/readable.js';
+import { formatLabel } from '../../lib/value-format.js';
 import { visible } from '../../lib/visible.js';
 
 export function createEventRow() {
@@ -25,7 +27,8 @@ export function renderEventRow(row, event) {
     row.replaceChildren(
         h('a', { class: 'event-revision', href: address, title: 'Show the tree at this revision' }, integer(revision)),
         h('span', {}, h('span', { class: `tag tag-${kind}` }, verb)),
-        h('a', { class: 'event-path code', href: kind === 'delete' ? link('history', path) : link('tree', path) }, visible(path)),
+        h('a', { class: 'event-path code', href: kind === 'delete' ? link('history', path) : link('tree', path) },
+            h('bdi', { dir: 'ltr', title: path }, readable(path))),
         h('span', { class: 'event-stamp' }, event.time === undefined ? '' : `${moment(event.time)} `, visible(event.author ?? '')),
         h('span', { class: 'event-value code' }, excerpt(event)));
 }
@@ -36,5 +39,8 @@ function excerpt(event) {
     if (kind !== 'set') {
         return '';
     }
-    return encoding === 'text' ? createPreview(event.path, event) : h('span', { class: 'quiet' }, `binary, ${bytes(length)}`);
+    if (encoding === 'text' || formatLabel(event) !== null) {
+        return createDecodedPreview(event.path, event);
+    }
+    return h('span', { class: 'quiet' }, `binary, ${bytes(length)}`);
 }

@@ -4,6 +4,7 @@
 import { h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
 import { toLines } from '../../lib/lines.js';
+import { isEncrypted } from '../../lib/value-format.js';
 import { visible } from '../../lib/visible.js';
 import { createDiffView } from './diff-view.js';
 import { createLinesView } from './lines-view.js';
@@ -15,22 +16,27 @@ import { createLinesView } from './lines-view.js';
  * @param {string} mine
  * @param {FileAnswer | null} theirs null: they deleted it
  * @param {{ takeTheirs: () => void, keepEditing: () => void, useMine: () => void }} actions
+ * @param {import('../../model/decoded-value.js').DecodedValue | null} decoded null unless theirs is compressed or encrypted
  */
-export function createConflictView(path, mine, theirs, actions) {
-    const text = theirs?.encoding === 'text' ? theirs.value : null;
+export function createConflictView(path, mine, theirs, actions, decoded) {
+    const plain = theirs?.encoding === 'text' ? theirs.value : null;
+    const text = decoded ? decoded.text : plain;
+    const encrypted = theirs !== null && isEncrypted(theirs);
     const side = (/** @type {string} */ title, /** @type {string | null} */ value, /** @type {string} */ test) =>
         h('section', { class: 'conflict-side', 'data-testid': test }, h('h3', {}, title), value === null
-            ? h('p', { class: 'quiet' }, theirs ? 'A binary value.' : 'Deleted.')
+            ? h('p', { class: 'quiet value-notice' }, theirs ? visible(decoded?.notice ?? 'A binary value.') : 'Deleted.')
             : createLinesView(toLines(value), (row, line) => row.append(visible(line.text)), { label: title, class: 'code' }));
     const heading = h('h2', { tabindex: -1 }, 'Another client changed this file');
     queueMicrotask(() => heading.focus());
     return h('div', { class: 'conflict', 'data-testid': 'conflict' }, heading,
         h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} was deleted. Your text is not saved yet.`),
-        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}${theirs.truncated ? ' (truncated)' : ''}` : 'Theirs', text, 'theirs')),
+        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}${theirs.truncated && !decoded ? ' (truncated)' : ''}` : 'Theirs', text, 'theirs')),
         text !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),
         h('div', { class: 'editor-bar' },
             h('button', { type: 'button', class: 'button primary', on: { click: actions.keepEditing } }, 'Continue editing'),
             h('button', { type: 'button', class: 'button', on: { click: actions.takeTheirs } }, theirs ? 'Discard mine' : 'Discard mine, leave it deleted'),
+            encrypted && h('span', { class: 'quiet' }, 'Your text cannot replace an encrypted value.'),
+            !encrypted &&
             h('button', { type: 'button', class: 'button danger', 'data-testid': 'use-mine', on: { click: actions.useMine } },
                 theirs ? `Replace revision ${integer(theirs.revision)} with mine` : 'Create it again with mine')));
 }

@@ -4,6 +4,7 @@
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
+import { formatLabel } from '../../lib/value-format.js';
 import { visible } from '../../lib/visible.js';
 import { Writer } from '../../model/writer.js';
 
@@ -33,7 +34,8 @@ export function confirmDelete(app, file, done) {
             // The next click is about what is shown now.
             revision = outcome.current.revision;
             fill(note, h('p', { class: 'notice warning' }, `Not deleted: another client changed the file. It now has revision ${integer(revision)}: `,
-                h('code', { class: 'excerpt' }, outcome.current.encoding === 'text' ? visible(outcome.current.value.slice(0, 300)) : 'a binary value')));
+                h('code', { class: 'excerpt' }, formatLabel(outcome.current)
+                    ?? (outcome.current.encoding === 'text' ? visible(outcome.current.value.slice(0, 300)) : 'a binary value'))));
             fill(button, `Delete revision ${integer(revision)}`);
             done();
         } else {

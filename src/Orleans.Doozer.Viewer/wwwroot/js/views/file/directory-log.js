@@ -2,9 +2,9 @@
 // Lists the changes below a directory, newest first, so that a person can find the one to undo.
 
 import { ApiError } from '../../api/http.js';
+import { createDecodedPreview } from '../../lib/decoded-preview.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, moment } from '../../lib/format.js';
-import { createPreview } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
 
 /**
@@ -73,7 +73,7 @@ export class DirectoryLog {
         return h('li', {},
             h('div', {}, h('span', { class: `tag tag-${change.kind}` }, change.kind), ' ', h('code', {}, visible(change.path)),
                 h('span', { class: 'quiet' }, ` revision ${integer(change.revision)},${time} `, visible(change.author ?? ''))),
-            h('div', { class: 'difference-values' }, change.kind === 'set' && createPreview(change.path, change),
+            h('div', { class: 'difference-values' }, change.kind === 'set' && createDecodedPreview(change.path, change),
                 h('button', { type: 'button', class: 'button small', on: { click: compare } }, 'Preview undoing this and later changes')));
     }
 }

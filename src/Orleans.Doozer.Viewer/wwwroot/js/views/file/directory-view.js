@@ -2,14 +2,15 @@
 // A directory: what changed in it since a moment, and the way back as a whole.
 
 import { ApiError } from '../../api/http.js';
-import { toText } from '../../lib/bytes.js';
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer, moment, plural } from '../../lib/format.js';
 import { link, ROOT } from '../../lib/paths.js';
 import { createPreview } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
+import { ABSENT, decodeValue } from '../../model/decoded-value.js';
 import { toRestoreSteps } from '../../model/restore-steps.js';
+import { createComparisonNotice } from './comparison-notice.js';
 import { createDiffView } from './diff-view.js';
 import { DirectoryLog } from './directory-log.js';
 
@@ -127,10 +128,12 @@ export class DirectoryView {
 
     /** @param {HTMLElement} slot @param {Difference} file @param {number} from */
     async #fillDiff(slot, file, from) {
-        const text = async (/** @type {number | undefined} */ exists, /** @type {number} */ revision) => (exists === undefined ? '' : toText(await this.app.http.raw(file.path, revision)));
+        const text = async (/** @type {number | undefined} */ exists, /** @type {number} */ revision) =>
+            (exists === undefined ? ABSENT : decodeValue(file.path, await this.app.http.raw(file.path, revision)));
         try {
             const [was, now] = await Promise.all([text(file.wasRevision, from), text(file.revision, file.revision ?? 0)]);
-            fill(slot, was === null || now === null ? h('p', { class: 'quiet' }, 'A binary value.') : createDiffView(was, now),
+            fill(slot, createComparisonNotice(was, now) ?? (was.text === null || now.text === null
+                ? h('p', { class: 'quiet' }, 'A binary value.') : createDiffView(was.text, now.text)),
                 h('a', { href: link('history', file.path) }, 'History of this file'));
         } catch (error) {
             if (!(error instanceof ApiError)) {

@@ -2,13 +2,18 @@
 // Changing a file. What is saved goes through compare-and-set on the revision that was opened; if somebody else was faster, both
 // texts are shown and a person decides.
 
-import { toBase64, toText } from '../../lib/bytes.js';
+import { toBase64 } from '../../lib/bytes.js';
+import { MAX_DECODED_BYTES } from '../../lib/compression.js';
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes, integer } from '../../lib/format.js';
+import { formatLabel, isCompressed } from '../../lib/value-format.js';
 import { countHidden, visible } from '../../lib/visible.js';
+import { CompressingWriter } from '../../model/compressing-writer.js';
+import { decodeValue, loadValue } from '../../model/decoded-value.js';
 import { Writer } from '../../model/writer.js';
 import { createConflictView } from './conflict-view.js';
+import { createDecodedDownload } from './decoded-download.js';
 import { confirmJson, isJsonDocument } from './json-warning.js';
 
 /**
@@ -26,6 +31,7 @@ export class Editor {
     #revision;
     #noted = '';
     #wasJson = false;
+    windows = false;
     notes = h('div', { class: 'value-notes', role: 'status' });
     field = h('textarea', {
         class: 'editor-field code', spellcheck: 'false', 'aria-label': 'New value', 'data-testid': 'editor', dir: 'ltr', on: { input: () => this.#typed() },
@@ -53,10 +59,10 @@ export class Editor {
             app.drafts.remove(file.path);
             done();
         };
-        this.writer = new Writer(app.http);
+        this.compressed = isCompressed(file);
+        this.writer = this.compressed
+            ? new CompressingWriter(app.http, app.session.current.value?.maxValueBytes) : new Writer(app.http);
         this.#revision = draft?.revision ?? file.revision;
-        // A text field knows "\n" only; a value that had "\r\n" throughout gets it back.
-        this.windows = text !== null && /\r\n/.test(text) && !/[^\r]\n|^\n|\r(?!\n)/.test(text);
         this.#fillIn(text);
         this.original = this.field.value;
         if (draft) {
@@ -67,15 +73,41 @@ export class Editor {
 
     /** @param {App} app @param {FileAnswer} file @param {import('../../model/drafts.js').Draft | undefined} draft @param {() => void} done */
     static async open(app, file, draft, done) {
-        const text = file.truncated ? toText(await app.http.raw(file.path, file.revision)) : file.encoding === 'text' ? file.value : null;
+        const readable = file.truncated || file.encoding === 'text' || isCompressed(file);
+        const { text, notice, inflated } = readable ? await loadValue(app.http, file.path, file) : { text: null };
         const fits = text !== null && text.length <= MAX_TEXT && !text.split('\n').some((line) => line.length > MAX_LINE);
-        const editor = new Editor(app, file, fits ? text : null, fits ? draft : undefined, done);
+        const asText = fits || (draft !== undefined && (isCompressed(file) || notice !== undefined));
+        const editor = new Editor(app, file, asText ? text ?? '' : null, asText ? draft : undefined, done);
         editor.#wasJson = isJsonDocument(text);
+        if (notice) {
+            editor.#note(notice);
+        }
+        if (inflated && !fits) {
+            editor.saveButton.after(createDecodedDownload(file.path, inflated));
+        }
+        if (inflated && !asText && text !== null) {
+            editor.#offerLargeText(text);
+        }
         return editor;
+    }
+
+    /** @param {string} text */
+    #offerLargeText(text) {
+        const edit = () => {
+            button.remove();
+            this.#fillIn(text);
+            this.original = this.field.value;
+            this.focus();
+        };
+        const button = h('button', { type: 'button', class: 'button small', on: { click: edit } }, 'Edit here');
+        this.saveButton.after(button);
+        this.#note('This value is large, so editing it here can be slow. You can also download it and replace it with a file.');
     }
 
     /** @param {string | null} text */
     #fillIn(text) {
+        // A text field knows "\n" only; a value that had "\r\n" throughout gets it back.
+        this.windows = text !== null && /\r\n/.test(text) && !/[^\r]\n|^\n|\r(?!\n)/.test(text);
         this.field.value = text ?? '';
         this.field.hidden = this.saveButton.hidden = text === null;
         this.#drawBase();
@@ -133,7 +165,7 @@ export class Editor {
 
     async #saveFile() {
         const chosen = this.file.files?.[0];
-        const limit = this.app.session.current.value?.maxValueBytes ?? Infinity;
+        const limit = this.compressed ? MAX_DECODED_BYTES : this.app.session.current.value?.maxValueBytes ?? Infinity;
         if (!chosen) {
             return;
         }
@@ -142,7 +174,8 @@ export class Editor {
             return;
         }
         const content = new Uint8Array(await chosen.arrayBuffer());
-        await this.#saveChecked({ encoding: 'base64', value: toBase64(content) }, toText(content) ?? '');
+        const { text } = await decodeValue(this.path, content);
+        await this.#saveChecked({ encoding: 'base64', value: toBase64(content) }, text ?? '');
     }
 
     /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} text */
@@ -169,7 +202,7 @@ export class Editor {
             this.app.announcer.say(`Saved as revision ${outcome.revision}`);
             this.done();
         } else if (outcome.kind === 'conflict') {
-            this.#showConflict(outcome, value, mine);
+            void this.#showConflict(outcome, value, mine);
         } else if (outcome.kind === 'unknown') {
             this.#note(`${outcome.message}. The change may or may not have been saved. Cancel to see the current file.`);
         } else {
@@ -178,13 +211,14 @@ export class Editor {
     }
 
     /** @param {Extract<Outcome, { kind: 'conflict' }>} outcome @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} mine */
-    #showConflict(outcome, value, mine) {
+    async #showConflict(outcome, value, mine) {
         if (outcome.directory) {
             this.#note(outcome.message);
             return;
         }
         const { current } = outcome;
         this.form.hidden = true;
+        const decoded = current && formatLabel(current) !== null ? await loadValue(this.app.http, this.path, current) : null;
         const leave = () => {
             fill(this.conflict);
             this.form.hidden = false;
@@ -202,7 +236,7 @@ export class Editor {
                 this.#drawBase();
                 void this.#save(value, mine);
             },
-        }));
+        }, decoded));
         this.app.announcer.say('Not saved: the file was changed by another client');
     }
 

@@ -4,6 +4,7 @@
 import { fill, h, set } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
 import { combine, link, ROOT } from '../../lib/paths.js';
+import { isEncrypted } from '../../lib/value-format.js';
 import { visible } from '../../lib/visible.js';
 import { FileModel } from '../../model/file-model.js';
 import { confirmDelete } from './delete-dialog.js';
@@ -13,7 +14,7 @@ import { HistoryView } from './history-view.js';
 import { openNewFile } from './new-file-dialog.js';
 import { PaneHead } from './pane-head.js';
 import { openRestore } from './restore-dialog.js';
-import { ValueView } from './value-view.js';
+import { StoredValueView } from './stored-value-view.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -41,7 +42,7 @@ export class FilePane {
         this.moves = moves;
         this.model = new FileModel(app.http, app.live);
         this.model.onChange = () => this.#changed();
-        this.value = new ValueView(() => app.http.raw(this.#path, this.#shownRevision()));
+        this.value = new StoredValueView(app, () => app.http.raw(this.#path, this.#shownRevision()));
         this.history = new HistoryView(app);
         this.directory = new DirectoryView(app);
         this.head = new PaneHead({
@@ -164,7 +165,7 @@ export class FilePane {
         const [path, draft] = [this.#path, this.app.drafts.get(this.#path)];
         const file = content.kind === 'file' ? content.file
             : content.kind === 'missing' && draft ? { at: 0, path, revision: draft.revision, length: 0, encoding: /** @type {const} */ ('text'), value: '', truncated: false } : null;
-        if (!file || this.#opening) {
+        if (!file || this.#opening || isEncrypted(file)) {
             return;
         }
         this.#opening = true;

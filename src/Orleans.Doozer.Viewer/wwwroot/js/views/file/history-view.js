@@ -2,12 +2,14 @@
 // What happened to one file: its kept versions, and the difference between any two of them.
 
 import { ApiError } from '../../api/http.js';
-import { toBytes, toText } from '../../lib/bytes.js';
+import { createDecodedPreview } from '../../lib/decoded-preview.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes, integer, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { isSecret, previewText } from '../../lib/preview.js';
 import { visible } from '../../lib/visible.js';
+import { ABSENT, exposesSecret, loadValue } from '../../model/decoded-value.js';
+import { createComparisonNotice } from './comparison-notice.js';
 import { createDiffView } from './diff-view.js';
 import { openRestore } from './restore-dialog.js';
 
@@ -95,7 +97,8 @@ export class HistoryView {
         fill(this.list, ...this.#versions.map((version) => h('li', {}, h('button', {
             type: 'button', class: 'version', 'aria-pressed': String(version === chosen), on: { click: () => this.#choose(version.revision) },
         }, h('b', {}, integer(version.revision)), h('span', { class: `tag tag-${version.kind}` }, version.kind),
-        h('span', { class: 'preview' }, visible(previewText(this.#path, version, this.#showSecrets))),
+        createDecodedPreview(this.#path, version,
+            (path, preview) => h('span', { class: 'preview' }, visible(previewText(path, preview, this.#showSecrets)))),
         version.beforeHistory && h('span', { class: 'quiet' }, 'before the history starts'),
         h('span', { class: 'quiet' }, version.time === undefined ? '' : moment(version.time)), h('span', {}, visible(version.author ?? ''))))));
         fill(this.note, this.#versions.length === 0 ? `No changes since revision ${integer(this.#oldest)}, where the history starts.`
@@ -147,17 +150,21 @@ export class HistoryView {
             }, 'Restore this version'),
             h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
         const path = this.#path;
-        if (!this.#showSecrets && (isSecret(path, base) || isSecret(path, chosen))) {
+        const [before, after] = await Promise.all([base, chosen]
+            .map((version) => (version?.kind === 'set' ? loadValue(this.app.http, path, version) : ABSENT)));
+        if (path !== this.#path || chosen !== this.#chosenVersion || base !== this.#baseVersion) {
+            return;
+        }
+        if (!this.#showSecrets
+            && (isSecret(path, base) || isSecret(path, chosen) || exposesSecret(path, before) || exposesSecret(path, after))) {
             fill(this.diff, h('p', { class: 'empty' }, 'This value looks like a secret. ',
                 h('button', { type: 'button', class: 'button small', on: { click: () => this.#choose(chosen.revision) } }, 'Show the differences')));
             return;
         }
-        const [before, after] = await Promise.all([this.#text(base), this.#text(chosen)]);
-        if (path !== this.#path || chosen !== this.#chosenVersion || base !== this.#baseVersion) {
-            return;
-        }
-        fill(this.diff, before === null || after === null ? h('p', { class: 'empty' }, 'A binary value: ',
-            `${base ? bytes(base.length ?? 0) : 'nothing'} before, ${bytes(chosen.length ?? 0)} now.`) : createDiffView(before, after));
+        fill(this.diff, createComparisonNotice(before, after) ?? (before.text === null || after.text === null
+            ? h('p', { class: 'empty' }, 'A binary value: ',
+            `${base ? bytes(base.length ?? 0) : 'nothing'} before, ${bytes(chosen.length ?? 0)} now.`)
+            : createDiffView(before.text, after.text)));
     }
 
     /** @param {Version} chosen */
@@ -167,17 +174,6 @@ export class HistoryView {
             ...others.map((version) => h('option', { value: version.revision }, `revision ${integer(version.revision)}`)));
         this.bases.value = others.some((version) => version.revision === this.#base) ? String(this.#base) : '0';
         set(this.bases, 'disabled', others.length === 0);
-    }
-
-    /** The text of a version; empty for none, null for what is no text. @param {Version | undefined} version */
-    async #text(version) {
-        if (!version || version.kind === 'delete') {
-            return '';
-        }
-        if (version.truncated) {
-            return toText(await this.app.http.raw(this.#path, version.revision));
-        }
-        return version.encoding === 'text' ? version.value ?? '' : toText(toBytes({ encoding: 'base64', value: version.value ?? '' }));
     }
 }
 

@@ -8,6 +8,7 @@ import { bytes, integer, moment } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { link, namesOf } from '../../lib/paths.js';
 import { readable } from '../../lib/readable.js';
+import { formatOf, headOf, isEncrypted } from '../../lib/value-format.js';
 import { visible } from '../../lib/visible.js';
 
 const LIT_MS = 700;
@@ -54,7 +55,9 @@ export class PaneHead {
     /** @param {HeadState} state */
     draw(state) {
         const { content } = state;
-        const shape = JSON.stringify([state.path, state.tab, state.revision, content.kind, state.canWrite, state.editing]);
+        const format = content.kind === 'file' ? formatOf(headOf(content.file)) : 'plain';
+        const shape = JSON.stringify(
+            [state.path, state.tab, state.revision, content.kind, state.canWrite, state.editing, format]);
         if (shape !== this.#shape) {
             this.#shape = shape;
             // The title keeps the path as commands need it.
@@ -66,7 +69,8 @@ export class PaneHead {
             this.#tellRevision(state.path, revision);
             setText(this.#size, bytes(length));
             set(this.#size, 'title', `${integer(length)} bytes`);
-            setText(this.#encoding, encoding === 'text' ? 'UTF-8 text' : 'binary');
+            const plain = encoding === 'text' ? 'UTF-8 text' : 'binary';
+            setText(this.#encoding, format === 'plain' ? plain : format);
             fill(this.#changed, time === undefined ? '' : `changed ${moment(time)}`, author !== undefined && ' by ', author !== undefined && visible(author));
             set(this.#save, 'href', rawLink(state.path, revision));
         }
@@ -104,13 +108,14 @@ export class PaneHead {
     }
 
     /** @param {HeadState} state */
-    #facts({ canWrite, revision, editing }) {
+    #facts({ canWrite, revision, editing, content }) {
+        const encrypted = content.kind === 'file' && isEncrypted(content.file);
         const edits = canWrite && revision === null && !editing;
         const restores = canWrite && revision !== null;
         return h('div', { class: 'pane-facts' }, h('span', {}, 'revision ', this.#revision), this.#size, this.#encoding, this.#changed,
             h('span', { class: 'spacer' }), this.#save,
             restores && h('button', { class: 'button small', type: 'button', 'data-testid': 'put-back', on: { click: this.actions.restore } }, 'Restore this version'),
-            edits && h('button', { class: 'button small', type: 'button', 'data-testid': 'edit', on: { click: this.actions.edit } }, icon('edit'), 'Edit'),
+            edits && !encrypted && h('button', { class: 'button small', type: 'button', 'data-testid': 'edit', on: { click: this.actions.edit } }, icon('edit'), 'Edit'),
             edits && h('button', { class: 'button small', type: 'button', 'data-testid': 'delete', on: { click: this.actions.remove } }, icon('trash'), 'Delete'));
     }
 

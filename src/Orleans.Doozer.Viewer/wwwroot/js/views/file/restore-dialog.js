@@ -2,11 +2,13 @@
 // Putting back what a file was at a revision: the comparison first, then one step that names what it replaces.
 
 import { ApiError } from '../../api/http.js';
-import { toText } from '../../lib/bytes.js';
+import { toBase64 } from '../../lib/bytes.js';
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
 import { visible } from '../../lib/visible.js';
+import { ABSENT, decodeValue } from '../../model/decoded-value.js';
+import { createComparisonNotice } from './comparison-notice.js';
 import { createDiffView } from './diff-view.js';
 
 /** @typedef {import('../../main.js').App} App */
@@ -32,10 +34,12 @@ export function openRestore(app, path, revision, done) {
         try {
             const [now, then] = await Promise.all([readNow(app, path), app.http.raw(path, revision)]);
             replaced = now.revision;
-            const [before, after] = [now.value === null ? '' : toText(now.value), toText(then)];
+            const before = now.value === null ? ABSENT : await decodeValue(path, now.value);
+            const after = await decodeValue(path, then);
             fill(comparison, h('p', {}, now.value === null ? 'The file is deleted now. This creates it again:' : `What changes from now (revision ${integer(now.revision)}):`),
-                before === null || after === null ? h('p', { class: 'empty' }, 'A binary value.') : createDiffView(before, after));
-            button.disabled = now.value !== null && before !== null && before === after;
+                createComparisonNotice(before, after) ?? (before.text === null || after.text === null
+                    ? h('p', { class: 'empty' }, 'A binary value.') : createDiffView(before.text, after.text)));
+            button.disabled = now.value !== null && before.text !== null && toBase64(now.value) === toBase64(then);
         } catch (error) {
             tell(error);
         }

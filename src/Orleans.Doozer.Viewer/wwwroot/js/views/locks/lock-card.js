@@ -5,6 +5,7 @@ import { arrange } from '../../lib/arrange.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, duration, integer, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
+import { formatLabel } from '../../lib/value-format.js';
 import { visible, visibleText } from '../../lib/visible.js';
 
 /**
@@ -42,7 +43,8 @@ export class LockCard {
         set(this.published, 'hidden', lock.published === undefined);
         if (lock.published) {
             const { encoding, value, length, truncated } = lock.published;
-            fill(this.published, 'Published ', h('code', {}, encoding === 'text' ? visible(value) : `binary, ${bytes(length)}`, truncated && encoding === 'text' ? '...' : ''));
+            const label = formatLabel(lock.published);
+            fill(this.published, 'Published ', label ?? h('code', {}, encoding === 'text' ? visible(value) : `binary, ${bytes(length)}`, truncated && encoding === 'text' ? '...' : ''));
         }
         arrange(this.places, this.#places, lock.queue, (place) => String(place.revision), () => new Place(), (part, place) => part.draw(place, now, lock.kind === 'election', canWrite ? () => this.free(lock, place) : null));
         const more = lock.count - lock.queue.length;

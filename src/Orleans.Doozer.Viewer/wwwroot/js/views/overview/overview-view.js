@@ -5,6 +5,7 @@ import { ApiError } from '../../api/http.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { about, bytes, integer, moment, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
+import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
 import { statusOf } from '../jobs/job-status.js';
@@ -150,7 +151,7 @@ class OverviewView {
             : [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...changes.map((change) => h('tr', {},
                     h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
-                    h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, visible(change.path))),
+                    h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, readable(change.path))),
                     h('td', {}, change.kind === 'delete' ? 'deleted' : change.previous === undefined ? 'created' : (change.changes ?? 1) > 1 ? `written ${integer(change.changes)} times` : 'changed'),
                     h('td', {}, visible(change.author ?? 'not known'))))))]));
     }

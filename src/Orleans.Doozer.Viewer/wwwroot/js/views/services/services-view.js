@@ -6,6 +6,7 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
+import { formatLabel } from '../../lib/value-format.js';
 import { visible, visibleText } from '../../lib/visible.js';
 import { PolledPage } from '../polled-page.js';
 
@@ -26,7 +27,7 @@ class AddressRow {
     draw(file) {
         const text = file.encoding === 'text' ? visibleText(file.value ?? '') : '(not text)';
         set(this.address, 'href', link('tree', file.path));
-        setText(this.address, file.truncated ? `${text}...` : text);
+        setText(this.address, formatLabel(file) ?? (file.truncated ? `${text}...` : text));
         setText(this.owner, visibleText(file.author ?? 'Unknown'));
         setText(this.age, file.time === undefined ? 'Unknown' : about(Math.max(Date.now() - file.time, 0)));
         set(this.age, 'title', file.time !== undefined && `Announced at ${moment(file.time)}`);
