@@ -10,6 +10,7 @@ import { toBytes } from './bytes.js';
 
 export const GZIP_PREFIX = 'doozer:gzip:';
 const JWE_PREFIX = 'doozer:jwe:';
+const BYTE_ORDER_MARKS = new Map([[0xfffe, 'utf-16le'], [0xfeff, 'utf-16be']]);
 
 /** This covers any usable JWE header. It is a multiple of four, so that base64 can be cut here. */
 const HEAD_LENGTH = 1024;
@@ -89,5 +90,6 @@ function protectedHeader(stored) {
  * @param {Uint8Array} stored
  */
 function headText(stored) {
-    return new TextDecoder().decode(stored.subarray(0, HEAD_LENGTH));
+    const encoding = BYTE_ORDER_MARKS.get((stored[0] << 8) | stored[1]) ?? 'utf-8';
+    return new TextDecoder(encoding).decode(stored.subarray(0, HEAD_LENGTH));
 }
