@@ -36,6 +36,40 @@ public sealed class EncryptTests : EncryptionTest
         Assert.Contains("before the path", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(State, "--encrypt", "--compress")]
+    [InlineData("--compress", State, "--encrypt=true")]
+    [InlineData("--compress", Setting)]
+    [InlineData("--encrypt", "/reminder/shop/changed")]
+    public async Task Put_MisplacedOrUnsuitableOption_WritesNothing(params string[] args)
+    {
+        Revision before = Store.Current.Revision;
+
+        Assert.Equal(2, (await PipeAsync(Password, ["put", .. args])).ExitCode);
+        Assert.Equal(before, Store.Current.Revision);
+    }
+
+    [Fact]
+    public async Task Encrypt_ResultWouldFillTheStore_WritesNothing()
+    {
+        Store.Set(State, new('x', 75_000));
+        Store.Status = Store.Status with { Bytes = 75_000, MaxBytes = 100_000, MemoryBytes = 75_000 };
+
+        Assert.Contains("fill the store", (await WithKeysAsync("encrypt", "/grain/**")).Error, StringComparison.Ordinal);
+        Assert.Null(KeyIdAt(State));
+    }
+
+    [Fact]
+    public async Task AlteredCiphertext_WithTheKey_IsNeitherImportedNorCountedAsDone()
+    {
+        await WithKeysAsync("put", "--encrypt", Setting, Password);
+        string altered = Store.Current.GetEntry(Setting)!.Text[..^43] + new string('A', 43);
+        Store.Set(Setting, altered);
+
+        Assert.Contains("was altered", (await PipeAsync($"New={altered}", "import", "-")).Error, StringComparison.Ordinal);
+        Assert.Contains("was altered", (await WithKeysAsync("encrypt", Setting)).Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Grain_LargeEncodedState_IsDecodedOrNamesItsKey()
     {

@@ -23,6 +23,9 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>Gets the number of files that <see cref="RewriteAsync"/> has written.</summary>
+    internal int Rewritten { get; private set; }
+
     /// <summary>Writes the files in order. Unless it may overwrite, it stops at a transaction with a file that exists.</summary>
     internal Task WriteAsync(IReadOnlyList<TreeFile> files, bool overwrite, CancellationToken cancellationToken) => WriteAsync(
         [.. files.Select(file => new TreeEdit(file.Path, file.Value, overwrite ? null : DoozerRevision.Missing))],
@@ -61,10 +64,30 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
         }
     }
 
-    /// <summary>Applies the edits whose files still have their revision, and returns their number.</summary>
-    internal async Task<int> WriteUnchangedAsync(List<TreeEdit> files, CancellationToken cancellationToken)
+    /// <summary>Applies the edits whose files still have their revision, and skips the others.</summary>
+    internal async Task RewriteAsync(IAsyncEnumerable<TreeEdit> edits, CancellationToken cancellationToken)
     {
-        int written = 0;
+        long shown = console.Time.GetTimestamp();
+        try
+        {
+            await foreach (TreeEdit[] batch in edits.Chunk(FilesMax))
+            {
+                await WriteUnchangedAsync([.. batch], cancellationToken);
+                if (console.Time.GetElapsedTime(shown) >= ProgressInterval)
+                {
+                    shown = console.Time.GetTimestamp();
+                    console.WriteError($"wrote {Rewritten} files");
+                }
+            }
+        }
+        catch (CommandException exception) when (exception is not OutcomeUnknownException)
+        {
+            throw new CommandException($"stopped after {Rewritten} files, because the next request failed: {exception.Message}");
+        }
+    }
+
+    private async Task WriteUnchangedAsync(List<TreeEdit> files, CancellationToken cancellationToken)
+    {
         for (int next = 0; next < files.Count;)
         {
             TransactionCall call = NextBatch(files, next);
@@ -72,17 +95,15 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             next += batch.Count;
             if ((await session.CommitAsync(call, null, cancellationToken)).Succeeded)
             {
-                written += batch.Count;
+                Rewritten += batch.Count;
             }
             else if (batch.Count > 1)
             {
                 int half = batch.Count / 2;
-                written += await WriteUnchangedAsync(batch[..half], cancellationToken);
-                written += await WriteUnchangedAsync(batch[half..], cancellationToken);
+                await WriteUnchangedAsync(batch[..half], cancellationToken);
+                await WriteUnchangedAsync(batch[half..], cancellationToken);
             }
         }
-
-        return written;
     }
 
     private TransactionCall NextBatch(IReadOnlyList<TreeEdit> files, int first)

@@ -7,6 +7,10 @@ internal static class EncodableFiles
 {
     internal const string Refusal = "cannot be compressed or encrypted, because Doozer itself must read it";
 
+    internal const string NotDecrypted =
+        $"is not within {Settings} or {OrleansFiles.States}, and programs that read a file through IDoozer get its ciphertext";
+
+    private const string Settings = "/config";
     private const string DataProtectionKeys = "/keys";
 
     private static readonly string[] DoozersDirectories =
@@ -15,6 +19,10 @@ internal static class EncodableFiles
     /// <summary>Determines whether a file is outside the directories that Doozer itself reads without decoding.</summary>
     internal static bool Contains(string path) =>
         !Array.Exists(DoozersDirectories, directory => DoozerPath.IsAtOrBelow(path, directory));
+
+    /// <summary>Determines whether a path or glob is within the directories whose usual readers decrypt.</summary>
+    internal static bool IsDecrypted(string path) =>
+        DoozerPath.IsAtOrBelow(path, Settings) || DoozerPath.IsAtOrBelow(path, OrleansFiles.States);
 
     /// <summary>Describes where the plaintext remains after the files in a directory were encrypted.</summary>
     internal static string DescribeEarlierPlaintext(string program, string quotedDirectory) =>

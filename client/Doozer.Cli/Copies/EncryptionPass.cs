@@ -24,6 +24,8 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
     internal int Edits { get; private set; }
 
+    internal long GrowthBytes { get; private set; }
+
     internal bool HasStateEdits { get; private set; }
 
     /// <summary>Whether a file that was not encrypted is now to be encrypted.</summary>
@@ -55,9 +57,12 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         string encoding = Describe(key, file.Value);
         Encodings[encoding] = Encodings.GetValueOrDefault(encoding) + 1;
         ReadOnlyMemory<byte> value = file.Value.Memory;
+
+        // A value that stays is decoded too, so that a damaged one is reported.
+        ReadOnlyMemory<byte> plain = codec.Decode(file.Path, value);
         if (targetKey is null)
         {
-            value = codec.Encode(file.Path, codec.Decode(file.Path, value), compress: false, encrypt: false);
+            value = codec.Encode(file.Path, plain, compress: false, encrypt: false);
         }
         else if (key != targetKey)
         {
@@ -76,6 +81,7 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         }
 
         Edits++;
+        GrowthBytes += value.Length - file.Value.Length;
         HasStateEdits |= DoozerPath.IsAtOrBelow(file.Path, OrleansFiles.States);
         ReplacesPlaintext |= key is null && targetKey is not null;
         return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision);

@@ -74,7 +74,7 @@ internal sealed class ImportPlan
 
         foreach (string pattern in secrets.FindUnused(targets.Keys))
         {
-            problems.Add((0, $"--encrypt '{pattern}' matches no key of the input; write a path such as 'ConnectionStrings/*'"));
+            problems.Add((0, $"--encrypt '{pattern}' matches no key of the input; write a path such as 'ConnectionStrings/**'"));
         }
     }
 
@@ -297,15 +297,12 @@ internal sealed class ImportPlan
 
     private bool HasSamePlaintext(string path, ByteString old, ByteString value)
     {
-        try
+        if (IsSame(old, value))
         {
-            return IsSame(old, value) || IsSame(_secrets.Decode(path, old), _secrets.Decode(path, value));
+            return true;
         }
-        catch (ValueCodecException) when (ImportSecrets.IsEncrypted(value))
-        {
-            // An export imports without the key, so other ciphertext then counts as another value.
-            return false;
-        }
+
+        return !_secrets.IsOpaque(path, old, value) && IsSame(_secrets.Decode(path, old), _secrets.Decode(path, value));
     }
 
     private bool IsSame(ByteString old, ByteString value) =>

@@ -24,12 +24,31 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
     internal ByteString Decode(string path, ByteString value) =>
         UnsafeByteOperations.UnsafeWrap(codec.Decode(path, value.Memory));
 
-    /// <summary>Encrypts a value of the input. Ciphertext passes through if it is well formed.</summary>
+    /// <summary>
+    /// Determines whether the input is ciphertext that is compared by its bytes, so that an export imports without the key. That
+    /// excludes a file with another key, because replacing it could undo a rotation.
+    /// </summary>
+    internal bool IsOpaque(string path, ByteString old, ByteString value)
+    {
+        if (ValueCodec.FindKeyId(path, value.Span) is not { } key || codec.HasKey(key))
+        {
+            return false;
+        }
+
+        return !IsEncrypted(old) || ValueCodec.FindKeyId(path, old.Span) == key;
+    }
+
+    /// <summary>Encrypts a value of the input. Ciphertext passes through, and is verified if its key is known.</summary>
     /// <exception cref="ValueCodecException">The value cannot be stored encrypted.</exception>
     internal ByteString Encrypt(string path, ByteString value)
     {
-        if (ValueCodec.FindKeyId(path, value.Span) is not null)
+        if (ValueCodec.FindKeyId(path, value.Span) is { } key)
         {
+            if (codec.HasKey(key))
+            {
+                codec.Decode(path, value.Memory);
+            }
+
             return value;
         }
 
@@ -50,7 +69,7 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
         if (!Glob.TryParse(absolute.ToUpperInvariant(), out Glob? glob))
         {
             throw new UsageException(
-                $"import: --encrypt: '{ServerError.Printable(pattern)}' is not a glob; write it like 'ConnectionStrings/*'",
+                $"import: --encrypt: '{ServerError.Printable(pattern)}' is not a glob; write it like 'ConnectionStrings/**'",
                 "import");
         }
 

@@ -24,15 +24,33 @@ internal static class EncodingOptions
     /// <summary>Reads the value from the argument, or else from standard input, and returns the bytes to store.</summary>
     internal static async Task<ByteString> ReadValueAsync(VerbContext context, string? text, CancellationToken cancellationToken)
     {
-        if (All.Any(option => option.Name == text))
+        bool isEncoded = context.Get(Encrypt) || context.Get(Compress);
+        bool isOption = All.Any(option => option.Name == text?.Split(FreeText.Separators)[0]);
+        if (isOption && isEncoded)
         {
-            context.Console.WriteWarning($"the text {text} is written as the value; to use the option, put it before the path");
+            throw new UsageException("an option is in the place of the value; write the options before the path", "put");
+        }
+
+        if (isOption)
+        {
+            context.Console.WriteWarning("the option is written as the value; to use it as an option, put it before the path");
         }
 
         ByteString value = text is null ? await context.ReadBodyAsync(cancellationToken) : ByteString.CopyFromUtf8(text);
-        if (!context.Get(Encrypt) && !context.Get(Compress))
+        if (!isEncoded)
         {
             return value;
+        }
+
+        CheckPath(context);
+        return UnsafeByteOperations.UnsafeWrap(Encode(context, value.Memory));
+    }
+
+    private static void CheckPath(VerbContext context)
+    {
+        if (context.Get(Compress) && !DoozerPath.IsAtOrBelow(context.Path, OrleansFiles.States))
+        {
+            throw new UsageException($"only the states below {OrleansFiles.States} are compressed; leave out --compress", "put");
         }
 
         if (!EncodableFiles.Contains(context.Path))
@@ -40,7 +58,10 @@ internal static class EncodingOptions
             throw new UsageException($"{context.Path} {EncodableFiles.Refusal}; leave out the option", "encrypt");
         }
 
-        return UnsafeByteOperations.UnsafeWrap(Encode(context, value.Memory));
+        if (!EncodableFiles.IsDecrypted(context.Path))
+        {
+            context.Console.WriteWarning($"{context.Path} {EncodableFiles.NotDecrypted}");
+        }
     }
 
     private static ReadOnlyMemory<byte> Encode(VerbContext context, ReadOnlyMemory<byte> value)

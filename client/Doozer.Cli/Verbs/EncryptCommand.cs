@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
@@ -10,7 +11,6 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer encrypt</c></summary>
 internal sealed class EncryptCommand : Verb
 {
-    private const string Settings = "/config";
     private const int PassesMax = 5;
 
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
@@ -46,6 +46,7 @@ internal sealed class EncryptCommand : Verb
 
         A value that cannot be decoded or would not fit is listed and kept, the others are
         rewritten, and the exit code is 2. It is 1 if files keep changing, and 3 if none matches.
+        Values grow, so the command writes nothing if the result would fill the store.
 
         """;
 
@@ -67,66 +68,83 @@ internal sealed class EncryptCommand : Verb
         }
 
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
-        var writer = new BatchWriter(session, bytesMax, context.Console);
-        List<EncryptionPass> passes = [];
-        int total = 0;
-        int modified;
-        do
+        var plan = new EncryptionPass(context.Codec, key, bytesMax);
+        await foreach (SnapshotFile file in ReadFilesAsync(context, session, cancellationToken))
         {
-            var pass = new EncryptionPass(context.Codec, key, bytesMax);
-            passes.Add(pass);
-            int written = await RewriteAsync(context, session, writer, pass, cancellationToken);
-            total += written;
-            modified = pass.Edits - written;
+            plan.Plan(file);
         }
-        while (modified > 0 && passes.Count < PassesMax);
 
-        PrintSummary(context, passes[0], total);
-        await context.Output.FlushAsync(cancellationToken);
-        Warn(context, passes[0]);
-        RequireComplete(context, passes[^1], modified);
+        if (context.Get(DryRun))
+        {
+            PrintSummary(context, plan, plan.Edits);
+            await context.Output.FlushAsync(cancellationToken);
+        }
+
+        await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
+        Warn(context, plan);
+        if (context.Get(DryRun))
+        {
+            RequireComplete(context, plan, modified: 0);
+        }
+        else
+        {
+            await RewriteAllAsync(context, session, key, bytesMax, cancellationToken);
+        }
+
         return ExitCode.Success;
     }
 
-    /// <summary>Rewrites the files of a new snapshot, and returns how many were written or would be.</summary>
-    private static async Task<int> RewriteAsync(
-        VerbContext context, Session session, BatchWriter writer, EncryptionPass pass, CancellationToken cancellationToken)
+    private static IAsyncEnumerable<SnapshotFile> ReadFilesAsync(
+        VerbContext context, Session session, CancellationToken cancellationToken) =>
+        new SnapshotReader(session, context.Path, DoozerRevision.Current).ReadFilesAsync(cancellationToken);
+
+    private static async Task RequireRoomAsync(Session session, long growthBytes, CancellationToken cancellationToken)
     {
-        int written = 0;
-        List<TreeEdit> pending = [];
-        var snapshot = new SnapshotReader(session, context.Path, DoozerRevision.Current);
-        await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
+        if (growthBytes <= 0 || StoreUsage.Of(await session.TryGetReportAsync(cancellationToken)) is not { } usage)
+        {
+            return;
+        }
+
+        if (usage.FindExhaustedBy(growthBytes) is { } capacity)
+        {
+            throw new CommandException(
+                $"the values would grow by {(growthBytes + 1023) >> 10} KiB and fill the store, which uses "
+                + $"{capacity.Description}; nothing was written; choose fewer files, or {capacity.Enlargement}");
+        }
+    }
+
+    /// <summary>Rewrites the files, and repeats that for those that were modified meanwhile.</summary>
+    private static async Task RewriteAllAsync(
+        VerbContext context, Session session, string? key, int bytesMax, CancellationToken cancellationToken)
+    {
+        var writer = new BatchWriter(session, bytesMax, context.Console);
+        EncryptionPass pass;
+        int passes = 0;
+        int modified;
+        do
+        {
+            passes++;
+            pass = new(context.Codec, key, bytesMax);
+            int before = writer.Rewritten;
+            await writer.RewriteAsync(PlanEditsAsync(context, session, pass, cancellationToken), cancellationToken);
+            modified = pass.Edits - (writer.Rewritten - before);
+        }
+        while (modified > 0 && passes < PassesMax);
+
+        PrintSummary(context, pass, writer.Rewritten);
+        await context.Output.FlushAsync(cancellationToken);
+        RequireComplete(context, pass, modified);
+    }
+
+    private static async IAsyncEnumerable<TreeEdit> PlanEditsAsync(
+        VerbContext context, Session session, EncryptionPass pass, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (SnapshotFile file in ReadFilesAsync(context, session, cancellationToken))
         {
             if (pass.Plan(file) is { } edit)
             {
-                pending.Add(edit);
+                yield return edit;
             }
-
-            if (pending.Count == BatchWriter.FilesMax)
-            {
-                written += await WriteAsync(context, writer, pending, cancellationToken);
-                pending.Clear();
-            }
-        }
-
-        return written + await WriteAsync(context, writer, pending, cancellationToken);
-    }
-
-    private static async Task<int> WriteAsync(
-        VerbContext context, BatchWriter writer, List<TreeEdit> edits, CancellationToken cancellationToken)
-    {
-        if (context.Get(DryRun))
-        {
-            return edits.Count;
-        }
-
-        try
-        {
-            return await writer.WriteUnchangedAsync(edits, cancellationToken);
-        }
-        catch (CommandException exception) when (exception is not OutcomeUnknownException)
-        {
-            throw new CommandException($"{exception.Message}; earlier files stay rewritten, and the command can be repeated");
         }
     }
 
@@ -193,15 +211,12 @@ internal sealed class EncryptCommand : Verb
 
     private void RequireForceForOtherFiles(VerbContext context)
     {
-        bool isDecrypted =
-            DoozerPath.IsAtOrBelow(context.Path, Settings) || DoozerPath.IsAtOrBelow(context.Path, OrleansFiles.States);
-        if (isDecrypted || context.Get(Force))
+        if (EncodableFiles.IsDecrypted(context.Path) || context.Get(Force))
         {
             return;
         }
 
-        string problem = $"{context.Path} is not within {Settings} or {OrleansFiles.States}, and programs that read a file "
-            + "through IDoozer would get ciphertext; to encrypt it anyway, add --force";
+        string problem = $"{context.Path} {EncodableFiles.NotDecrypted}; to encrypt it anyway, add --force";
         if (!context.Get(DryRun))
         {
             throw new UsageException($"{Name}: {problem}", Name);

@@ -44,7 +44,7 @@ internal sealed class ImportCommand : Verb
           --prefix PATH  the directory to import into (default /)
           --format NAME  appsettings, env, azure, consul or etcd, instead of detecting it
           --label LIST   the labels of an Azure export in rising priority; \0 means no label
-          --encrypt GLOB encrypt the matching files, such as 'ConnectionStrings/*'. GLOB is
+          --encrypt GLOB encrypt the matching files, such as 'ConnectionStrings/**'. GLOB is
                          absolute or relative to --prefix, ignores case, and may be repeated
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
@@ -64,7 +64,7 @@ internal sealed class ImportCommand : Verb
         A feature flag replaces the whole stored flag with its ID. A skipped key is never pruned.
 
         An encrypted file stays encrypted, is compared by its plaintext, and is never printed.
-        That needs its key ('doozer help encrypt'), unless the input has ciphertext too.
+        That needs its key ('doozer help encrypt'), unless the input has ciphertext of that key.
 
         The whole file is checked first, and every problem is listed. Up to {{BatchWriter.FilesMax}} changes that
         total at most the cluster's value limit (1 MiB by default), paths included, are one

@@ -12,7 +12,7 @@ internal sealed class Jwe
     private const string KeyManagement = "dir";
     private const string ContentEncryption = "A256CBC-HS512";
     private const int KeyIdLength = 43;
-    private const string Remedy = "roll the file back, or write it again";
+    private const string Remedy = "roll the file back, or replace it with 'doozer put --encrypt'";
 
     private static readonly byte[] PlainPrefix = Encoding.ASCII.GetBytes(Prefix);
 

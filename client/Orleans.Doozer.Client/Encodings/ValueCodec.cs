@@ -41,19 +41,11 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
     }
 
     /// <summary>Returns the key that encrypts.</summary>
-    public EncryptionKey RequireFirstKey()
-    {
-        try
-        {
-            return LoadKeys().FirstOrDefault() ?? throw new ValueCodecException(
-                $"no encryption key is set; set {EncryptionKeys.FileVariable} to the application's key file, "
-                + $"or first {EncryptionKeys.GenerateHint}");
-        }
-        catch (FormatException exception)
-        {
-            throw new ValueCodecException(exception.Message);
-        }
-    }
+    public EncryptionKey RequireFirstKey() => LoadKeys().FirstOrDefault() ?? throw new ValueCodecException(
+        $"no encryption key is set; set {EncryptionKeys.FileVariable} to the application's key file, "
+        + $"or first {EncryptionKeys.GenerateHint}");
+
+    public bool HasKey(string id) => Array.Exists(LoadKeys(), key => key.Id == id);
 
     /// <summary>Returns a value that <see cref="Decode"/> turns into exactly these bytes.</summary>
     public ReadOnlyMemory<byte> Encode(string path, ReadOnlyMemory<byte> plain, bool compress, bool encrypt)
@@ -141,7 +133,7 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         {
             keys = LoadKeys();
         }
-        catch (FormatException exception)
+        catch (ValueCodecException exception)
         {
             throw Missing(exception.Message);
         }
@@ -157,9 +149,21 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         FormatException Missing(string cause) => new($"it is encrypted with key {id}, but {cause}");
     }
 
+    private EncryptionKeys? OpenKeys()
+    {
+        try
+        {
+            return _keys.Value;
+        }
+        catch (FormatException exception)
+        {
+            throw new ValueCodecException(exception.Message);
+        }
+    }
+
     private EncryptionKey[] LoadKeys()
     {
-        if (_keys.Value is not { } source)
+        if (OpenKeys() is not { } source)
         {
             return [];
         }

@@ -30,6 +30,13 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
 
     private StoreCapacity[] All => [Size, Memory, Disk];
 
+    /// <summary>Returns a resource that so much more data would exhaust for some writer, or null.</summary>
+    internal StoreCapacity? FindExhaustedBy(long growthBytes) => Array.Find(All, use =>
+    {
+        var grown = use with { UsedBytes = use.UsedBytes + growthBytes };
+        return grown.IsFull || (grown.LimitsTokens && grown.Percent >= StoreCapacity.TokenPercent);
+    });
+
     /// <summary>Reads a node's report. Returns null if the node has no data, or is too old to report its use.</summary>
     internal static StoreUsage? Of(StatusReport? report)
     {

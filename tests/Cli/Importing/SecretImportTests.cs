@@ -1,4 +1,5 @@
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
 
 namespace Doozer.Cli.Tests.Importing;
 
@@ -68,6 +69,20 @@ public sealed class SecretImportTests : EncryptionTest
         Assert.Equal(Unchanged, (await ImportAsync(export, "--prefix", "/c")).Output);
         Assert.Equal(Unchanged, (await DeployAsync(WithFlag)).Output);
         Assert.Equal(Password, await DecodeAsync("/copy/Db/Password"));
+    }
+
+    [Fact]
+    public async Task Export_ImportedWithoutTheKey_RestoresAValueButUndoesNoRotation()
+    {
+        await DeployAsync(Input, "--encrypt", "Db/*");
+        string export = (await RunAsync("export", "/c")).Output;
+        await WithKeysAsync("put", "--encrypt", Setting, "other");
+        await ImportAsync(export, "--prefix", "/c", "--overwrite");
+        Keys = $"{EncryptionKeys.Generate()},{Keys}";
+        await WithKeysAsync("encrypt", Setting, "--force");
+
+        Assert.Equal(2, (await ImportAsync(export, "--prefix", "/c", "--overwrite")).ExitCode);
+        Assert.Equal((FirstKeyId, Password), (KeyIdAt(Setting), await DecodeAsync(Setting)));
     }
 
     private Task<CommandResult> DeployAsync(string input, params string[] options) =>
