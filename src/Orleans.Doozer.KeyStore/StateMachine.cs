@@ -52,8 +52,10 @@ public sealed class StateMachine
             Leases.Add(path, file);
         }
 
-        CoordinationBytes = Coordination.Directories.SelectMany(view.WalkFiles)
-            .Sum(static found => MemoryCost.OfCoordination(found.Path, found.File));
+        foreach (var (path, file) in Coordination.Directories.SelectMany(view.WalkFiles))
+        {
+            CountCoordination(path, MemoryCost.OfCoordination(path, file));
+        }
     }
 
     /// <summary>The store's time after <see cref="Applied"/>, in milliseconds since 1970; 0 when no batch had one yet.</summary>
@@ -108,6 +110,9 @@ public sealed class StateMachine
 
     /// <summary>Gets the estimated memory of leases, locks, jobs, services and tokens. Any thread may read it.</summary>
     internal long CoordinationBytes { get; private set; }
+
+    /// <summary>Gets the estimated memory of the applications' membership tables. Any thread may read it.</summary>
+    internal long MembershipBytes { get; private set; }
 
     /// <summary>The limits.</summary>
     public StateMachineOptions Options { get; }
@@ -330,8 +335,8 @@ public sealed class StateMachine
         foreach (var (change, state) in _changes)
         {
             Leases.Apply(change);
-            CoordinationBytes +=
-                MemoryCost.OfCoordination(change.Path, change.File) - MemoryCost.OfCoordination(change.Path, change.Previous);
+            var replaced = MemoryCost.OfCoordination(change.Path, change.Previous);
+            CountCoordination(change.Path, MemoryCost.OfCoordination(change.Path, change.File) - replaced);
             _authors.Replace(change.Path, change.Previous, change.File);
             if (History.Add(change, state, isContinued: change.Revision < after.Revision))
             {
@@ -407,6 +412,18 @@ public sealed class StateMachine
                 || Applied - SnapshotCandidate > Options.LogSlots))
         {
             SnapshotCandidate = next.View.Position;
+        }
+    }
+
+    private void CountCoordination(string path, long bytes)
+    {
+        if (Coordination.IsMembership(path))
+        {
+            MembershipBytes += bytes;
+        }
+        else
+        {
+            CoordinationBytes += bytes;
         }
     }
 }

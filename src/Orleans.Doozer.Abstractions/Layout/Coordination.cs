@@ -47,6 +47,8 @@ internal static class Coordination
     /// <summary>Determines whether a path is in one of the <see cref="Directories"/>.</summary>
     public static bool Covers(string path) => IsWithin(path, AllDirectories);
 
+    public static bool IsMembership(string path) => DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
+
     /// <summary>Determines whether a transaction can write or delete a file that is neither coordination nor in /ctl.</summary>
     public static bool ChangesData(DoozerTransaction transaction) =>
         ChangesData(transaction.Then) || ChangesData(transaction.Else);
@@ -63,7 +65,7 @@ internal static class Coordination
             return IsWithin(path, EphemeralDirectories) && IsSmall(path, valueLength, MaxValueBytes);
         }
 
-        if (LeaseId.IsBelowDirectory(path) || DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership))
+        if (LeaseId.IsBelowDirectory(path) || IsMembership(path))
         {
             return IsSmall(path, valueLength, MaxValueBytes);
         }

@@ -52,14 +52,19 @@ public static class DiskLimits
     }
 
     /// <summary>Returns the largest share that a leader and enough other voters for a majority can hold.</summary>
-    /// <remarks>The leader applies its own share directly, so its file does not count.</remarks>
-    public static DiskLimit OfMajority(StoreView view, NodeId leader)
+    /// <remarks>
+    /// The leader applies its own share directly, so its file does not count. An unreachable voter keeps its share, but cannot
+    /// stand in for one whose disk the next writes would fill.
+    /// </remarks>
+    public static DiskLimit OfMajority(StoreView view, NodeId leader, params string[] unreachable)
     {
         var voters = ControlFiles.Voters(view);
-        return voters.Where(voter => voter != leader && !ControlFiles.IsDiskBad(view, voter))
-            .Select(voter => new DiskLimit(Read(view, voter) ?? long.MaxValue, NeedsSpace(view, voter)))
-            .OrderBy(static limit => limit.NeedsDiskSpace).ThenByDescending(static limit => limit.ShareBytes)
-            .Take(voters.Count / 2).LastOrDefault(DiskLimit.None);
+        var others = voters.Where(voter => voter != leader && !ControlFiles.IsDiskBad(view, voter)).ToList();
+        var share = others.Select(voter => Read(view, voter) ?? long.MaxValue)
+            .OrderDescending().Take(voters.Count / 2).LastOrDefault(long.MaxValue);
+        var needsSpace = others.Where(voter => !unreachable.Contains(voter.Value)).Select(voter => NeedsSpace(view, voter))
+            .Order().Take(voters.Count / 2).Contains(true);
+        return new(share, needsSpace);
     }
 }
 

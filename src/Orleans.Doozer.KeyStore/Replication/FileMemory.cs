@@ -44,12 +44,15 @@ public readonly record struct FileMemory(long ShareBytes)
 
     private long CoordinationBytes { get; init; }
 
+    private long MembershipBytes { get; init; }
+
     /// <summary>Returns the share with one more store, which takes <paramref name="bytes"/> of it.</summary>
     public FileMemory Add(StateMachine store, long bytes) => this with
     {
         UsedBytes = UsedBytes + bytes,
         EvictableBytes = EvictableBytes + store.Current.Versions.Table.BytesAbove(VersionFloorBytes),
         CoordinationBytes = CoordinationBytes + store.CoordinationBytes,
+        MembershipBytes = MembershipBytes + store.MembershipBytes,
     };
 
     /// <summary>Returns how much a transaction may add under a limit that leaves <paramref name="freeBytes"/> for data.</summary>
@@ -57,9 +60,18 @@ public readonly record struct FileMemory(long ShareBytes)
     {
         WritePriority.Release => long.MaxValue,
         WritePriority.Completion => RoomWith(2 * ReserveBytes, freeBytes),
-        WritePriority.Acquisition => RoomWith(ReserveBytes, freeBytes),
+        WritePriority.Acquisition => RoomToAcquire(transaction, freeBytes),
         _ => freeBytes,
     };
+
+    // Orleans keeps the rows of dead silos for days. They have an allowance of their own, so that they cannot displace locks.
+    private long RoomToAcquire(DoozerTransaction transaction, long freeBytes)
+    {
+        var forLocks = RoomWith(ReserveBytes, freeBytes);
+        var forMembership = Math.Max(ReserveBytes, MiB) + Math.Max(freeBytes, -MembershipBytes);
+        return transaction.Then.Concat(transaction.Else)
+            .Min(write => Coordination.IsMembership(write.Path) ? forMembership : forLocks);
+    }
 
     // Data can exceed its limit: remembered requests accumulate, and an earlier leader may have had more memory. Coordination
     // then still has the reserve, less what it already uses.

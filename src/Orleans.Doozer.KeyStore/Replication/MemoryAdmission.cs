@@ -81,7 +81,14 @@ internal sealed class MemoryAdmission
 
         // If both shares are short, a later tick evicts what the disk still lacks.
         var table = view.Versions.Table;
-        var needed = FindLimit(table, memory, wanted) ?? FindLimit(table, disk, wanted);
+        var needed = FindLimit(table, memory, wanted);
+
+        // Another program may take the disk's space only briefly, so versions stay unless their eviction lets data grow.
+        if (disk.FreeBytes + disk.EvictableBytes > 0)
+        {
+            needed ??= FindLimit(table, disk, wanted);
+        }
+
         if (needed is { } limit && !view.Stat(ControlPaths.VersionLimit).IsDirectory)
         {
             return new(null, WriteKind.Set, ControlPaths.VersionLimit, limit.Encode(), Revision.Clobber);

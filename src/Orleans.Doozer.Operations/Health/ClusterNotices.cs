@@ -51,7 +51,10 @@ internal static class ClusterNotices
         bool isReported = node.LacksRoom && (!state.IsStoreFull || node.Report!.Node == state.Leader || node.NeedsDiskSpace);
         if (isReported)
         {
-            return reported.Prepend(DescribeLackOfRoom(node.Report!, node.NeedsDiskSpace ? null : state.DiskSpaceRemedy));
+            // A leader may only repeat the need of its followers.
+            bool isRepeated = node.Id == state.Leader && state.Nodes.Count(other => other.NeedsDiskSpace) > 1;
+            bool hasOwnNeed = node.NeedsDiskSpace && !isRepeated;
+            return reported.Prepend(DescribeLackOfRoom(node.Report!, hasOwnNeed ? null : state.DiskSpaceRemedy));
         }
 
         return FindNearlyFull(state) is { } fullest && fullest.Node == node.Id ? reported.Prepend(fullest.Warning) : reported;

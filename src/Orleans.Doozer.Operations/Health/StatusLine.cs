@@ -10,8 +10,10 @@ internal static class StatusLine
         return state switch
         {
             { Split: { } split } => $"SPLIT BRAIN: {split}",
-            { IsHealthy: true, IsStoreFull: true, DiskSpaceRemedy: not null } =>
+            { IsHealthy: true, IsStoreFull: true } when state.Find(state.Leader) is { NeedsDiskSpace: true } =>
                 $"STORE FULL: deletes free no space; give the nodes more disk space; {voters}",
+            { IsHealthy: true, IsStoreFull: true, DiskSpaceRemedy: not null } =>
+                $"STORE FULL: it takes only deletes; first give the nodes more disk space; {voters}",
             { IsHealthy: true, IsStoreFull: true } =>
                 $"STORE FULL: it takes only deletes; delete files, or give the nodes more {state.LackingResource}; {voters}",
             { IsQuorumConfirmed: true } => $"{voters} from here, leader {leader}, quorum ok{state.Reserve.Text}",

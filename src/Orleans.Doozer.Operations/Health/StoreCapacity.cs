@@ -70,7 +70,8 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     internal string Remedy => this switch
     {
         { NeedsDiskSpace: true } =>
-            "Enlarge the volume, or remove other data from it. No snapshot fits, so deletes in the store free no space.",
+            "Enlarge the volume, or remove other data from it. No snapshot fits, so deletes in the store free no space. "
+                + "A leader also reports the need of its majority.",
         { LimitsTokens: true } => $"{UsualRemedy} Access tokens cannot enlarge the store beyond {TokenPercent}%.",
         _ => UsualRemedy,
     };

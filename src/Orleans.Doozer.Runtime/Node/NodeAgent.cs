@@ -226,13 +226,14 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             _placement.Check(node.Current);
         }
 
-        host.MajorityDisk = DiskLimits.OfMajority(node.Current, host.Self);
+        host.MajorityDisk = DiskLimits.OfMajority(node.Current, host.Self, services.Links.ListUnreachable());
         await RegisterAsync(status.IsVoter, cancellationToken);
         _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
 
         // A volume can grow while nothing is written, so a node with a published limit keeps checking.
         var hasDiskLimit = await PublishDiskLimitAsync(cancellationToken);
+        hasDiskLimit |= host.MajorityDisk.NeedsDiskSpace;
         _isIdle = services.Options.Pulse == TimeSpan.Zero && _disk == "ok" && !ControlFiles.IsDiskBad(node.Current, host.Self)
             && !hasDiskLimit && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
     }

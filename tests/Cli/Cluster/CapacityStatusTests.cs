@@ -78,6 +78,7 @@ public sealed class CapacityStatusTests
         Assert.DoesNotContain("delete files", output, StringComparison.OrdinalIgnoreCase);
         Assert.Contains("(100%), limited by disk. Enlarge the volume", output, StringComparison.Ordinal);
         Assert.Equal(isFull, stores.Summary.StartsWith("STORE FULL: ", StringComparison.Ordinal));
+        Assert.Equal(isFull && nodes[0] != '1', stores.Summary.Contains("it takes only deletes", StringComparison.Ordinal));
         Assert.Null(stores.RestartObstacle);
     }
 

@@ -28,9 +28,12 @@ public sealed class DiskLimitsTests
     [Theory]
     [InlineData("true,,true", false)]
     [InlineData(",true,true", true)]
+    [InlineData(",true,", true, "N2")]
+    [InlineData(",true,", false, "N1")]
     [InlineData(",true,true,,", false)]
     [InlineData(",true,true,true,", true)]
-    public void OfMajority_VotersHaveNoRoomForASnapshot_NeedsSpaceIfEachMajorityHasOne(string flags, bool expected)
+    public void OfMajority_VotersHaveNoRoomForASnapshot_NeedsSpaceIfEachMajorityHasOne(
+        string flags, bool expected, string down = "")
     {
         var store = NewMachine();
         foreach (var (index, flag) in flags.Split(',').Index())
@@ -39,7 +42,7 @@ public sealed class DiskLimitsTests
             store.Apply(Set($"/ctl/node/N{index}/{DiskLimits.NeedsSpaceFileName}", flag));
         }
 
-        Assert.Equal(expected, DiskLimits.OfMajority(store.Current, NodeId.Parse("N0")).NeedsDiskSpace);
+        Assert.Equal(expected, DiskLimits.OfMajority(store.Current, NodeId.Parse("N0"), down).NeedsDiskSpace);
     }
 
     [Theory]

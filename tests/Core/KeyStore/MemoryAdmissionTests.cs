@@ -80,6 +80,16 @@ public sealed class MemoryAdmissionTests
     }
 
     [Fact]
+    public void Check_ManyDeadSilosInAFullStore_AdmitsLocksAndBoundsTheRows()
+    {
+        Fill(i => Write($"/data/{i}", 10_000));
+
+        Assert.InRange(Fill(i => Write($"/orleans/blue/silo/{i}", 2000)), 400, 600);
+        Assert.False(TryWrite(TakeLock, Write("/orleans/blue/silo/more", 2000)));
+        Assert.InRange(Fill(_ => TakeLock), 10, 100);
+    }
+
+    [Fact]
     public void Check_FileIsMovedInAFullStore_FitsOnlyWithoutPendingGrowth()
     {
         Fill(i => Write($"/data/{i}", 10_000));
@@ -128,6 +138,7 @@ public sealed class MemoryAdmissionTests
         Assert.InRange(Disk().FreeBytes, long.MinValue, -1);
         Assert.InRange(Disk().RequiredBytes, 0, 20_000);
         Assert.Null(_admission.PlanVersionLimit(_store.Current, Disk(), Disk() with { NeedsDiskSpace = true }));
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk() with { UsedBytes = 9 << 20 }));
 
         _store.Apply(Assert.IsType<Command>(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk())));
 
