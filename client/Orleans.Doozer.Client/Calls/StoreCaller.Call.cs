@@ -22,6 +22,9 @@ internal sealed partial class StoreCaller
         private bool _hasMoved;
         private string? _failure;
 
+        // The deadline can cut the last attempt short, and that timeout must not hide a limit that the last reply named.
+        private string? _limit;
+
         /// <summary>Gets the request of a read.</summary>
         public object? Request { get; init; }
 
@@ -109,6 +112,7 @@ internal sealed partial class StoreCaller
             {
                 caller._channels.RecordFailure(channel, _sent.StartedAt);
                 _failure = statusOf(reply).Detail;
+                _limit = ErrorOf(reply) == DoozerErrorCode.LimitExceeded ? _failure : null;
             }
 
             Replied?.Invoke(caller, reply, channel);
@@ -244,7 +248,7 @@ internal sealed partial class StoreCaller
 
             if (!HasLateReply && (deadline.IsExpired || _connection.Refused.IsCompleted))
             {
-                throw caller.CreateFailure(deadline, _failure);
+                throw caller.CreateFailure(deadline, _limit ?? _failure);
             }
         }
 

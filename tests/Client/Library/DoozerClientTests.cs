@@ -117,6 +117,18 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
+    public async Task Write_LostThenFullThenUnanswered_NamesTheFullStore()
+    {
+        var full = new WriteReply(DoozerErrorCode.LimitExceeded, "the store is full", default, 8);
+        var lost = Task.FromException<WriteReply>(new TimeoutException("lost"));
+        _store.OnWrite = attempt => attempt == 1 ? Task.FromResult(full) : AtTheLimit(attempt, lost);
+
+        var error = await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(_client.NopAsync()));
+
+        Assert.Contains("the store is full", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Write_Overloaded_FailsImmediately()
     {
         _store.OnWrite = _ => Reply(DoozerErrorCode.LimitExceeded, 0);
