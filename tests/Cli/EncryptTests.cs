@@ -71,6 +71,17 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Rollback_ToBeforeTheEncryption_Warns()
+    {
+        long plain = Store.Set(Setting, Password);
+        await WithKeysAsync("encrypt", Setting);
+
+        CommandResult result = await RunAsync("rollback", Setting, "--to", $"{plain}");
+
+        Assert.Contains($"{Setting} returns to plaintext", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Grain_LargeEncodedState_IsDecodedOrNamesItsKey()
     {
         string large = new('x', 4 << 20);
@@ -100,6 +111,9 @@ public sealed class EncryptTests : EncryptionTest
         Assert.Equal(($"key {oldId}: 1\nwould encrypt 1 of 1 files\n", oldId), (planned.Output, KeyIdAt(State)));
         await WithKeysAsync("encrypt", "/grain/**");
         Assert.Equal(FirstKeyId, KeyIdAt(State));
+        await WithKeysAsync("encrypt", "--undo", "--keep-compression", "/**");
+        Assert.StartsWith("doozer:gzip:", Store.Current.GetEntry(State)!.Text, StringComparison.Ordinal);
+        await WithKeysAsync("encrypt", State);
         await WithKeysAsync("encrypt", "--undo", "/**");
         Assert.Equal(text, Store.Current.GetEntry(State)!.Text);
     }

@@ -14,7 +14,7 @@ internal static class EncodableFiles
     private const string DataProtectionKeys = "/keys";
 
     private static readonly string[] DoozersDirectories =
-        [ControlPaths.Root, OrleansFiles.Reminders, OrleansFiles.Membership, DataProtectionKeys, .. Coordination.Directories];
+        [ControlPaths.Root, OrleansFiles.Reminders, DataProtectionKeys, .. Coordination.Directories];
 
     /// <summary>Determines whether a file is outside the directories that Doozer itself reads without decoding.</summary>
     internal static bool Contains(string path) =>

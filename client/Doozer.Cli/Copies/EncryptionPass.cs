@@ -12,6 +12,8 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 {
     private const int ProblemsMax = 1000;
 
+    internal bool KeepsCompression { get; init; }
+
     /// <summary>The number of files for each description of an encoding.</summary>
     internal Dictionary<string, int> Encodings { get; } = [];
 
@@ -60,7 +62,11 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
         // A value that stays is decoded too, so that a damaged one is reported.
         ReadOnlyMemory<byte> plain = codec.Decode(file.Path, value);
-        if (targetKey is null)
+        if (targetKey is null && KeepsCompression)
+        {
+            value = codec.Decrypt(file.Path, value);
+        }
+        else if (targetKey is null)
         {
             value = codec.Encode(file.Path, plain, compress: false, encrypt: false);
         }

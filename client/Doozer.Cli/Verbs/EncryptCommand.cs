@@ -15,6 +15,7 @@ internal sealed class EncryptCommand : Verb
 
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Undo = VerbOption.Flag("--undo");
+    private static readonly VerbOption<bool> KeepCompression = VerbOption.Flag("--keep-compression");
     private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
 
     internal override string Name => "encrypt";
@@ -40,7 +41,8 @@ internal sealed class EncryptCommand : Verb
         Doozer itself must read: /ctl, locks, jobs, services, reminders, membership and /keys.
 
           --dry-run  count the values of each key; write nothing
-          --undo     remove both encryption and compression
+          --undo     remove both encryption and compression; with --keep-compression, only
+                     the encryption
           --force    required to encrypt outside /config and /grain, because only the
                      configuration source and grain storage decrypt, and IDoozer does not
 
@@ -50,7 +52,7 @@ internal sealed class EncryptCommand : Verb
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [DryRun, Undo, Force];
+    internal override IEnumerable<VerbOption> OwnOptions => [DryRun, Undo, KeepCompression, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -68,7 +70,7 @@ internal sealed class EncryptCommand : Verb
         }
 
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
-        var plan = new EncryptionPass(context.Codec, key, bytesMax);
+        var plan = new EncryptionPass(context.Codec, key, bytesMax) { KeepsCompression = context.Get(KeepCompression) };
         await foreach (SnapshotFile file in ReadFilesAsync(context, session, cancellationToken))
         {
             plan.Plan(file);
@@ -124,7 +126,7 @@ internal sealed class EncryptCommand : Verb
         do
         {
             passes++;
-            pass = new(context.Codec, key, bytesMax);
+            pass = new(context.Codec, key, bytesMax) { KeepsCompression = context.Get(KeepCompression) };
             int before = writer.Rewritten;
             await writer.RewriteAsync(PlanEditsAsync(context, session, pass, cancellationToken), cancellationToken);
             modified = pass.Edits - (writer.Rewritten - before);

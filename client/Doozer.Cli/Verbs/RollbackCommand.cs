@@ -81,6 +81,7 @@ internal sealed class RollbackCommand : Verb
                 + "in 'doozer log', choose the last of the changes that have the same time");
         }
 
+        WarnOfPlaintext(context, plan);
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
         if (context.Get(DryRun))
         {
@@ -117,6 +118,18 @@ internal sealed class RollbackCommand : Verb
         saved.Delete(to);
         context.Console.WriteError($"rolled {path} back to revision {to}; to undo that, run the command with --to {from}");
         return ExitCode.Success;
+    }
+
+    private static void WarnOfPlaintext(VerbContext context, RollbackPlan plan)
+    {
+        foreach (RollbackChange change in plan.Changes)
+        {
+            if (change is { Current: { } current, Target: { } target }
+                && ValueCodec.IsEncrypted(current.Value.Span) && !ValueCodec.IsEncrypted(target.Value.Span))
+            {
+                context.Console.WriteWarning($"{change.Path} returns to plaintext; afterward, run 'doozer encrypt' on it");
+            }
+        }
     }
 
     private string RequirePath(VerbContext context)

@@ -93,20 +93,8 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         }
     }
 
-    private static ValueCodecException Undecodable(string path, FormatException cause) =>
-        new($"{path} cannot be decoded: {cause.Message}");
-
-    private static void RequireDecodable(string path, ReadOnlyMemory<byte> plain)
-    {
-        if (plain.Length > MaxBytes)
-        {
-            throw new ValueCodecException(
-                $"{path} has {plain.Length} bytes, but at most {MaxBytes >> 20} MiB can be compressed or encrypted; "
-                + "keep it in a database or blob storage");
-        }
-    }
-
-    private ReadOnlyMemory<byte> Decrypt(string path, ReadOnlyMemory<byte> value)
+    /// <summary>Removes only a stored value's encryption.</summary>
+    public ReadOnlyMemory<byte> Decrypt(string path, ReadOnlyMemory<byte> value)
     {
         if (!IsEncrypted(value.Span))
         {
@@ -123,6 +111,19 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         catch (FormatException exception)
         {
             throw Undecodable(path, exception);
+        }
+    }
+
+    private static ValueCodecException Undecodable(string path, FormatException cause) =>
+        new($"{path} cannot be decoded: {cause.Message}");
+
+    private static void RequireDecodable(string path, ReadOnlyMemory<byte> plain)
+    {
+        if (plain.Length > MaxBytes)
+        {
+            throw new ValueCodecException(
+                $"{path} has {plain.Length} bytes, but at most {MaxBytes >> 20} MiB can be compressed or encrypted; "
+                + "keep it in a database or blob storage");
         }
     }
 

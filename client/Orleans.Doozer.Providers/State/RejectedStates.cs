@@ -58,8 +58,9 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
                 + $"{storage}.";
         }
 
-        return "If the state itself is too large, compress it, or use a database or blob storage provider for it. "
-            + "Doozer is designed for small state, and not for data that keeps growing, such as an event log.";
+        return "If the state itself is too large even with compression, use a database or blob storage provider for it; "
+            + "encryption adds a third. Doozer is designed for small state, and not for data that keeps growing, "
+            + "such as an event log.";
     }
 
     private bool IsNew(GrainId grain)
