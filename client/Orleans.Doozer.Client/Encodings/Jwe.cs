@@ -74,9 +74,18 @@ internal sealed class Jwe
         var header = Base64Url.EncodeToUtf8(Encoding.ASCII.GetBytes(json));
         var iv = RandomNumberGenerator.GetBytes(EncryptionKey.IvBytes);
         var (ciphertext, tag) = key.Encrypt(header, iv, plaintext);
-        const byte Dot = (byte)'.';
-        byte[] start = [.. PlainPrefix, .. header, Dot, Dot, .. Base64Url.EncodeToUtf8(iv), Dot];
-        return [.. start, .. Base64Url.EncodeToUtf8(ciphertext), Dot, .. Base64Url.EncodeToUtf8(tag)];
+        byte[][] parts = [[], iv, ciphertext, tag];
+        var position = PlainPrefix.Length + header.Length;
+        var value = new byte[position + parts.Sum(static part => 1 + Base64Url.GetEncodedLength(part.Length))];
+        PlainPrefix.CopyTo(value, 0);
+        header.CopyTo(value, PlainPrefix.Length);
+        foreach (var part in parts)
+        {
+            value[position++] = (byte)'.';
+            position += Base64Url.EncodeToUtf8(part, value.AsSpan(position));
+        }
+
+        return value;
     }
 
     /// <exception cref="FormatException">The value was altered.</exception>
