@@ -209,7 +209,7 @@ internal static class SiloCommandLine
             ReadOnlySecret = given.Text(Setting.Rosecret),
             HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
             ReplacesDamaged = given.Flag(ReplaceDamaged, Setting.ReplaceDamaged),
-            Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [SiloSettings.DefaultStore]),
+            Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [DoozerOptions.DefaultStore]),
             Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
         };
@@ -236,13 +236,13 @@ internal static class SiloCommandLine
 
     private static string[] ReadStores(IReadOnlyList<string> names)
     {
-        if (!names.Contains(SiloSettings.DefaultStore))
+        if (!names.Contains(DoozerOptions.DefaultStore))
         {
             throw new SettingsException("--stores: the list lacks 'default', which every cluster has; "
                 + "add it, as in --stores default,state");
         }
 
-        return [.. names.Prepend(SiloSettings.DefaultStore).Distinct()];
+        return [.. names.Prepend(DoozerOptions.DefaultStore).Distinct()];
     }
 
     private static int ReadHistory(string? text)

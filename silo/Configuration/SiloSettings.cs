@@ -33,7 +33,6 @@ internal sealed record SiloSettings(
     int RegisterPort,
     IReadOnlyList<string> Notices) : NodeSettings(Name, Listen)
 {
-    public const string DefaultStore = "default";
     public const int RegisterOffset = NodePorts.RegisterOffset;
 
     /// <summary>Gets the IP address advertised to other silos.</summary>

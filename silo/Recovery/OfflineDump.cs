@@ -17,7 +17,7 @@ internal static class OfflineDump
     {
         var globs = ParseSelection(selection ?? Glob.Everything.Pattern);
         var stores = BackupReader.Read(file);
-        var name = store ?? (stores.Count == 1 ? stores.Keys.Single() : SiloSettings.DefaultStore);
+        var name = store ?? (stores.Count == 1 ? stores.Keys.Single() : DoozerOptions.DefaultStore);
         if (!stores.TryGetValue(name, out var view))
         {
             throw new SettingsException(

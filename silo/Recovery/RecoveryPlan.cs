@@ -75,7 +75,7 @@ internal static class RecoveryPlan
 
     // Only the default store's tokens are valid.
     private static string DescribeTokens(IReadOnlyList<SurvivingStore> stores) =>
-        stores.Any(store => store.Name == SiloSettings.DefaultStore)
+        stores.Any(store => store.Name == DoozerOptions.DefaultStore)
             ? "Kept:     the access tokens ('doozer access').\n"
             : "Missing:  the access tokens; create them again with 'doozer access'.\n";
 

@@ -71,7 +71,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
     /// <summary>Describes each store with a sentence, which names the store unless it is doozerd's only one.</summary>
     public static string Describe(IReadOnlyList<SuccessorStore> stores, Func<SuccessorStore, FormattableString> describe) =>
         string.Join("; ", stores.Select(store =>
-            (stores is [{ Name: SiloSettings.DefaultStore }] ? "" : $"store {store.Name}: ")
+            (stores is [{ Name: DoozerOptions.DefaultStore }] ? "" : $"store {store.Name}: ")
             + describe(store).ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Names the listed stores that have no data, or returns null if there is none.</summary>

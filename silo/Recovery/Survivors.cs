@@ -116,7 +116,7 @@ internal sealed record Survivors(
             .Select(journal => $"the journal in '{journal.Directory.Path}' failed its verification"));
         if (stores.Count == 0)
         {
-            throw JournalErrors.NoSnapshot(lost.FirstOrDefault(SiloSettings.DefaultStore), damage);
+            throw JournalErrors.NoSnapshot(lost.FirstOrDefault(DoozerOptions.DefaultStore), damage);
         }
 
         StoppedNodeData.RequireAccepted(journals, acceptsPrefix);

@@ -5,14 +5,20 @@ public sealed class RecoveryDrillTests
 {
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Recover_TwoOfThreeDisksAreLost_TheThirdServesAndAnEmptyNodeRejoins()
+    public Task Recover_TwoOfThreeDisksAreLost_TheThirdServesAndAnEmptyNodeRejoins() => RecoverAsync(oldDisksReturn: false);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public Task Recover_OldMajorityReturns_IsFenced() => RecoverAsync(oldDisksReturn: true);
+
+    private static async Task RecoverAsync(bool oldDisksReturn)
     {
         await using var cluster = await DoozerdCluster.StartAsync();
         Assert.Equal(0, (await Programs.RunAsync(Programs.Doozer, ["add", "/kept"], "x", cluster.Nodes[2].Uri)).ExitCode);
         foreach (var lost in (int[])[0, 1])
         {
             await cluster.Nodes[lost].KillAsync();
-            cluster.Wipe(lost);
+            Directory.Move(cluster.DataOf(lost), cluster.DataOf(lost) + "-old");
         }
 
         // An operator starts the node right after replacing its disk. It discovers the old cluster but cannot copy its state.
@@ -28,6 +34,35 @@ public sealed class RecoveryDrillTests
         await cluster.Nodes[2].StartAsync();
         await RequireKeptAsync(cluster.Nodes[2]);
         await RequireKeptAsync(cluster.Nodes[0]);
+        if (!oldDisksReturn)
+        {
+            return;
+        }
+
+        // The old disks reappear. While the new cluster is down, their nodes cannot learn that their cluster is superseded.
+        await cluster.Nodes[0].KillAsync();
+        await cluster.Nodes[2].KillAsync();
+        foreach (var lost in (int[])[0, 1])
+        {
+            cluster.Wipe(lost);
+            Directory.Move(cluster.DataOf(lost) + "-old", cluster.DataOf(lost));
+            cluster.Nodes[lost].Start();
+        }
+
+        await Task.WhenAll(cluster.Nodes[0].WaitAsync(), cluster.Nodes[1].WaitAsync());
+        cluster.Replace(2);
+        cluster.Nodes[2].Start();
+        foreach (var old in (int[])[0, 1])
+        {
+            Assert.Equal(1, await cluster.Nodes[old].EndAsync());
+            Assert.Contains("This node is fenced: its cluster was replaced by a recovery", cluster.Nodes[old].Log,
+                StringComparison.Ordinal);
+        }
+
+        // A node that has learned this remembers it without contacting a peer.
+        await cluster.Nodes[2].KillAsync();
+        cluster.Nodes[0].Start();
+        Assert.Equal(1, await cluster.Nodes[0].EndAsync());
     }
 
     private static Task<TimeSpan> RequireKeptAsync(DoozerdProcess node) => Wait.UntilAsync(

@@ -10,6 +10,9 @@ namespace Orleans.Doozer.Runtime.Node;
 /// </summary>
 public static class FenceMarkers
 {
+    /// <summary>Stands for a cluster whose ID the fenced node could not record. It matches every journal.</summary>
+    internal const string UnknownCluster = "unknown";
+
     private const string FileName = "cluster-is-over.txt";
     private const string ClusterLine = "\nFenced cluster: ";
     private const string Record = "barred";
@@ -60,7 +63,7 @@ public static class FenceMarkers
             return Describe(reason, directory);
         }
 
-        if (!JournalFile.Exists(directory) || (fenced is not null && HasOtherCluster(directory, fenced)))
+        if (!JournalFile.Exists(directory) || (fenced is not (null or UnknownCluster) && HasOtherCluster(directory, fenced)))
         {
             // The node has no data of the fenced cluster, so it may start in another one.
             File.Delete(PathIn(directory));
@@ -110,15 +113,28 @@ public static class FenceMarkers
             return null;
         }
 
-        var parts = File.ReadAllText(PathIn(directory)).Split(ClusterLine, 2, StringSplitOptions.TrimEntries);
-        return (parts[0], parts is [_, { Length: > 0 } id] ? id : null);
+        // A crash or a full disk has interrupted the write. A refused restore leaves its text.
+        if (new FileInfo(PathIn(directory)).Length == 0)
+        {
+            return ("This node is fenced.", UnknownCluster);
+        }
+
+        try
+        {
+            var parts = File.ReadAllText(PathIn(directory)).Split(ClusterLine, 2, StringSplitOptions.TrimEntries);
+            return (parts[0], parts is [_, { Length: > 0 } id] ? id : null);
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            // A node can read its own markers, so another user's refused restore has left this one.
+            return ($"This node has a fence marker that it cannot read: {exception.Message}", null);
+        }
     }
 
     private static bool HasOtherCluster(string directory, string fenced)
     {
         try
         {
-            // A silo that is fenced at its first start, for example after a restore, has not recorded its cluster yet.
             using var data = DataDirectory.OpenForReading(directory);
             return data.ClusterId is { } own && own != fenced;
         }
@@ -133,8 +149,12 @@ public static class FenceMarkers
     {
         DataDirectory.EnsureCreated(directory);
 
-        // The file's existence is the marker, so doozerd stays fenced even if the disk has no room for the text.
-        File.Open(PathIn(directory), FileMode.OpenOrCreate).Dispose();
+        // An empty file fences the node even if the disk has no room for the text. An existing one may belong to another user.
+        if (!File.Exists(PathIn(directory)))
+        {
+            File.Create(PathIn(directory)).Dispose();
+        }
+
         DurableFile.Write(PathIn(directory), reason, isPrivate: false);
     }
 

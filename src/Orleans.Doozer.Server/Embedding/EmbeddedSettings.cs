@@ -12,7 +12,6 @@ internal static class EmbeddedSettings
     public const string MissingCertificate =
         "a CA (DOOZER_TLSCA) is set without this silo's certificate. Set DOOZER_TLSCERT and DOOZER_TLSKEY too.";
 
-    private const string DefaultStore = "default";
     private const int DefaultWebPort = 8000;
 
     /// <param name="options">The endpoints' options.</param>
@@ -36,7 +35,7 @@ internal static class EmbeddedSettings
             ReadOnlySecret = options.ReadOnlySecret,
             ClusterName = store.ClusterName,
             DataDirectory = store.DataDirectory,
-            Stores = [.. store.Stores.Distinct(StringComparer.Ordinal).OrderBy(name => name != DefaultStore)],
+            Stores = [.. store.Stores.Distinct(StringComparer.Ordinal).OrderBy(name => name != DoozerOptions.DefaultStore)],
         };
         if (settings.IsInsecure && !options.Insecure)
         {

@@ -9,7 +9,7 @@ using Orleans.Doozer.Viewer;
 namespace Orleans.Doozer.Server;
 
 /// <summary>Derives an embedded silo's plan, and runs the steps that precede Orleans' lifecycle.</summary>
-internal static partial class EmbeddedStartup
+internal static class EmbeddedStartup
 {
     private const string LogCategory = "Orleans.Doozer.Server.EmbeddedEndpoints";
 
@@ -26,14 +26,14 @@ internal static partial class EmbeddedStartup
         return new(
             store.InMemory ? null : store.DataDirectory,
             logging => ForwardingLoggerProvider.Add(logging, loggers.Value),
-            notice => Log(logger.Value, LogLevel.Warning, notice))
+            notice => Log(logger.Value, NodeEvent.Warning, notice))
         {
             Peers = [.. section?.Peers.Select(peer => peer.Register).Except([section.Self.Register]) ?? []],
             Doubts = silo.GetService<StartupCheck>()?.Doubts ?? [],
             ReplacesDamaged = section is { ReplacesDamaged: true },
             JoinsDespiteDoubts = true,
             IgnoresMarkerWithoutId = true,
-            Announce = (level, notice) => Log(logger.Value, level, notice),
+            Announce = (kind, notice) => Log(logger.Value, kind, notice),
             CreateListenError = (port, failure) => EmbeddedSettings.CannotListen(endpoints, port, failure),
         };
     }
@@ -56,6 +56,13 @@ internal static partial class EmbeddedStartup
             silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, store, silo.GetService<SiloPlan>()?.Identity);
     }
 
-    [LoggerMessage(EventId = 1, Message = "{Notice}")]
-    private static partial void Log(ILogger logger, LogLevel level, string notice);
+    private static void Log(ILogger logger, NodeEvent kind, string notice) =>
+        LoggerMessage.Define<string>(LevelOf(kind), (int)kind, "{Notice}")(logger, notice, null);
+
+    private static LogLevel LevelOf(NodeEvent kind) => kind switch
+    {
+        NodeEvent.Warning => LogLevel.Warning,
+        NodeEvent.Stopping => LogLevel.Critical,
+        _ => LogLevel.Information,
+    };
 }

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime;
@@ -23,6 +22,8 @@ internal sealed class NodeRun(
     NodePlan plan, NodeSettings settings, ViewerNode viewer, NodeIdentity identity, NodeJournal journal, NodeFault fault,
     RegisterNode? register = null) : IResumeCheck, IAsyncDisposable
 {
+    private static readonly TimeSpan MarkerWait = TimeSpan.FromMilliseconds(100);
+
     private readonly ClientListener _clients = new(settings, plan.Logging);
     private readonly DamageMonitor _damage = new(plan, settings, identity.Directory, journal.Journal, fault);
     private readonly CancellationTokenSource _stopping = new();
@@ -37,7 +38,7 @@ internal sealed class NodeRun(
 
     /// <summary>
     /// Step 1. A node that was <b>fenced</b> earlier has a marker, and fails here in both hosts. So does an <b>empty</b> doozerd
-    /// node with a doubtful setting. doozerd then performs a requested restore or recovery.
+    /// node with a doubtful setting. An embedded silo ignores a marker that names no cluster. doozerd then restores or recovers.
     /// </summary>
     public static void CheckDirectory(NodePlan plan)
     {
@@ -47,8 +48,7 @@ internal sealed class NodeRun(
         }
 
         // Only a node with doubts needs to open its data this early.
-        if (plan is { Doubts.Count: > 0, JoinsDespiteDoubts: false }
-            && IdentityRules.MayCreateCluster(mustJoin: false, hasDoubts: true, HasCluster(plan)) == ClusterCreation.Doubtful)
+        if (plan is { Doubts.Count: > 0, JoinsDespiteDoubts: false } && !HasCluster(plan))
         {
             throw new OrleansConfigurationException(
                 "not started, because this node has no cluster yet and could bootstrap or join the wrong one: "
@@ -81,7 +81,7 @@ internal sealed class NodeRun(
 
     /// <summary>
     /// Step 3. Gives the register the facts with which it enters the cluster in step 4. An <b>empty</b> node then joins
-    /// a cluster that it finds. If there is none and the node is first on its list, or has no list,
+    /// a cluster that it finds. If there is none and the node is first on its list,
     /// <see cref="IdentityRules.MayCreateCluster"/> decides: it bootstraps, waits because it must join, or fails because of a
     /// doubtful setting. A node with data that meets its cluster's successor is <b>fenced</b>: it writes the marker and fails.
     /// </summary>
@@ -114,7 +114,7 @@ internal sealed class NodeRun(
         _reporter ??= new(settings, startup, _clients, viewer, TimeProvider.System, plan.Warn, register);
         foreach (var warning in SecurityWarnings.Of(settings, TimeProvider.System))
         {
-            plan.Announce(LogLevel.Warning, warning);
+            plan.Announce(NodeEvent.Warning, warning);
         }
 
         _web = await WebUi.StartUnlessOpenAsync(plan, settings, viewer);
@@ -123,6 +123,7 @@ internal sealed class NodeRun(
     /// <summary>
     /// Step 5. From here on, a node that is <b>fenced</b>, or is <b>damaged</b> and may replace itself, reports a
     /// <see cref="NodeFault"/>. Its stores stop serving at once, and its host stops. A fenced node also writes the marker.
+    /// A damaged one replaces itself in step 2 of its next start; if it may not, it keeps running without a vote.
     /// </summary>
     public void StartMonitors()
     {
@@ -153,7 +154,7 @@ internal sealed class NodeRun(
 
         if (settings.Listen is { } listen)
         {
-            plan.Announce(LogLevel.Information, $"Doozer: the client port is at {listen}");
+            plan.Announce(NodeEvent.Listening, $"Doozer: the client port is at {listen}");
         }
     }
 
@@ -217,17 +218,18 @@ internal sealed class NodeRun(
     private async Task StopOnConflictAsync(CancellationToken stop)
     {
         var conflict = await register!.Monitor.Stopped.WaitAsync(stop);
-        plan.Announce(LogLevel.Critical, $"Stopping the application. {conflict.Message}");
 
-        // The stores must not serve while a slow disk takes the marker. The shutdown waits for it.
+        // An application's fault handler may exit at once. Even so, the stores must not keep serving because a disk hangs.
         var recording = RecordIfFencedAsync(conflict);
+        await recording.WaitAsync(MarkerWait, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        plan.Announce(NodeEvent.Stopping, $"Stopping the application. {conflict.Message}");
         fault.Report(conflict);
         await recording;
     }
 
     private async Task RecordIfFencedAsync(RegisterConfigurationException conflict)
     {
-        var cluster = identity.ClusterId ?? register!.ClusterId;
+        var cluster = identity.ClusterId ?? FenceMarkers.UnknownCluster;
         if (conflict.IsReplaced && plan.DataDirectory is { } directory
             && await FenceMarkers.TryWriteAsync(directory, conflict.Message, cluster) is { } failure)
         {

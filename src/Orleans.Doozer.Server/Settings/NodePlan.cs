@@ -39,11 +39,20 @@ internal sealed record NodePlan(string? DataDirectory, Action<ILoggingBuilder> L
     public bool IsWebUiOpen { get; init; }
 
     /// <summary>Gets the log of the ports, the security warnings and a conflict. doozerd prints those itself.</summary>
-    public Action<LogLevel, string> Announce { get; init; } = (_, _) => { };
+    public Action<NodeEvent, string> Announce { get; init; } = (_, _) => { };
 
     /// <summary>Gets the function that returns the host's own notices for the operator.</summary>
     public Func<IEnumerable<string>> Notices { get; init; } = () => [];
 
     /// <summary>Gets the function that adds the host's remedy to the name of a port and the failure to bind it.</summary>
     public required Func<string, string, Exception> CreateListenError { get; init; }
+}
+
+/// <summary>The event IDs of an embedded node's log.</summary>
+internal enum NodeEvent
+{
+    Warning = 1,
+    WebUi,
+    Listening,
+    Stopping,
 }

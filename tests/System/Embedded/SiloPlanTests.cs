@@ -107,6 +107,7 @@ public sealed class SiloPlanTests
     [InlineData("ORLEANS_DOOZER_DATA_DIR=a", true)]
     [InlineData("Orleans.Doozer.Secret=a", true)]
     [InlineData("Orleans:Dozer:Peers:0=a", true)]
+    [InlineData("App=a App:Orleans:Doozer:Peers=a", true)]
     [InlineData("Orleans=a Orleans:Dozer:Peers=a", true)]
     [InlineData("Orleans:Peers=a Orleans:Doozer:Peers=b", true)]
     [InlineData("DOOZER_PEERS=a Orleans:Doozer:Peers=b", true)]

@@ -66,17 +66,18 @@ internal static class DoubtfulSettings
     private static IEnumerable<IConfigurationSection> ListKeys(SiloSection settings)
     {
         var names = settings.Name.Split(':').Select(Spelling.Normalize).Union(OwnPrefixes).ToList();
-        var sections = new PriorityQueue<IConfiguration, int>([(settings.Configuration, 0)]);
+        var sections = new PriorityQueue<IConfiguration, (bool IsLeaf, int Depth)>([(settings.Configuration, default)]);
         for (var listed = 0; sections.TryDequeue(out var section, out _); listed++)
         {
             var isListed = listed < MaxListedSections;
             foreach (var key in isListed ? section.GetChildren() : LookUpNested(section.GetSection(settings.Name)))
             {
                 yield return key;
-                if (isListed && (string.IsNullOrEmpty(key.Value) || IsRelated(key.Key)))
+                if (isListed)
                 {
                     var parts = key.Path.Split(':');
-                    sections.Enqueue(key, parts.Any(IsRelated) ? 0 : parts.Length);
+                    var isLeaf = !string.IsNullOrEmpty(key.Value) && !IsRelated(key.Key);
+                    sections.Enqueue(key, (isLeaf, parts.Any(IsRelated) ? 0 : parts.Length));
                 }
             }
         }

@@ -20,6 +20,7 @@ public sealed class FenceMarkerTests : IDisposable
     [InlineData("a", "a", "recover", true)]
     [InlineData("a", "a", SiloRecovery, true)]
     [InlineData("a", null, SiloRecovery, true)]
+    [InlineData(FenceMarkers.UnknownCluster, "a", SiloRecovery, true)]
     [InlineData("a", "a~7", "recover", false)]
     [InlineData("a~7", "a", SiloRecovery, false)]
     [InlineData(null, "a", "recover", true)]
@@ -54,6 +55,15 @@ public sealed class FenceMarkerTests : IDisposable
         var decision = await ReplacementSurvey.DecideAsync(settings.Plan, settings, new(default, "a"), default);
 
         Assert.Equal(isRefused ? ReplacementStep.Refuse : ReplacementStep.Wait, decision.Step);
+    }
+
+    [Fact]
+    public async Task CheckDirectory_WriteOfTheMarkerWasInterrupted_FencesASilo()
+    {
+        await new OpenJournal(_scratch.Path).DisposeAsync();
+        await File.WriteAllTextAsync(Path.Combine(_scratch.Path, "cluster-is-over.txt"), "");
+
+        Assert.Throws<RegisterConfigurationException>(() => NodeRun.CheckDirectory(Read(SiloRecovery).Plan));
     }
 
     private SiloSettings Read(string command) =>
