@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Hosting;
@@ -74,16 +73,13 @@ internal sealed class DoozerClusteringProviderBuilder : IProviderBuilder<ISiloBu
         }
 
         // Only a bootstrap node creates a cluster id. Other silos learn it from their stored votes or from the node they join.
-        builder.Services.AddSingleton<IPostConfigureOptions<DoozerClusteringOptions>>(
-            new PostConfigureOptions<DoozerClusteringOptions>(
-                Options.DefaultName,
-                options =>
-                {
-                    if (options.Attach.Count == 0 && options.Storage.Load() is not { ClusterId.Length: > 0 })
-                    {
-                        options.ClusterId ??= NewClusterId();
-                    }
-                }));
+        builder.Services.PostConfigure<DoozerClusteringOptions>(options =>
+        {
+            if (options.Attach.Count == 0 && options.Storage.Load() is not { ClusterId.Length: > 0 })
+            {
+                options.ClusterId ??= NewClusterId();
+            }
+        });
     }
 
     private static void WarnOfIgnoredList(ISiloBuilder builder, IConfigurationSection attach)

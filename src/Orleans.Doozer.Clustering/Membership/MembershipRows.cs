@@ -29,9 +29,9 @@ internal static class MembershipRows
 
         // A restart proves that the node's earlier generations have exited, so they are marked dead in the same table version.
         var cleaned = replaces is not null && entry.SiloName == replaces
-            ? WithoutPredecessors(inserted, replaces, entry.SiloAddress, etag)
+            ? MarkPredecessorsDead(inserted, replaces, entry.SiloAddress)
             : null;
-        return IncrementVersion(cleaned ?? inserted, etag);
+        return cleaned ?? IncrementVersion(inserted, etag);
     }
 
     public static RegisterState? Update(RegisterState state, MembershipEntry entry, string rowEtag, TableVersion next)
@@ -69,12 +69,13 @@ internal static class MembershipRows
     /// <summary>Marks the earlier generations of the node that is about to start as dead.</summary>
     public static RegisterState? MarkPredecessorsDead(RegisterState state, string siloName, SiloAddress starting)
     {
-        var etag = Etag(state);
-        return WithoutPredecessors(state, siloName, starting, etag) is { } changed ? IncrementVersion(changed, etag) : null;
+        var predecessors = state.Rows.Values.Where(row => row.SiloName == siloName && row.Status != Dead
+            && SiloAddress.FromParsableString(row.Silo).Generation < starting.Generation);
+        return MarkDead(state, predecessors);
     }
 
     /// <summary>Marks the given rows as dead, except those that have changed since they were read.</summary>
-    public static RegisterState? MarkDead(RegisterState state, IReadOnlyCollection<MembershipRow> found)
+    public static RegisterState? MarkDead(RegisterState state, IEnumerable<MembershipRow> found)
     {
         var etag = Etag(state);
         var rows = state.Rows;
@@ -117,21 +118,6 @@ internal static class MembershipRows
     {
         var last = Math.Max(Math.Max(row.StartTicks, row.IAmAliveTicks), alive.GetValueOrDefault(row.Silo));
         return row.Suspects is { Length: > 0 } votes && row.Status == Dead ? Math.Max(last, votes.Max(vote => vote.Ticks)) : last;
-    }
-
-    private static RegisterState? WithoutPredecessors(RegisterState state, string siloName, SiloAddress starting, string etag)
-    {
-        var rows = state.Rows;
-        foreach (var row in state.Rows.Values)
-        {
-            if (row.SiloName == siloName && row.Status != Dead
-                && SiloAddress.FromParsableString(row.Silo).Generation < starting.Generation)
-            {
-                rows = rows.SetItem(row.Silo, row with { Status = Dead, Etag = etag });
-            }
-        }
-
-        return ReferenceEquals(rows, state.Rows) ? null : state with { Rows = rows };
     }
 
     // The tag is unique within this register, because each decided value has a unique number.

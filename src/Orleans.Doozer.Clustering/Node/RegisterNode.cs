@@ -12,7 +12,6 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 public sealed class RegisterNode : ISiloList, IAsyncDisposable
 {
-    private readonly RegisterNodeOptions _options;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly RegisterClient _client;
@@ -27,7 +26,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>Creates a node without starting it.</summary>
     public RegisterNode(RegisterNodeOptions options, ILogger<RegisterNode>? logger = null, TimeProvider? time = null)
     {
-        _options = options;
+        Options = options;
         _logger = logger ?? NullLogger<RegisterNode>.Instance;
         time ??= TimeProvider.System;
         _client = new(options.ConnectTimeout, options.CallTimeout, time, options.Identity) { Remedy = options.CredentialsRemedy };
@@ -47,10 +46,10 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     }
 
     /// <summary>Gets the id of this node.</summary>
-    public NodeId Self => _options.Self;
+    public NodeId Self => Options.Self;
 
     /// <summary>Gets the credentials that authenticate members, or null without authentication.</summary>
-    public ClusterIdentity? Identity => _options.Identity;
+    public ClusterIdentity? Identity => Options.Identity;
 
     /// <summary>Gets the address at which peers reach this node. It is empty before the start.</summary>
     public string Address => _peers.Self.Address;
@@ -62,18 +61,18 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     public string ClusterId => _acceptor.Votes.ClusterId;
 
     /// <summary>Gets the cluster's name.</summary>
-    public string ClusterName => _options.ClusterName;
+    public string ClusterName => Options.ClusterName;
 
-    int ISiloList.Count => _options.Attach.Append(Address).Distinct(StringComparer.Ordinal).Count();
+    int ISiloList.Count => Options.Attach.Append(Address).Distinct(StringComparer.Ordinal).Count();
 
-    string ISiloList.Setting => _options.ListSetting;
+    string ISiloList.Setting => Options.ListSetting;
 
-    bool ISiloList.IsStandalone => _options.IsStandalone;
+    bool ISiloList.IsStandalone => Options.IsStandalone;
 
     /// <summary>Gets the register's acceptors as this node knows them.</summary>
     public IReadOnlyList<RegisterPeer> Acceptors => _peers.Acceptors;
 
-    internal RegisterNodeOptions Options => _options;
+    internal RegisterNodeOptions Options { get; }
 
     internal ClusterFinder Finder { get; }
 
@@ -88,7 +87,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// <summary>
     /// Gets the newest value of the register that this node has read or stored. It is available before the start.
     /// </summary>
-    internal RegisterState? LastKnownState => _value.LastDecided ?? DurableAcceptor.Repair(_options.Storage.Load())?.Accepted;
+    internal RegisterState? LastKnownState => _value.LastDecided ?? DurableAcceptor.Repair(Options.Storage.Load())?.Accepted;
 
     /// <summary>
     /// Loads the votes, opens the listener and, on a node that joins, waits until the node it attaches to names the cluster.
@@ -96,7 +95,7 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
     /// </summary>
     /// <exception cref="RegisterConfigurationException">The stored votes, the options and the cluster are
     /// inconsistent.</exception>
-    public Task StartAsync(CancellationToken cancellationToken = default) => StartAsync(_options.ClusterId, cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken = default) => StartAsync(Options.ClusterId, cancellationToken);
 
     /// <summary>Starts the node with the cluster ID of its journal, in place of the option.</summary>
     internal async Task StartAsync(string? clusterId, CancellationToken cancellationToken)
@@ -204,13 +203,13 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
 
         // A save in progress must finish, so that the next process on this storage finds it complete. The wait is bounded,
         // because a save on a full disk may never finish.
-        using var timeout = new CancellationTokenSource(_options.CallTimeout);
+        using var timeout = new CancellationTokenSource(Options.CallTimeout);
         await _acceptor.ChangeAsync(votes => votes, timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Listen()
     {
-        _listener = new RegisterListener(_options.ListenEndpoint!, Handler.HandleAsync, _logger, _options.Identity);
+        _listener = new RegisterListener(Options.ListenEndpoint!, Handler.HandleAsync, _logger, Options.Identity);
         try
         {
             _listener.Start();
@@ -218,9 +217,9 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         catch (SocketException exception)
         {
             throw new RegisterConfigurationException(
-                $"The membership register cannot listen at {_options.ListenEndpoint}: {exception.Message}.");
+                $"The membership register cannot listen at {Options.ListenEndpoint}: {exception.Message}.");
         }
 
-        _peers.Self = new RegisterPeer(Self, _options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
+        _peers.Self = new RegisterPeer(Self, Options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());
     }
 }

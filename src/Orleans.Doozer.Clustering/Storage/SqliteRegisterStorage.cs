@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
 {
-    private const string FileName = "register.db";
+    internal const string FileName = "register.db";
 
     // A second copy of the node ID. It verifies the first, and shows that an empty database is not a new one.
     private const string NodeFileName = FileName + "-node";
@@ -54,7 +54,10 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
                 throw Damaged(directory, $"{FileName} is missing or empty, but {NodeFileName} shows that it had data");
             }
 
-            connection = Connect(file.FullName);
+            // Pooling is off so that disposing the connection releases the file for the next process.
+            var text = new SqliteConnectionStringBuilder { DataSource = file.FullName, Pooling = false, DefaultTimeout = 1 };
+            connection = new SqliteConnection(text.ToString());
+            OpenExclusively(connection);
             var node = ReadNode(connection, directory, expected) ?? CreateNode(connection);
             Execute(connection, "COMMIT");
             if (expected is null)
@@ -90,26 +93,14 @@ public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _connection.Dispose();
 
-    private static SqliteConnection Connect(string file)
+    private static void OpenExclusively(SqliteConnection connection)
     {
-        // Pooling is off so that disposing the connection releases the file for the next process.
-        var text = new SqliteConnectionStringBuilder { DataSource = file, Pooling = false, DefaultTimeout = 1 };
-        var connection = new SqliteConnection(text.ToString());
-        try
-        {
-            connection.Open();
+        connection.Open();
 
-            // The lock is taken at the first write and held until the connection closes or the process exits. EXTRA also syncs
-            // the directory, so that a vote survives a power failure. fullfsync is for macOS.
-            Execute(connection, "PRAGMA locking_mode=EXCLUSIVE; PRAGMA synchronous=EXTRA; PRAGMA fullfsync=1;");
-            Execute(connection, "BEGIN EXCLUSIVE");
-            return connection;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
+        // The lock is taken at the first write and held until the connection closes or the process exits. EXTRA also syncs
+        // the directory, so that a vote survives a power failure. fullfsync is for macOS.
+        Execute(connection, "PRAGMA locking_mode=EXCLUSIVE; PRAGMA synchronous=EXTRA; PRAGMA fullfsync=1;");
+        Execute(connection, "BEGIN EXCLUSIVE");
     }
 
     private void Save(byte[] votes)
