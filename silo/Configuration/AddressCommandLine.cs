@@ -97,7 +97,7 @@ internal static class AddressCommandLine
             + "give an address that they reach";
     }
 
-    private static IPEndPoint Resolve(string option, ServerAddress name)
+    public static IPEndPoint Resolve(string option, ServerAddress name)
     {
         try
         {

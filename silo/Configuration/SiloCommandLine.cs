@@ -117,10 +117,7 @@ internal static class SiloCommandLine
             + "A duration may have units, as in 500ms or 1m30s.\n"
             + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; "
             + "2 when the disk failed or an internal safety check failed.");
-        foreach (var builtIn in command.Options.Where(option => option is VersionOption).ToList())
-        {
-            command.Options.Remove(builtIn);
-        }
+        command.Options.Remove(command.Options.OfType<VersionOption>().Single());
 
         Option[] all =
         [
@@ -189,7 +186,7 @@ internal static class SiloCommandLine
             name,
             AddressCommandLine.ReadAttach(given, name, address, boot is not null),
             boot,
-            ReadHistory(given.Text(History, Setting.History)),
+            ReadHistory(given.Text(History, Setting.History) ?? "100000"),
             ReadSeconds("--pulse", given.Text(Pulse, Setting.Pulse) ?? "0"),
             ReadVoters(given.Text(Voters, Setting.Voters) ?? "3"),
             ReadTimeout(given.Text(Timeout, Setting.Timeout) ?? "60"),
@@ -245,13 +242,8 @@ internal static class SiloCommandLine
         return [.. names.Prepend(DoozerOptions.DefaultStore).Distinct()];
     }
 
-    private static int ReadHistory(string? text)
+    private static int ReadHistory(string text)
     {
-        if (text is null)
-        {
-            return 100_000;
-        }
-
         var isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var history);
         return isNumber && history is >= 1 and <= 100_000_000
             ? history

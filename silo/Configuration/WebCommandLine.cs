@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Sockets;
 using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
@@ -46,17 +45,13 @@ internal static class WebCommandLine
         try
         {
             return new WebSettings(
-                name, name.Resolve(), given is null, settings.Flag(Remote, Setting.WebRemote),
+                name, AddressCommandLine.Resolve("-w", name), given is null, settings.Flag(Remote, Setting.WebRemote),
                 [nodeName, name.Host, .. ReadHosts(settings)]);
         }
-        catch (SocketException) when (given is not null && Spelling.FindNearest(given, SwitchValues) is not null)
+        catch (SettingsException exception)
+            when (exception.IsTransient && given is not null && Spelling.FindNearest(given, SwitchValues) is not null)
         {
             throw new SettingsException($"-w: write host:port for the web UI or false for none, not '{given}'");
-        }
-        catch (SocketException exception)
-        {
-            var message = $"-w: the host '{name.Host}' cannot be resolved: {exception.Message}";
-            throw new SettingsException(message) { IsTransient = true };
         }
     }
 

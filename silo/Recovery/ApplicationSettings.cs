@@ -70,12 +70,6 @@ internal sealed class ApplicationSettings(
         await PeerProbe.IsListeningAsync(silo.Register, settings.ProbeTimeout, stop)
         || await PeerProbe.IsListeningAsync($"{silo.Host}:{silo.SiloPort}", settings.ProbeTimeout, stop);
 
-    private static string? FindAbsoluteDirectory(SiloSection section)
-    {
-        var directory = SettingText.Unquote(section.DataDirectory ?? "");
-        return Path.IsPathFullyQualified(directory) ? directory : null;
-    }
-
     private void WarnAboutUnreadFile()
     {
         if (result.GetValue(SettingsFile) is null
@@ -159,7 +153,7 @@ internal sealed class ApplicationSettings(
                 + "storage silo, or name its directory with -d");
         }
 
-        if (contentRoot is null && FindAbsoluteDirectory(section) is null)
+        if (contentRoot is null && !Path.IsPathFullyQualified(SettingText.Unquote(section.DataDirectory)))
         {
             throw new SettingsException($"{setting} is relative to the application's content root, which is unknown; "
                 + "name the appsettings.json there with --settings, or the data directory with -d");

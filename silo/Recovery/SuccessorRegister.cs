@@ -12,12 +12,10 @@ namespace Doozer.Silo;
 /// </summary>
 internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? replaced)
 {
-    private const string DatabaseFile = "register.db";
-
     /// <summary>Reads the votes that an embedded silo keeps in a directory of their own, or null if it has none.</summary>
     public static RegisterVotes? ReadSeparate(string directory)
     {
-        if (!File.Exists(Path.Combine(directory, DatabaseFile)))
+        if (!File.Exists(Path.Combine(directory, SqliteRegisterStorage.FileName)))
         {
             return null;
         }
@@ -48,7 +46,7 @@ internal sealed class SuccessorRegister(SiloSettings settings, ReplacedCluster? 
 
         if (replaced is not null)
         {
-            Copy(Path.Combine(directory, DatabaseFile), Path.Combine(directory, replaced.File));
+            Copy(Path.Combine(directory, SqliteRegisterStorage.FileName), Path.Combine(directory, replaced.File));
         }
 
         using var storage = SqliteRegisterStorage.Open(directory);
