@@ -226,7 +226,7 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
             _placement.Check(node.Current);
         }
 
-        host.MajorityDisk = DiskLimits.OfMajority(node.Current, host.Self, services.Links.ListUnreachable());
+        host.MajorityDisk = DiskLimits.OfMajority(node.Current, host.Self, ListUnreachableVoters());
         await RegisterAsync(status.IsVoter, cancellationToken);
         _isRegistered = true;
         await PublishAppliedAsync(cancellationToken);
@@ -236,6 +236,13 @@ internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostService
         hasDiskLimit |= host.MajorityDisk.NeedsDiskSpace;
         _isIdle = services.Options.Pulse == TimeSpan.Zero && _disk == "ok" && !ControlFiles.IsDiskBad(node.Current, host.Self)
             && !hasDiskLimit && (host.Leader.Node != host.Self || _placement.IsDone(node.Current));
+    }
+
+    // The links are probed only to silos that are active.
+    private string[] ListUnreachableVoters()
+    {
+        var stopped = ControlFiles.Voters(node.Current).Where(voter => services.Peers.Find(host.Store, voter) is null);
+        return [.. stopped.Select(voter => voter.Value), .. services.Links.ListUnreachable()];
     }
 
     private void RequestState()
