@@ -80,7 +80,8 @@ public static class FenceMarkers
         try
         {
             await Task.Factory.StartNew(
-                () => Write(directory, text), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                () => Write(directory, text, namesCluster: clusterId is not null),
+                CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             return null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -145,13 +146,14 @@ public static class FenceMarkers
         }
     }
 
-    private static void Write(string directory, string reason)
+    private static void Write(string directory, string reason, bool namesCluster)
     {
         DataDirectory.EnsureCreated(directory);
 
-        // An empty file fences the node even if the disk has no room for the text. An existing one may belong to another user.
-        if (!File.Exists(PathIn(directory)))
+        // An empty file fences the node even if the disk has no room for the text. A stale marker may belong to another user.
+        if (namesCluster && !NamesCluster(directory))
         {
+            File.Delete(PathIn(directory));
             File.Create(PathIn(directory)).Dispose();
         }
 

@@ -50,7 +50,7 @@ internal sealed record WebUi(ViewerHost? Host, string Notice) : IAsyncDisposable
             var web = plan.IsWebUiOpen ? null : await StartAsync(settings, node, plan.Logging);
             if (web is not null)
             {
-                plan.Announce(NodeEvent.WebUi, $"Doozer: {web.Notice}");
+                plan.Announce(NodeEvent.WebOpened, $"Doozer: {web.Notice}");
             }
 
             return web;

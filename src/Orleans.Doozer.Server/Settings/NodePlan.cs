@@ -52,7 +52,7 @@ internal sealed record NodePlan(string? DataDirectory, Action<ILoggingBuilder> L
 internal enum NodeEvent
 {
     Warning = 1,
-    WebUi,
+    WebOpened,
     Listening,
     Stopping,
 }
