@@ -80,15 +80,12 @@ internal sealed class EncryptCommand : Verb
         {
             PrintSummary(context, plan, plan.Edits);
             await context.Output.FlushAsync(cancellationToken);
+            RequireComplete(context, plan, modified: 0);
         }
 
         await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
         Warn(context, plan);
-        if (context.Get(DryRun))
-        {
-            RequireComplete(context, plan, modified: 0);
-        }
-        else
+        if (!context.Get(DryRun))
         {
             await RewriteAllAsync(context, session, key, bytesMax, cancellationToken);
         }
