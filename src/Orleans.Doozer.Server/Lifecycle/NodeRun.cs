@@ -122,7 +122,7 @@ internal sealed class NodeRun(
 
     /// <summary>
     /// Step 5. From here on, a node that is <b>fenced</b>, or is <b>damaged</b> and may replace itself, reports a
-    /// <see cref="NodeFault"/>. Its stores stop serving at once, and its host stops. A fenced node also writes the marker.
+    /// <see cref="NodeFault"/>. Its stores and its host then stop. A fenced node first waits briefly for its marker.
     /// A damaged one replaces itself in step 2 of its next start; if it may not, it keeps running without a vote.
     /// </summary>
     public void StartMonitors()

@@ -47,7 +47,13 @@ public sealed class StartupTableTests
         },
 
         // Released silos join with such a setting, so it only keeps them from creating a cluster.
-        new("doubtful beside a cluster", Data) { IsDoubtful = true, Peer = PeerKind.Member, Doozerd = Doubted },
+        new("doubtful beside a cluster", Data with { Log = Doubted.Log })
+        {
+            IsDoubtful = true,
+            Peer = PeerKind.Member,
+            Doozerd = Doubted,
+            Individual = Data,
+        },
 
         // A refused restore may have left such a marker in the directory of a healthy, released silo.
         new("marker without a cluster ID", Data) { From = Member, Change = DiskChange.ReleasedMarker, Doozerd = Fenced },

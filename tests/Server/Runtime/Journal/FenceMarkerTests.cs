@@ -66,6 +66,18 @@ public sealed class FenceMarkerTests : IDisposable
         Assert.Throws<RegisterConfigurationException>(() => NodeRun.CheckDirectory(Read(SiloRecovery).Plan));
     }
 
+    [Fact]
+    public async Task CheckDirectory_WriteOverAStaleMarkerFailed_FencesASilo()
+    {
+        await new OpenJournal(_scratch.Path).DisposeAsync();
+        await FenceMarkers.WriteAsync(_scratch.Path, "the restore was refused.");
+        Directory.CreateDirectory(Path.Combine(_scratch.Path, "cluster-is-over.txt.tmp"));
+
+        Assert.NotNull(await FenceMarkers.TryWriteAsync(_scratch.Path, "it is over.", "a"));
+
+        Assert.Throws<RegisterConfigurationException>(() => NodeRun.CheckDirectory(Read(SiloRecovery).Plan));
+    }
+
     private SiloSettings Read(string command) =>
         SiloCommandLine.Read(SiloCommandLine.Create().Parse([.. command.Split(' '), "-d", _scratch.Path]), TestSettings.Of());
 }
