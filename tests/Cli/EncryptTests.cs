@@ -82,6 +82,28 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Encrypt_KeepCompressionWithoutUndo_WritesNothing()
+    {
+        Store.Set(State, Password);
+
+        Assert.Equal(2, (await WithKeysAsync("encrypt", "--keep-compression", State)).ExitCode);
+        Assert.Null(KeyIdAt(State));
+    }
+
+    [Fact]
+    public async Task DryRun_LostKeyInANearlyFullStore_ListsTheFile()
+    {
+        await WithKeysAsync("put", "--encrypt", Setting, Password);
+        Keys = EncryptionKeys.Generate();
+        Store.Set(State, new('x', 75_000));
+        Store.Status = Store.Status with { Bytes = 75_000, MaxBytes = 100_000, MemoryBytes = 75_000 };
+
+        CommandResult result = await WithKeysAsync("encrypt", "/**", "--force", "--dry-run");
+
+        Assert.StartsWith($"{Setting} cannot be decoded", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Grain_LargeEncodedState_IsDecodedOrNamesItsKey()
     {
         string large = new('x', 4 << 20);

@@ -29,7 +29,7 @@ internal sealed class EncryptCommand : Verb
     internal override string Details => """
         Encrypts the matching values with the first key, unless they already have that key:
 
-          doozer secret --encryption-key > shop.key
+          doozer secret --encryption-key >> shop.key
           export DOOZER_ENCRYPTION_KEY_FILE=$PWD/shop.key
           doozer encrypt '/config/shop/ConnectionStrings/**'
 
@@ -56,6 +56,11 @@ internal sealed class EncryptCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
+        if (context.Get(KeepCompression) && !context.Get(Undo))
+        {
+            throw new UsageException($"{Name}: --keep-compression applies only to decrypting; add --undo, or leave it out", Name);
+        }
+
         string? key = null;
         if (!context.Get(Undo))
         {
