@@ -60,6 +60,20 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task EncryptDryRun_DamagedValueInANearlyFullStore_ReportsBoth()
+    {
+        Store.Set(State, new('x', 75_000));
+        Store.Set(Setting, "doozer:jwe:truncated");
+        Store.Status = Store.Status with { Bytes = 75_000, MaxBytes = 100_000, MemoryBytes = 75_000 };
+
+        CommandResult result = await WithKeysAsync("encrypt", "/**", "--force", "--dry-run");
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains($"{Setting} cannot be decoded", result.Error, StringComparison.Ordinal);
+        Assert.Contains("fill the store", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task AlteredCiphertext_WithTheKey_IsNeitherImportedNorCountedAsDone()
     {
         await WithKeysAsync("put", "--encrypt", Setting, Password);

@@ -29,7 +29,7 @@ internal sealed class EncryptCommand : Verb
     internal override string Details => """
         Encrypts the matching values with the first key, unless they already have that key:
 
-          doozer secret --encryption-key >> shop.key
+          (umask 077; set -C; doozer secret --encryption-key > shop.key)
           export DOOZER_ENCRYPTION_KEY_FILE=$PWD/shop.key
           doozer encrypt '/config/shop/ConnectionStrings/**'
 
@@ -83,14 +83,16 @@ internal sealed class EncryptCommand : Verb
 
         if (context.Get(DryRun))
         {
-            PrintSummary(context, plan, plan.Edits);
-            await context.Output.FlushAsync(cancellationToken);
-            RequireComplete(context, plan, modified: 0);
+            await ReportAsync(context, plan, plan.Edits, cancellationToken);
         }
 
         await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
         Warn(context, plan);
-        if (!context.Get(DryRun))
+        if (context.Get(DryRun))
+        {
+            RequireComplete(context, plan, modified: 0);
+        }
+        else
         {
             await RewriteAllAsync(context, session, key, bytesMax, cancellationToken);
         }
@@ -135,8 +137,7 @@ internal sealed class EncryptCommand : Verb
         }
         while (modified > 0 && passes < PassesMax);
 
-        PrintSummary(context, pass, writer.Rewritten);
-        await context.Output.FlushAsync(cancellationToken);
+        await ReportAsync(context, pass, writer.Rewritten, cancellationToken);
         RequireComplete(context, pass, modified);
     }
 
@@ -152,7 +153,9 @@ internal sealed class EncryptCommand : Verb
         }
     }
 
-    private static void PrintSummary(VerbContext context, EncryptionPass pass, int written)
+    /// <summary>Prints the counts of a pass, and the files that it cannot rewrite.</summary>
+    private static async Task ReportAsync(
+        VerbContext context, EncryptionPass pass, int written, CancellationToken cancellationToken)
     {
         string action = context.Get(Undo) ? "decoded" : "encrypted";
         if (context.Get(DryRun))
@@ -171,6 +174,8 @@ internal sealed class EncryptCommand : Verb
         }
 
         context.Output.Write("\n");
+        await context.Output.FlushAsync(cancellationToken);
+        pass.Problems.ForEach(context.Console.WriteError);
     }
 
     private static void Warn(VerbContext context, EncryptionPass pass)
@@ -192,7 +197,6 @@ internal sealed class EncryptCommand : Verb
 
     private static void RequireComplete(VerbContext context, EncryptionPass pass, int modified)
     {
-        pass.Problems.ForEach(context.Console.WriteError);
         if (pass.Failed > 0)
         {
             throw new CommandException(
