@@ -62,7 +62,7 @@ public sealed class BuildRuleTests : IDisposable
             </Project>
             """);
 
-        var build = await RunDotnetAsync("msbuild", project, "-t:CoreCompile", "-warnaserror");
+        var build = await RunDotnetAsync("msbuild", project, "-t:CoreCompile", "-warnaserror", "-terminalLogger:on");
         new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
 
         Assert.True(build.ExitCode == 0, build.Output);

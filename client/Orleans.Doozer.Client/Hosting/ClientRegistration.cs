@@ -42,9 +42,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
 
     public void AddTo(IServiceCollection services)
     {
-        AddLog(services);
-        DoozerClock.AddTo(services);
-        ExceptionSerialization.AddTo(services);
+        AddCommonServices(services);
         if (Uri is null)
         {
             RoutingSilo.AddTo(services);
@@ -59,9 +57,7 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
 
     public void AddTo(IServiceCollection services, object key)
     {
-        AddLog(services);
-        DoozerClock.AddTo(services);
-        ExceptionSerialization.AddTo(services);
+        AddCommonServices(services);
         services.AddKeyedSingleton(key, this);
         services.TryAddKeyedSingleton<IDoozer>(key, CreateKeyed);
     }
@@ -90,8 +86,13 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         }
     }
 
-    private static void AddLog(IServiceCollection services) =>
+    private static void AddCommonServices(IServiceCollection services)
+    {
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ConfigurationLogBinder>());
+        DoozerClock.AddTo(services);
+        ExceptionSerialization.AddTo(services);
+        OrleansVersionCheck.AddTo(services);
+    }
 
     /// <summary>The service key of a shared client. The container's errors quote keys, so its text has no password.</summary>
     private sealed record SharedKey(string Uri)

@@ -25,7 +25,6 @@ internal static class RoutingSilo
         }
 
         GrainNameMonitor.AddTo(services);
-        OrleansVersionCheck.AddTo(services);
         services.AddSingleton<IOutgoingGrainCallFilter>(provider => new CallingSiloFilter(provider));
         services.AddSingleton<IStoreRouter>(provider => new StoreRouter(provider));
         services.AddSingleton(resolver, provider => DirectoryResolver.Create(resolver, provider));

@@ -15,8 +15,10 @@ internal sealed partial class OrleansVersionCheck(ILogger<OrleansVersionCheck> l
     public string? Running { get; init; } =
         typeof(IClusterClient).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion;
 
+    // Only Orleans resolves validators. With a factory, a container without Orleans or logging still passes ValidateOnBuild.
     public static void AddTo(IServiceCollection services) =>
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, OrleansVersionCheck>());
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, OrleansVersionCheck>(
+            provider => new(provider.GetRequiredService<ILogger<OrleansVersionCheck>>())));
 
     public void ValidateConfiguration()
     {

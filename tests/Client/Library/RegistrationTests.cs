@@ -27,6 +27,17 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public void AddDoozerClient_SeparateCluster_ChecksTheOrleansVersionOnce()
+    {
+        _services.AddDoozerClient(One).AddKeyedDoozerClient("key", Other);
+        _services.BuildServiceProvider(new ServiceProviderOptions { ValidateOnBuild = true }).Dispose();
+
+        using var provider = _services.AddLogging().BuildServiceProvider();
+
+        Assert.IsType<OrleansVersionCheck>(Assert.Single(provider.GetServices<IConfigurationValidator>()));
+    }
+
+    [Fact]
     public void AddDoozerClient_AfterAFeatureRegistration_TakesEffect()
     {
         using var provider = _services.AddDoozerMembership(One).AddDoozerClient(Other).BuildServiceProvider();
