@@ -58,7 +58,7 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         Func<IGrainFactory> grains, DoozerClientOptions? options, ClusterConnection connection, TimeProvider? time,
         IAsyncDisposable? ownedResource = null, ILoggerFactory? loggers = null)
         : this(
-            checkedOptions => new OrleansTransport(grains, checkedOptions) { GetShutdownReason = connection.GetShutdownReason },
+            checkedOptions => new OrleansTransport(grains, checkedOptions) { FindHostProblem = connection.FindHostProblem },
             options, connection, time, ownedResource, loggers)
     {
         Grains = grains;

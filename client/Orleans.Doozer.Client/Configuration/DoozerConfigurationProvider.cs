@@ -33,6 +33,9 @@ internal sealed class DoozerConfigurationProvider(
     /// <summary>Gets whether the settings may have changed without all listeners having been notified yet.</summary>
     public bool IsReloading => _isReloading;
 
+    /// <summary>Gets a task that completes when changes no longer arrive, because the provider or its host has stopped.</summary>
+    public Task Following { get; private set; } = Task.CompletedTask;
+
     /// <summary>Returns the providers in a configuration, including those of chained configurations.</summary>
     public static IEnumerable<DoozerConfigurationProvider> FindAll(IConfiguration? configuration) =>
         ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider => provider switch
@@ -102,7 +105,7 @@ internal sealed class DoozerConfigurationProvider(
 
         // The copy must be known before the cluster's answer can overwrite it.
         var copy = _cache?.Read();
-        _ = EmptyContext.StartAsync(() => FollowAsync(doozer));
+        Following = EmptyContext.StartAsync(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
         var timeout = source.GetStartupTimeout(copy is not null);
@@ -271,6 +274,12 @@ internal sealed class DoozerConfigurationProvider(
 
                     // Until the initial settings are loaded, an error fails the startup.
                     var failsStartup = _initialLoad.TrySetException(exception);
+                    if (doozer is DoozerClient client && client.Connection.GetShutdownReason() is not null)
+                    {
+                        // The client's host has stopped, so no retry can succeed.
+                        return;
+                    }
+
                     if (isNew && !failsStartup)
                     {
                         source.Warn($"The settings below {source.Directory} may be stale; retrying: {exception.Message}");

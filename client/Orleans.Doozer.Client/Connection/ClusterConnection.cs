@@ -64,6 +64,9 @@ internal sealed class ClusterConnection(Task? opened = null)
     /// <summary>Gets whether the client or its host has shut down.</summary>
     public bool IsClosed { get; private set; }
 
+    /// <summary>Returns why the underlying host cannot address a call yet or any longer, or null if it can.</summary>
+    public string? FindHostProblem() => GetShutdownReason() ?? Startup?.FindPlacementProblem();
+
     /// <summary>Closes the connection permanently and fails all pending calls.</summary>
     public void Close(string reason = "the client was disposed of")
     {

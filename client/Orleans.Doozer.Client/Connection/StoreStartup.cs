@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
 
@@ -55,6 +56,24 @@ internal sealed partial class StoreStartup : IDisposable
 
     /// <summary>Gets a task that completes when the host has started, and fails or is canceled if it will not.</summary>
     public Task Ended => _ended.Task;
+
+    /// <summary>Returns why Orleans cannot place the store's grains before this silo is active, or null if it can.</summary>
+    public string? FindPlacementProblem()
+    {
+        var isJoining = _active.CanBeCanceled && !_active.IsCancellationRequested;
+        if (!isJoining)
+        {
+            return null;
+        }
+
+        var silos = _services.GetRequiredService<IClusterManifestProvider>().Current.Silos.Values;
+        if (silos.Any(silo => SiloRoles.FindStoreType(silo) is not null))
+        {
+            return null;
+        }
+
+        return "this silo is not active yet, and knows no active storage silo; wait until the application's host has started";
+    }
 
     /// <summary>Returns the time that remains at least for a call of this period, and logs a long wait.</summary>
     /// <param name="elapsed">The age of the call.</param>

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -42,6 +44,40 @@ public sealed class LifetimeTests : IDisposable
 
         Assert.Equal(1, calls);
         Assert.NotNull(await cluster.ClientOf(1).GetAsync("/direct"));
+    }
+
+    [Fact]
+    public async Task Startup_CallsBeforeTheSiloIsActive_LogNoPlacementErrors()
+    {
+        using var host = ApplicationSilo.Build(silo => silo.AddRole("storage"), _log);
+        var doozer = host.Services.GetRequiredService<IDoozer>();
+        var options = host.Services.GetRequiredService<IOptions<DoozerClientOptions>>().Value;
+        options.RequestTimeout = ShortTimeout;
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => doozer.CreateAsync("/early", "1"));
+        options.RequestTimeout = TestTimes.Hang;
+
+        var write = doozer.CreateAsync("/early", "2");
+        await host.StartAsync();
+        await write;
+        await host.StopAsync();
+
+        Assert.DoesNotContain(_log.All, line => line.Contains("No active nodes", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Settings_HostHasStopped_AreNotRetried()
+    {
+        using var host = ApplicationSilo.Build(silo => silo.AddRole("storage"));
+        await host.StartAsync();
+        var doozer = host.Services.GetRequiredService<IDoozer>();
+        await doozer.CreateAsync("/config/color", "red");
+        var reports = new ConcurrentQueue<string>();
+        var settings = new ConfigurationBuilder().AddDoozer(doozer, "/config", source => source.Report = reports.Enqueue).Build();
+
+        await host.StopAsync();
+        await DoozerConfigurationProvider.FindAll(settings).Single().Following.WaitAsync(TestTimes.Hang);
+
+        Assert.Empty(reports);
     }
 
     [Fact]

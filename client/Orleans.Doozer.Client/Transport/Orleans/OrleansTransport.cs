@@ -19,8 +19,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     private readonly ConcurrentDictionary<string, StoreWatchChannel> _directWatches = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Type, GrainType> _grainTypes = new();
 
-    /// <summary>Gets the function that returns why the underlying host can no longer make calls, or null while it can.</summary>
-    public Func<string?> GetShutdownReason { get; init; } = () => null;
+    /// <summary>Gets the function that returns why the underlying host cannot address a call, or null if it can.</summary>
+    public Func<string?> FindHostProblem { get; init; } = () => null;
 
     public IPinnedRoutes PinnedRoutes => this;
 
@@ -117,8 +117,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     /// </summary>
     private T Send<T>(Func<T> call)
     {
-        // Orleans would log an error for each call that it can no longer address.
-        if (GetShutdownReason() is { } reason)
+        // Orleans would log an error for each call that it cannot address.
+        if (FindHostProblem() is { } reason)
         {
             throw new NotSentException(reason);
         }
