@@ -12,13 +12,14 @@ internal sealed class EncryptionKey
     public const int IvBytes = 16;
     private const int HalfBytes = KeyBytes / 2;
 
-    private readonly byte[] _macKey;
-    private readonly byte[] _aesKey;
+    private readonly byte[] _key;
+
+    // Setting up the primitives would add a quarter to the time of encrypting a state, so one idle set is kept.
+    private Primitives? _idle;
 
     public EncryptionKey(byte[] key)
     {
-        _macKey = key[..HalfBytes];
-        _aesKey = key[HalfBytes..];
+        _key = key;
         var jwk = $$"""{"k":"{{Base64Url.EncodeToString(key)}}","kty":"oct"}""";
         Id = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(jwk)));
     }
@@ -28,36 +29,63 @@ internal sealed class EncryptionKey
 
     public (byte[] Ciphertext, byte[] Tag) Encrypt(ReadOnlySpan<byte> header, ReadOnlySpan<byte> iv, ReadOnlySpan<byte> plaintext)
     {
-        using var aes = Aes.Create();
-        aes.SetKey(_aesKey);
-        var ciphertext = aes.EncryptCbc(plaintext, iv);
-        return (ciphertext, ComputeTag(header, iv, ciphertext));
+        var primitives = Rent();
+        var ciphertext = primitives.Aes.EncryptCbc(plaintext, iv);
+        var tag = primitives.ComputeTag(header, iv, ciphertext);
+        Return(primitives);
+        return (ciphertext, tag);
     }
 
     /// <summary>Verifies the tag, and only then decrypts.</summary>
     /// <exception cref="CryptographicException">One of the arguments was altered.</exception>
     public byte[] Decrypt(ReadOnlySpan<byte> header, ReadOnlySpan<byte> iv, ReadOnlySpan<byte> ciphertext, ReadOnlySpan<byte> tag)
     {
+        var primitives = Rent();
+
         // The tag does not cover the boundary between the IV and the ciphertext.
-        if (iv.Length != IvBytes || !CryptographicOperations.FixedTimeEquals(tag, ComputeTag(header, iv, ciphertext)))
+        if (iv.Length != IvBytes || !CryptographicOperations.FixedTimeEquals(tag, primitives.ComputeTag(header, iv, ciphertext)))
         {
             throw new AuthenticationTagMismatchException();
         }
 
-        using var aes = Aes.Create();
-        aes.SetKey(_aesKey);
-        return aes.DecryptCbc(ciphertext, iv);
+        var plaintext = primitives.Aes.DecryptCbc(ciphertext, iv);
+        Return(primitives);
+        return plaintext;
     }
 
-    private byte[] ComputeTag(ReadOnlySpan<byte> header, ReadOnlySpan<byte> iv, ReadOnlySpan<byte> ciphertext)
+    private Primitives Rent() => Interlocked.Exchange(ref _idle, null) ?? new(_key);
+
+    // A failed call leaves its set to the garbage collector, because the HMAC may hold part of a message.
+    private void Return(Primitives primitives) => Interlocked.Exchange(ref _idle, primitives)?.Dispose();
+
+    /// <summary>The cipher and the HMAC of a key, for one thread at a time.</summary>
+    private sealed class Primitives : IDisposable
     {
-        Span<byte> headerBits = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(headerBits, header.Length * 8L);
-        using var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA512, _macKey);
-        hmac.AppendData(header);
-        hmac.AppendData(iv);
-        hmac.AppendData(ciphertext);
-        hmac.AppendData(headerBits);
-        return hmac.GetHashAndReset()[..HalfBytes];
+        private readonly IncrementalHash _hmac;
+
+        public Primitives(ReadOnlySpan<byte> key)
+        {
+            _hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA512, key[..HalfBytes]);
+            Aes.SetKey(key[HalfBytes..]);
+        }
+
+        public Aes Aes { get; } = Aes.Create();
+
+        public byte[] ComputeTag(ReadOnlySpan<byte> header, ReadOnlySpan<byte> iv, ReadOnlySpan<byte> ciphertext)
+        {
+            Span<byte> headerBits = stackalloc byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64BigEndian(headerBits, header.Length * 8L);
+            _hmac.AppendData(header);
+            _hmac.AppendData(iv);
+            _hmac.AppendData(ciphertext);
+            _hmac.AppendData(headerBits);
+            return _hmac.GetHashAndReset()[..HalfBytes];
+        }
+
+        public void Dispose()
+        {
+            _hmac.Dispose();
+            Aes.Dispose();
+        }
     }
 }

@@ -44,6 +44,17 @@ public sealed class ValueCodecTests
         Assert.Equal(Json, _codec.Decode(Path, EncryptElsewhere(Key, JweEncryption.A256CBC_HS512)).ToArray());
     }
 
+    [Fact]
+    public void Encryption_OnManyThreadsBetweenRejectedValues_KeepsEachPlaintext() => Parallel.For(0, 2_000, number =>
+    {
+        var plain = Json[..(number % Json.Length)];
+        var value = _codec.Encrypt(Path, plain).ToArray();
+
+        Assert.Equal(plain, _codec.Decode(Path, value).ToArray());
+        value[^2] = value[^2] == 'A' ? (byte)'B' : (byte)'A';
+        Assert.Contains("was altered", ErrorOf(value), StringComparison.Ordinal);
+    });
+
     [Theory]
     [InlineData(32, JweEncryption.A256GCM, null)]
     [InlineData(32, JweEncryption.A128CBC_HS256, null)]
