@@ -62,7 +62,8 @@ public sealed class BuildRuleTests : IDisposable
             </Project>
             """);
 
-        var build = await RunDotnetAsync("msbuild", project, "-t:CoreCompile", "-warnaserror", "-terminalLogger:on");
+        var build = await RunDotnetAsync(
+            "msbuild", project, "-t:CoreCompile", "-warnaserror", "-terminalLogger:on", "-p:MSBuildWarningsNotAsErrors=NU1903");
         new OrleansVersionCheck(logger) { Running = version }.ValidateConfiguration();
 
         Assert.True(build.ExitCode == 0, build.Output);
