@@ -115,8 +115,11 @@ public sealed class CommandStopTests : GatewayTest
     private async Task<ChildProcess> StartAsync(string verb, string script)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux adopts orphans");
-        string[] arguments = [verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
-        var doozer = new ChildProcess(Programs.StartInfo(Programs.Doozer, arguments, Path.GetTempPath(), Uri));
+
+        // Under nohup, the program would inherit an ignored SIGHUP.
+        string[] arguments =
+            ["--default-signal=HUP", Programs.Doozer, verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
+        var doozer = new ChildProcess(Programs.StartInfo("env", arguments, Path.GetTempPath(), Uri));
         await ExpectAsync(doozer, "up");
         return doozer;
     }
