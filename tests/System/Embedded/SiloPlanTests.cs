@@ -69,7 +69,8 @@ public sealed class SiloPlanTests
     {
         var error = Assert.Throws<OrleansConfigurationException>(() => Plan(settings, App1));
 
-        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+        // Assert.Contains would truncate the cause, by which the run under Wine recognizes its missing cryptography.
+        Assert.True(error.Message.Contains(reason, StringComparison.Ordinal), error.Message);
     }
 
     [Theory]
