@@ -44,6 +44,19 @@ public sealed partial class Replica
         _retention.OnSnapshotRead(reader, Slot.Max(slot, _acceptor.Log.TruncatedTo), nowMs);
 
     /// <summary>
+    /// Returns a reply without its offer of a snapshot if this node has meanwhile applied the slot that it asked for. Otherwise a
+    /// reply that arrives after <see cref="Install"/> would start another copy. The host passes the result to
+    /// <see cref="Receive"/>.
+    /// </summary>
+    public Message WithoutOutdatedOffer(Outgoing request, Message reply)
+    {
+        var hasRequestedSlot = _machine is not null && request.Message is Fetch fetch && fetch.From <= Applied;
+        return hasRequestedSlot && reply is Fetched { SnapshotNeeded: true, Entries: [] } offer
+            ? offer with { SnapshotNeeded = false }
+            : reply;
+    }
+
+    /// <summary>
     /// Discards the applied state to make room for a copied snapshot of a later slot. Until <see cref="Install"/>, the replica
     /// acts like one that has yet to join, but keeps its votes.
     /// </summary>

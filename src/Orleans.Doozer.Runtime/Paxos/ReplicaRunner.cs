@@ -198,13 +198,15 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     private void Receive(MessageInput input, long nowMs, Effects effects)
     {
         input.ReleaseShare();
+        var message = input.Message;
         if (input.Request is { } request)
         {
-            _replica.Flow.OnReply(request, input.Message, nowMs);
+            _replica.Flow.OnReply(request, message, nowMs);
+            message = _replica.WithoutOutdatedOffer(request, message);
         }
 
         _replica.Disk.BacklogPercent = _services.Journal.BacklogPercent;
-        var reply = _replica.Receive(input.From, input.Message, nowMs, effects);
+        var reply = _replica.Receive(input.From, message, nowMs, effects);
         if (reply is not (InvalidMessage or Refused))
         {
             if (input.Message is Rejected)

@@ -130,6 +130,25 @@ public sealed class CatchUpTests
         Assert.Equal(new(100), _replica.Machine!.Applied);
     }
 
+    [Theory]
+    [InlineData(false, 0, false)]
+    [InlineData(false, 100, false)]
+    [InlineData(false, 101, true)]
+    [InlineData(true, 0, false)]
+    [InlineData(true, 101, true)]
+    public void Fetched_OfferArrivesAfterTheInstall_StartsACopyOnlyForAMissingSlot(bool isRebuilding, long asked, bool copies)
+    {
+        var damaged = PersistedState.Empty with { DecidedTo = new(Gap), DamagedSnapshot = new(50) };
+        var replica = new Replica(Self, new(), isRebuilding ? damaged : PersistedState.Empty, null, seed: 1);
+        Assert.Equal(Leader, Offer(replica, asked: 0));
+        replica.Install(SnapshotOf(100), _nowMs, _effects);
+
+        var source = Offer(replica, asked);
+
+        Assert.Equal(isRebuilding, replica.IsRebuilding);
+        Assert.Equal(copies ? Leader : null, source);
+    }
+
     [Fact]
     public void SnapshotSaved_AnotherNodeCopiesTheOldOne_TruncatesOnlyWhatThatNodeHasFetched()
     {
@@ -181,6 +200,15 @@ public sealed class CatchUpTests
         Receive(source, Truncated());
         Assert.Equal(source, _effects.SnapshotFrom);
         _replica.Install(SnapshotOf(slot), _nowMs, _effects);
+    }
+
+    /// <summary>Answers a fetch with the offer of a snapshot, and returns the source of the copy that this starts.</summary>
+    private NodeId? Offer(Replica replica, long asked)
+    {
+        _effects.Clear();
+        var reply = replica.WithoutOutdatedOffer(new(Leader, new Fetch(new(asked))), Truncated());
+        replica.Receive(Leader, reply, _nowMs, _effects);
+        return _effects.SnapshotFrom;
     }
 
     private void SaveAfter(long first, long last)

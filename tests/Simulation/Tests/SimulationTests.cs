@@ -69,6 +69,15 @@ public class SimulationTests
         Enumerable.Range(1, 10),
         seed => Assert.Null(SimRun.Run((ulong)seed, options: SimOptions.DrawLimitedResources(new((ulong)seed))).Failure));
 
+    /// <summary>In this run, a node without state asks a peer just before it installs a snapshot.</summary>
+    [Fact]
+    public void Replica_AsksForStateAtTheEndOfACopy_DoesNotCopyAgain()
+    {
+        const ulong Seed = 1798804438;
+
+        Assert.Null(SimRun.Run(Seed, options: SimOptions.DrawLimitedResources(new(Seed))).Failure);
+    }
+
     private static void RequirePasses(ulong seeds, SimOptions? options = null, ulong firstSeed = 1)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);

@@ -290,6 +290,7 @@ internal sealed partial class SimNode
         if (message is not PeerRequest && caller.Request is { } request)
         {
             Replica!.Flow.OnReply(request, message is Refused ? null : message, NowMs);
+            message = Replica.WithoutOutdatedOffer(request, message);
             if (_world.InjectedBug == InjectedBug.ReplyFreesEarlierRequests)
             {
                 Replica.Flow.OnConnectionClosed();
