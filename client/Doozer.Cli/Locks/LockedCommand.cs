@@ -68,7 +68,7 @@ internal sealed class LockedCommand : IDisposable
         var started = new TaskCompletionSource<LockedCommand>();
         signals.Receiver = signal =>
         {
-            if (signal is not (CommandSignals.Interrupt or CommandSignals.Quit or Terminate))
+            if (!IsStopSignal(signal))
             {
                 _ = started.Task.ContinueWith(task => task.Result.Send(signal), TaskScheduler.Default);
             }
@@ -84,11 +84,20 @@ internal sealed class LockedCommand : IDisposable
 
         // Ctrl-C is not forwarded, so only this token reports it.
         await using CancellationTokenRegistration registration = interrupted.Register(command.RecordStopSignal);
-        return await command.WaitAsync(grace, lost);
+        int? status = await command.WaitAsync(grace, lost);
+        if (command._stopSignaled.Task.IsCompleted || IsStopSignal(status - SignalExitCodeBase))
+        {
+            // A stop signal can end the command before it cancels the token, from which the caller learns of the interrupt.
+            await Task.Delay(SignalDelay, interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return status;
     }
 
     /// <inheritdoc/>
     public void Dispose() => _process.Dispose();
+
+    private static bool IsStopSignal(int? signal) => signal is CommandSignals.Interrupt or CommandSignals.Quit or Terminate;
 
     /// <summary>Starts the command.</summary>
     /// <param name="console">Provides the command line that starts this program.</param>
@@ -224,7 +233,7 @@ internal sealed class LockedCommand : IDisposable
         {
             _work.RecordHangUp();
         }
-        else if (signal is CommandSignals.Interrupt or CommandSignals.Quit or Terminate)
+        else if (IsStopSignal(signal))
         {
             RecordStopSignal();
         }
