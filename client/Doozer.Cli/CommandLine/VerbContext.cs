@@ -19,13 +19,11 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     internal string Owner => $"{Environment.MachineName} {Command[0]} (process {Environment.ProcessId})";
 
     /// <summary>The codec of compressed and encrypted values. It reads the keys when it first needs one.</summary>
-    internal ValueCodec Codec { get; } = new(
-        () =>
-        {
-            SessionFactory.RequireOpenSsl();
-            return EncryptionKeys.FromEnvironment(Console.Variable);
-        },
-        Console.WriteWarning);
+    internal ValueCodec Codec { get; } = new(() =>
+    {
+        SessionFactory.RequireOpenSsl();
+        return EncryptionKeys.FromEnvironment(Console.Variable);
+    });
 
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartTimeout { get; init; } = () => { };

@@ -24,7 +24,8 @@ internal sealed class DoozerConfigurationProvider(
     private readonly StallMonitor _stalls =
         new(source.Time, problem => source.Warn($"The settings below {source.Directory} may be stale: {problem}."));
 
-    private readonly SettingDecoder _decoder = new(ValueCodec.Create(source.EncryptionKeys, source.Warn), hasDecrypted);
+    private readonly SettingDecoder _decoder = new(ValueCodec.Create(source.EncryptionKeys), hasDecrypted);
+    private readonly KeyLog _keyLog = new($"the settings below {source.Directory}", () => source.Logger, source.Warn);
     private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
     private volatile IDoozer? _client;
     private volatile string? _problem;
@@ -101,6 +102,7 @@ internal sealed class DoozerConfigurationProvider(
         }
 
         var doozer = connect();
+        _keyLog.Start(source.EncryptionKeys);
         (_client, _problem) = (doozer, "they have not been loaded yet");
 
         // The copy must be known before the cluster's answer can overwrite it.
@@ -249,6 +251,7 @@ internal sealed class DoozerConfigurationProvider(
 
     public void Dispose()
     {
+        _keyLog.Dispose();
         if (!_stop.IsCancellationRequested)
         {
             _stop.Cancel();

@@ -1,6 +1,5 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
-using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer;
 
@@ -17,22 +16,19 @@ public sealed class EncryptionKeys
     private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly string? _file;
-    private readonly TimeProvider _time;
-    private EncryptionKey[] _keys;
-    private long _loadedAt;
-    private volatile string? _problem;
+    private readonly KeyFile? _file;
+    private ITimer? _timer;
+    private volatile Contents _contents = new([], null);
 
-    private EncryptionKeys(EncryptionKey[] keys, string? file = null, TimeProvider? time = null)
+    private EncryptionKeys(Contents contents) => _contents = contents;
+
+    private EncryptionKeys(KeyFile file)
     {
-        _keys = keys;
         _file = file;
-        _time = time ?? TimeProvider.System;
-        _loadedAt = _time.GetTimestamp();
+        Reload();
     }
 
-    /// <summary>Gets why the file could not be reloaded, or null. The previous keys stay in use meanwhile.</summary>
-    internal string? Problem => _problem;
+    private event Action<Contents>? Changed;
 
     /// <summary>Generates a key, as <c>doozer secret --encryption-key</c> does: 64 random bytes in base64url.</summary>
     public static string Generate() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(EncryptionKey.KeyBytes));
@@ -42,64 +38,104 @@ public sealed class EncryptionKeys
     public static EncryptionKeys Parse(string keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        return new(ParseList(keys, "the text"));
+        return new(new Contents(ParseList(keys, "the text"), null));
     }
 
-    /// <summary>Reads a file with one key on each line. A change of the file takes effect within a second.</summary>
+    /// <summary>
+    /// Reads a file with one key on each line. A change of a regular file takes effect within a second. A pipe is read only once.
+    /// </summary>
     /// <param name="file">The path of the file.</param>
     /// <param name="time">The clock, or null for the system clock.</param>
     /// <exception cref="FormatException">The file cannot be read, or has no key or an invalid one.</exception>
     public static EncryptionKeys FromFile(string file, TimeProvider? time = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(file);
-        return new(ReadFile(file), Path.GetFullPath(file), time);
+        var keys = new EncryptionKeys(new KeyFile(file));
+        keys._contents.RequireKeys();
+        keys.StartReloading(time ?? TimeProvider.System);
+        return keys;
     }
 
-    /// <summary>Reads the keys that the environment specifies, or returns null if it specifies none.</summary>
-    /// <exception cref="FormatException">The keys are invalid.</exception>
+    /// <summary>
+    /// Reads the keys that the environment specifies, or returns null if it specifies none. Invalid keys fail only
+    /// <see cref="Load"/>, because a reader may never need a key.
+    /// </summary>
     internal static EncryptionKeys? FromEnvironment(Func<string, string?> variable)
     {
-        var keys = variable(KeyVariable) ?? "";
+        var text = variable(KeyVariable) ?? "";
         var file = SettingText.Unquote(variable(FileVariable) ?? "");
-        if (keys.Length > 0 && file.Length > 0)
+        if (text.Length > 0 && file.Length > 0)
         {
-            throw new FormatException($"{KeyVariable} and {FileVariable} are both set; unset one of them");
+            return new(new Contents([], $"{KeyVariable} and {FileVariable} are both set; unset one of them"));
         }
 
         if (file.Length > 0)
         {
-            return FromFile(file);
+            var keys = new EncryptionKeys(new KeyFile(file));
+            keys.StartReloading(TimeProvider.System);
+            return keys;
         }
 
-        return keys.Length > 0 ? new(ParseList(keys, KeyVariable)) : null;
+        return text.Length > 0 ? new(Read(() => ParseList(text, KeyVariable), previous: [])) : null;
     }
 
+    /// <summary>Describes the keys by their IDs, which are not secret.</summary>
+    internal static string Describe(EncryptionKey[] keys) =>
+        string.Join(", ", keys.Skip(1).Select(key => key.Id).Prepend($"{keys[0].Id} (first key)"));
+
     /// <summary>Returns the current keys. There is at least one.</summary>
+    /// <exception cref="FormatException">No valid key has been read yet.</exception>
     internal EncryptionKey[] Load()
+    {
+        if (_contents.Keys.Length == 0)
+        {
+            Reload();
+        }
+
+        return _contents.RequireKeys();
+    }
+
+    /// <summary>Calls a listener with the current contents, and then with each change. The listener must not throw.</summary>
+    internal void Subscribe(Action<Contents> listener)
     {
         lock (_lock)
         {
-            if (_file is not null && _time.GetElapsedTime(_loadedAt) >= ReloadInterval)
-            {
-                Reload(_file);
-            }
-
-            return _keys;
+            Changed += listener;
+            listener(_contents);
         }
     }
 
-    private static EncryptionKey[] ReadFile(string file)
+    internal void Unsubscribe(Action<Contents> listener) => Changed -= listener;
+
+    /// <summary>Reads a regular file again. If it is invalid, the previous keys stay in use.</summary>
+    internal void Reload()
+    {
+        lock (_lock)
+        {
+            if (_file is not { CanBeReadAgain: true } file)
+            {
+                return;
+            }
+
+            var previous = _contents;
+            var next = Read(() => ParseList(file.ReadText(), file.Name), previous.Keys);
+            if (!next.IsSameAs(previous))
+            {
+                _contents = next;
+                Changed?.Invoke(next);
+            }
+        }
+    }
+
+    private static Contents Read(Func<EncryptionKey[]> read, EncryptionKey[] previous)
     {
         try
         {
-            return ParseList(File.ReadAllText(file), file);
+            return new(read(), null);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (FormatException exception)
         {
-            // The cause quotes the path, which may be a misplaced key.
-            var cause = IdentitySettings.IsEvidentlyPath(file) ? exception.Message.TrimEnd('.') : "it was not found";
-            throw new FormatException(
-                $"the file of the encryption keys cannot be read: {cause}; set {FileVariable} to the path of a readable file");
+            return new(previous, exception.Message);
         }
     }
 
@@ -128,18 +164,40 @@ public sealed class EncryptionKeys
         return [.. keys];
     }
 
-    private void Reload(string file)
+    // The timer holds the keys only weakly, because this class has no Dispose method that could stop it.
+    private static void OnTimer(object? state)
     {
-        try
+        if (((WeakReference<EncryptionKeys>)state!).TryGetTarget(out var keys))
         {
-            _keys = ReadFile(file);
-            _problem = null;
+            keys.Reload();
+            keys.ScheduleReload();
         }
-        catch (FormatException exception)
-        {
-            _problem = exception.Message;
-        }
+    }
 
-        _loadedAt = _time.GetTimestamp();
+    private void StartReloading(TimeProvider time)
+    {
+        var self = new WeakReference<EncryptionKeys>(this);
+        _timer = EmptyContext.Run(() => time.CreateTimer(OnTimer, self, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        ScheduleReload();
+    }
+
+    // Each read schedules the next one, so reads of an unresponsive disk do not accumulate.
+    private void ScheduleReload()
+    {
+        if (_file!.CanBeReadAgain)
+        {
+            _timer!.Change(ReloadInterval, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>The result of the last read.</summary>
+    /// <param name="Keys">The last valid keys. There are none if no read has succeeded.</param>
+    /// <param name="Problem">Why the last read failed, or null.</param>
+    internal sealed record Contents(EncryptionKey[] Keys, string? Problem)
+    {
+        public EncryptionKey[] RequireKeys() => Keys.Length > 0 ? Keys : throw new FormatException(Problem);
+
+        public bool IsSameAs(Contents other) =>
+            Problem == other.Problem && Keys.Select(key => key.Id).SequenceEqual(other.Keys.Select(key => key.Id));
     }
 }

@@ -4,9 +4,8 @@ namespace Orleans.Doozer;
 /// Compresses and encrypts values for grain storage, the configuration source and the CLI. A value's prefix names its encoding.
 /// Compression comes first, and each encoding is applied at most once. Every failure is a <see cref="ValueCodecException"/>.
 /// </summary>
-/// <param name="findKeys">Returns the keys, or null. It is called only when a key is needed, and again after a failure.</param>
-/// <param name="warn">Receives a warning when a changed key file is invalid.</param>
-internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>? warn = null)
+/// <param name="findKeys">Returns the keys, or null. It is called only when a key is needed.</param>
+internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
 {
     /// <summary>The maximum size of a decoded value.</summary>
     public const int MaxBytes = 16 << 20;
@@ -15,11 +14,9 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
     private const int MinBytesToCompress = 256;
 
     private readonly Lazy<EncryptionKeys?> _keys = new(findKeys, LazyThreadSafetyMode.PublicationOnly);
-    private string? _reportedProblem;
 
-    /// <summary>Creates a codec with the keys that the application specifies, or else with those of the environment.</summary>
-    public static ValueCodec Create(EncryptionKeys? keys = null, Action<string>? warn = null) =>
-        new(() => keys ?? EncryptionKeys.FromEnvironment(Environment.GetEnvironmentVariable), warn);
+    /// <summary>Creates a codec with the keys that the application specifies, or else with those of the process.</summary>
+    public static ValueCodec Create(EncryptionKeys? keys = null) => new(() => keys ?? ProcessKeys.Shared.Get());
 
     public static bool IsCompressed(ReadOnlySpan<byte> value) => value.StartsWith(Gzip.Prefix);
 
@@ -40,6 +37,19 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         }
     }
 
+    /// <summary>Returns the current keys, of which there may be none.</summary>
+    public EncryptionKey[] LoadKeys()
+    {
+        try
+        {
+            return _keys.Value?.Load() ?? [];
+        }
+        catch (FormatException exception)
+        {
+            throw new ValueCodecException(exception.Message);
+        }
+    }
+
     /// <summary>Returns the key that encrypts.</summary>
     public EncryptionKey RequireFirstKey() => LoadKeys().FirstOrDefault() ?? throw new ValueCodecException(
         $"no encryption key is set; set {EncryptionKeys.FileVariable} to the application's key file, "
@@ -47,8 +57,13 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
 
     public bool HasKey(string id) => Array.Exists(LoadKeys(), key => key.Id == id);
 
-    /// <summary>Returns a value that <see cref="Decode"/> turns into exactly these bytes.</summary>
-    public ReadOnlyMemory<byte> Encode(string path, ReadOnlyMemory<byte> plain, bool compress, bool encrypt)
+    /// <summary>Returns a value that decodes to exactly these bytes.</summary>
+    public ReadOnlyMemory<byte> Encode(string path, ReadOnlyMemory<byte> plain, bool compress, bool encrypt) =>
+        Encode(path, plain, compress, encrypt, out _);
+
+    /// <summary>Encodes a value, and reports the encoding that it received.</summary>
+    public ReadOnlyMemory<byte> Encode(
+        string path, ReadOnlyMemory<byte> plain, bool compress, bool encrypt, out ValueEncoding encoding)
     {
         // Bytes that merely start with one of the prefixes are wrapped, because a reader would try to decode them.
         var isAmbiguous = IsEncoded(plain.Span);
@@ -63,22 +78,24 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
             }
         }
 
-        return encrypt ? Encrypt(path, value) : value;
+        var key = encrypt ? RequireFirstKey() : null;
+        encoding = new(IsCompressed(value.Span), key?.Id);
+        return key is null ? value : Encrypt(path, value, key);
     }
 
     /// <summary>Encrypts a stored value with the first key instead of an earlier one. A compression stays.</summary>
-    public ReadOnlyMemory<byte> Encrypt(string path, ReadOnlyMemory<byte> value)
-    {
-        var content = Decrypt(path, value);
-        RequireDecodable(path, content);
-        return Jwe.Encrypt(content.Span, RequireFirstKey());
-    }
+    public ReadOnlyMemory<byte> Encrypt(string path, ReadOnlyMemory<byte> value) =>
+        Encrypt(path, Decrypt(path, value), RequireFirstKey());
 
     /// <summary>Removes a stored value's encryption and compression, if it has any.</summary>
-    public ReadOnlyMemory<byte> Decode(string path, ReadOnlyMemory<byte> value)
+    public ReadOnlyMemory<byte> Decode(string path, ReadOnlyMemory<byte> value) => Decode(path, value, out _);
+
+    /// <summary>Decodes a stored value, and reports the encoding that it had.</summary>
+    public ReadOnlyMemory<byte> Decode(string path, ReadOnlyMemory<byte> value, out ValueEncoding encoding)
     {
-        var content = Decrypt(path, value);
-        if (!IsCompressed(content.Span))
+        var content = Decrypt(path, value, out var keyId);
+        encoding = new(IsCompressed(content.Span), keyId);
+        if (!encoding.IsCompressed)
         {
             return content;
         }
@@ -94,8 +111,17 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
     }
 
     /// <summary>Removes only a stored value's encryption.</summary>
-    public ReadOnlyMemory<byte> Decrypt(string path, ReadOnlyMemory<byte> value)
+    public ReadOnlyMemory<byte> Decrypt(string path, ReadOnlyMemory<byte> value) => Decrypt(path, value, out _);
+
+    private static byte[] Encrypt(string path, ReadOnlyMemory<byte> content, EncryptionKey key)
     {
+        RequireDecodable(path, content);
+        return Jwe.Encrypt(content.Span, key);
+    }
+
+    private ReadOnlyMemory<byte> Decrypt(string path, ReadOnlyMemory<byte> value, out string? keyId)
+    {
+        keyId = null;
         if (!IsEncrypted(value.Span))
         {
             return value;
@@ -104,7 +130,9 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
         try
         {
             var jwe = new Jwe(value.Span);
-            var content = jwe.Decrypt(FindKey(jwe.KeyId));
+            var key = FindKey(jwe.KeyId);
+            keyId = key.Id;
+            var content = jwe.Decrypt(key);
             RequireDecodable(path, content);
             return content;
         }
@@ -148,35 +176,5 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys, Action<string>?
             $"this process has only {string.Join(", ", keys.Select(key => key.Id))}; add the missing key to its keys");
 
         FormatException Missing(string cause) => new($"it is encrypted with key {id}, but {cause}");
-    }
-
-    private EncryptionKeys? OpenKeys()
-    {
-        try
-        {
-            return _keys.Value;
-        }
-        catch (FormatException exception)
-        {
-            throw new ValueCodecException(exception.Message);
-        }
-    }
-
-    private EncryptionKey[] LoadKeys()
-    {
-        if (OpenKeys() is not { } source)
-        {
-            return [];
-        }
-
-        var keys = source.Load();
-        var problem = source.Problem;
-        var reported = Interlocked.Exchange(ref _reportedProblem, problem);
-        if (problem is not null && problem != reported)
-        {
-            warn?.Invoke($"The previous encryption keys stay in use, because {problem}.");
-        }
-
-        return keys;
     }
 }

@@ -126,8 +126,10 @@ public static class DoozerProviderExtensions
         var store = cluster.AddStore(
             builder.Services,
             provider => provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name).Store);
-        builder.Services.AddTransient<IConfigurationValidator>(provider =>
-            new StorageKeyValidator(name, provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>()));
+        builder.Services.AddSingleton<IConfigurationValidator>(provider => new StorageKeyValidator(
+            name,
+            provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>(),
+            provider.GetRequiredService<ILogger<DoozerGrainStorage>>()));
         builder.Services.AddGrainStorage(name, (provider, storage) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
@@ -141,7 +143,7 @@ public static class DoozerProviderExtensions
             {
                 Messages = provider.GetRequiredService<Serializer>(),
                 Rejections = new(storage, logger, DoozerClock.Of(provider)),
-                Codec = ValueCodec.Create(options.EncryptionKeys, logger.Reported),
+                Codec = ValueCodec.Create(options.EncryptionKeys),
                 Compress = options.Compress,
                 Encrypt = options.Encrypt,
             };

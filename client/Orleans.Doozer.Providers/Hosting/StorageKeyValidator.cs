@@ -1,19 +1,34 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Fails the startup of a silo whose grain storage must encrypt, and has no key.</summary>
-internal sealed class StorageKeyValidator(string storage, IOptionsMonitor<DoozerGrainStorageOptions> monitor)
-    : IConfigurationValidator
+/// <summary>
+/// Reads the keys of a grain storage when its silo starts, and logs their IDs from then on. It fails the startup if the storage
+/// must encrypt, and has no key.
+/// </summary>
+internal sealed class StorageKeyValidator(string storage, IOptionsMonitor<DoozerGrainStorageOptions> monitor, ILogger logger)
+    : IConfigurationValidator, IDisposable
 {
+    private KeyLog? _log;
+
     public void ValidateConfiguration()
     {
         var options = monitor.Get(storage);
-        if (!options.Encrypt)
+        if (options.Encrypt)
         {
-            return;
+            RequireKey(options);
         }
 
+        var role = options.Encrypt ? "encrypts" : "writes plaintext";
+        _log ??= new($"the grain storage '{storage}', which {role}", () => logger, logger.Reported);
+        _log.Start(options.EncryptionKeys);
+    }
+
+    public void Dispose() => _log?.Dispose();
+
+    private void RequireKey(DoozerGrainStorageOptions options)
+    {
         try
         {
             ValueCodec.Create(options.EncryptionKeys).RequireFirstKey();

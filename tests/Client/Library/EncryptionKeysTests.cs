@@ -1,3 +1,4 @@
+using System.IO.Pipes;
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 
@@ -30,27 +31,83 @@ public sealed class EncryptionKeysTests : IDisposable
     {
         var variables = new Dictionary<string, string> { [variable] = First[..length] };
 
-        var error = Assert.Throws<FormatException>(() => EncryptionKeys.FromEnvironment(variables.GetValueOrDefault));
+        var error = Assert.Throws<FormatException>(() => EncryptionKeys.FromEnvironment(variables.GetValueOrDefault)!.Load());
 
         Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(First[..20], error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void File_BrokenAndThenCorrected_KeepsItsKeysWithOneWarningAndThenReloads()
+    public void File_BrokenAndThenCorrectedWhileIdle_KeepsItsKeysAndLogsEachChangeOnce()
     {
-        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(1) };
-        List<string> warnings = [];
+        var time = new FakeTimeProvider();
+        using var lines = new LogLines();
+        var logger = lines.CreateLogger("keys");
         File.WriteAllText(_file, First);
-        var codec = ValueCodec.Create(EncryptionKeys.FromFile(_file, time), warnings.Add);
+        var keys = EncryptionKeys.FromFile(_file, time);
+        using var log = new KeyLog("the test", () => logger, logger.Reported);
+        log.Start(keys);
 
-        File.WriteAllText(_file, "");
-        Assert.Equal([IdOf(First), IdOf(First)], [codec.RequireFirstKey().Id, codec.RequireFirstKey().Id]);
-        File.WriteAllText(_file, Second);
+        Rewrite($"{First}\n{Second[..60]}");
+        Assert.Equal(IdOf(First), Assert.Single(keys.Load()).Id);
+        Rewrite($"{Second}\n{First}");
+        log.Dispose();
+        Rewrite(Second);
 
-        Assert.Equal(IdOf(Second), codec.RequireFirstKey().Id);
-        Assert.Single(warnings);
+        Assert.Collection(
+            lines.All,
+            line => Assert.Equal($"Encryption keys of the test: {IdOf(First)} (first key)", line),
+            line => Assert.StartsWith("The previous encryption keys stay in use, because", line, StringComparison.Ordinal),
+            line => Assert.Equal($"Encryption keys of the test: {IdOf(Second)} (first key), {IdOf(First)}", line));
+
+        void Rewrite(string text)
+        {
+            File.WriteAllText(_file, text);
+            time.Advance(TimeSpan.FromSeconds(1));
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
     }
+
+    [Fact]
+    public void ProcessKeys_FileBecomesInvalid_StillServeALaterReader()
+    {
+        File.WriteAllText(_file, First);
+        var process = ProcessWith(_file);
+        process.Get();
+
+        File.WriteAllText(_file, $"{First}\n{Second[..60]}");
+
+        Assert.Equal(IdOf(First), new ValueCodec(process.Get).RequireFirstKey().Id);
+    }
+
+    [Fact]
+    public void ProcessKeys_FirstReadFails_AreReadAgain()
+    {
+        var codec = new ValueCodec(ProcessWith(_file).Get);
+        Assert.Throws<ValueCodecException>(codec.RequireFirstKey);
+
+        File.WriteAllText(_file, First);
+
+        Assert.Equal(IdOf(First), codec.RequireFirstKey().Id);
+    }
+
+    /// <summary>The first tier must be portable, and only Unix gives a pipe a path.</summary>
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public void ProcessKeys_FromAPipe_ServeEveryReader()
+    {
+        using var writer = new AnonymousPipeServerStream(PipeDirection.Out);
+        using var reader = writer.ClientSafePipeHandle;
+        var process = ProcessWith($"/dev/fd/{reader.DangerousGetHandle()}");
+        writer.Write(Encoding.ASCII.GetBytes(First));
+        writer.SafePipeHandle.Dispose();
+
+        Assert.Equal(IdOf(First), new ValueCodec(process.Get).RequireFirstKey().Id);
+        Assert.Equal(IdOf(First), new ValueCodec(process.Get).RequireFirstKey().Id);
+        process.Get()!.Subscribe(contents => Assert.Null(contents.Problem));
+    }
+
+    private static ProcessKeys ProcessWith(string file) => new(name => name == EncryptionKeys.FileVariable ? file : null);
 
     private static string IdOf(string key) => EncryptionKeys.Parse(key).Load()[0].Id;
 }
