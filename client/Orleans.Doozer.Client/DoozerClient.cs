@@ -346,6 +346,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     /// <summary>Gets the ID of the cluster that answered last, or null before its first answer.</summary>
     internal string? ClusterId => _storeState.Cluster;
 
+    /// <summary>Gets the limit for a value that the nodes reported last, or null if they have not reported one.</summary>
+    internal int? MaxValueBytes => _storeState.Limit is { Bytes: > 0 } known ? known.Bytes : null;
+
     /// <summary>Gets when the latest successful grant or renewal of a lease was sent, or null before the first lock.</summary>
     internal long? RenewedAt => Volatile.Read(ref _renewedAt) is not long.MinValue and var sent ? sent : null;
 

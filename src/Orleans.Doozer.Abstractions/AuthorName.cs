@@ -11,6 +11,7 @@ internal static class AuthorName
 
     private const string TokenPrefix = "token:";
     private const string WebUiPrefix = "web:";
+    private const string EncoderPrefix = "encrypt:";
 
     /// <summary>Returns the author name for the holder of an access token.</summary>
     public static string OfToken(string name) => Sanitize(TokenPrefix + name)!;
@@ -20,6 +21,12 @@ internal static class AuthorName
 
     /// <summary>Returns the author name for a web UI user who is known only by address.</summary>
     public static string OfWebUi(string address) => Sanitize(WebUiPrefix + address)!;
+
+    /// <summary>Returns the author name with which a client declares that its writes change only the encoding of values.</summary>
+    public static string OfEncoder(string name) => Sanitize(EncoderPrefix + name)!;
+
+    /// <summary>Determines whether a name comes from <see cref="OfEncoder"/>.</summary>
+    public static bool IsOfEncoder(string? name) => name?.StartsWith(EncoderPrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Describes why a client cannot use a name, or returns null if it can.</summary>
     public static string? Describe(string name) =>

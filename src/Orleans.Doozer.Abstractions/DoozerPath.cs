@@ -18,6 +18,9 @@ public static class DoozerPath
     /// <summary>The root directory.</summary>
     public const string Root = "/";
 
+    /// <summary>Precedes the hash in a shortened name. No escaped text contains it.</summary>
+    internal const string HashMarker = "%~";
+
     private const int HashedPrefixLength = 32;
 
     private static readonly SearchValues<char> NameCharacters =
@@ -108,7 +111,7 @@ public static class DoozerPath
             return escaped;
         }
 
-        var hash = $"%~{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}";
+        var hash = $"{HashMarker}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))}";
         var beginning = Escape(text[..Math.Min(text.Length, HashedPrefixLength)]);
         return beginning[..Math.Min(beginning.Length, maxLength - hash.Length)] + hash;
     }

@@ -24,6 +24,14 @@ internal sealed class DoozerGrainStorage(
 
     public bool Encrypt { get; init; }
 
+    public IDoozer Doozer => doozer;
+
+    public StateFiles Files => files;
+
+    /// <inheritdoc cref="StateFiles.ListAsync"/>
+    public IAsyncEnumerable<StoredState> ListAsync(CancellationToken cancellationToken) =>
+        files.ListAsync(doozer, Codec, cancellationToken);
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
 
@@ -37,24 +45,33 @@ internal sealed class DoozerGrainStorage(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
-        var isCleared = file is not null && OrleansFiles.IsCleared(file.Path, file.Value.Span);
-        var state = file is null || isCleared ? default : Deserialize<T>(stateName, grainId, file);
-        grainState.State = state ?? New<T>();
-        grainState.ETag = file is null ? null : new StateEtag(file.Revision, isCleared).ToString();
-        grainState.RecordExists = file is not null && !isCleared;
+        if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
+        {
+            grainState.State = New<T>();
+            grainState.ETag = file is null ? null : new StateEtag(file.Revision, IsCleared: true).ToString();
+            grainState.RecordExists = false;
+            return;
+        }
+
+        grainState.State = Deserialize<T>(stateName, grainId, file, out var known) ?? New<T>();
+        grainState.ETag = known.IssueEtag(file.Revision);
+        grainState.RecordExists = true;
     }
 
     public async Task WriteStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        var value = Serialize(stateName, grainId, path, grainState.State);
+        var value = Serialize(stateName, grainId, path, grainState.State, out var known);
+        var names = CreateNameRecord(stateName, grainId, path);
         try
         {
-            var revision = await WriteAsync(
-                stateName, grainId, grainState.ETag,
-                expected => doozer.If(path).IsAt(expected).Set(path, value).CommitAsync(cancellationToken)).ConfigureAwait(false);
-            grainState.ETag = new StateEtag(revision).ToString();
+            var revision = await new StateWriter(doozer, Codec).WriteAsync(
+                new(path, grainId, stateName),
+                grainState.ETag,
+                expected => SetAsync(path, expected, value, names, cancellationToken),
+                cancellationToken).ConfigureAwait(false);
+            grainState.ETag = known.IssueEtag(revision);
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
@@ -62,50 +79,65 @@ internal sealed class DoozerGrainStorage(
         }
 
         grainState.RecordExists = true;
+        Rejections.WarnIfNearLimit(stateName, grainId, "as stored", value.Length, StateSize.LimitOf(doozer));
+        if (Compress)
+        {
+            Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
+        }
     }
 
     public async Task ClearStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var path = files.Of(grainId, stateName);
-        var revision = await WriteAsync(
-            stateName, grainId, grainState.ETag,
-            expected => _tombstones.ClearAsync(path, expected, cancellationToken)).ConfigureAwait(false);
+        var names = CreateNameRecord(stateName, grainId, path);
+        var revision = await new StateWriter(doozer, Codec).WriteAsync(
+            new(path, grainId, stateName),
+            grainState.ETag,
+            expected => _tombstones.ClearAsync(path, expected, names, cancellationToken),
+            cancellationToken).ConfigureAwait(false);
         grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;
     }
 
-    private static async Task<Revision> WriteAsync(
-        string stateName, GrainId grainId, string? etag, Func<Revision, Task<TransactionResult>> write)
+    private async Task<TransactionResult> SetAsync(
+        string path, Revision expected, ReadOnlyMemory<byte> value, NameRecord? names, CancellationToken cancellationToken)
     {
-        if (StateEtag.Parse(etag) is { } known)
+        if (names is not null)
         {
-            var written = await write(known.Revision).ConfigureAwait(false);
-            if (!written.Succeeded && known.IsCleared)
+            try
             {
-                // The tombstone has expired, unless another activation overwrote it.
-                written = await write(Revision.Missing).ConfigureAwait(false);
+                // The state comes last, because its ETag is the revision of the transaction's last change.
+                return await doozer.If(path).IsAt(expected).Set(names.Path, names.Value).Set(path, value)
+                    .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
-
-            if (written.Succeeded)
+            catch (DoozerException exception) when (exception.LacksRoom)
             {
-                return written.Revision;
+                // A state that fits by itself must not fail because of its name record. A later write adds the record.
             }
         }
 
-        throw new InconsistentStateException(
-            $"The state '{stateName}' of grain {grainId} was not written: its ETag does not match. "
-                + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
-                + "Orleans deactivates the grain, and the next call reloads the state.",
-            storedEtag: null, currentEtag: etag);
+        return await doozer.If(path).IsAt(expected).Set(path, value).CommitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private T? Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file)
+    private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path)
+    {
+        if (OrleansFiles.FindNameRecord(path) is not { } record)
+        {
+            return null;
+        }
+
+        return new(record, Codec.Encode(record, NameRecord.Format(grainId, stateName), compress: false, Encrypt));
+    }
+
+    private T? Deserialize<T>(string stateName, GrainId grainId, DoozerEntry file, out KnownState known)
     {
         try
         {
-            return serializer.Deserialize<T>(Codec.Decode(file.Path, file.Value));
+            var plain = Codec.Decode(file.Path, file.Value, out var encoding);
+            known = new(plain.Span, encoding);
+            return serializer.Deserialize<T>(plain);
         }
         catch (ValueCodecException exception)
         {
@@ -125,11 +157,14 @@ internal sealed class DoozerGrainStorage(
         }
     }
 
-    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, string path, T state)
+    private ReadOnlyMemory<byte> Serialize<T>(string stateName, GrainId grainId, string path, T state, out KnownState known)
     {
         try
         {
-            return Codec.Encode(path, serializer.Serialize(state).ToMemory(), Compress, Encrypt);
+            var plain = serializer.Serialize(state).ToMemory();
+            var value = Codec.Encode(path, plain, Compress, Encrypt, out var encoding);
+            known = new(plain.Span, encoding);
+            return value;
         }
         catch (ValueCodecException exception)
         {

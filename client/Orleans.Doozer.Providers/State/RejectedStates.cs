@@ -4,17 +4,27 @@ using Orleans.Providers;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Explains why a grain's state was rejected. The error is also logged, because Orleans retries the writes of event logs
-/// and transactions without reporting it.
+/// Explains why a grain's state was rejected, or soon will be. The error is also logged, because Orleans retries the writes of
+/// event logs and transactions without reporting it.
 /// </summary>
 internal sealed partial class RejectedStates(string storage, ILogger logger, TimeProvider time)
 {
-    private const int GrainsPerInterval = 20;
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private readonly GrainLogLimit _errors = new(TimeSpan.FromMinutes(1), time);
+    private readonly GrainLogLimit _warnings = new(TimeSpan.FromMinutes(10), time);
 
-    private readonly Lock _lock = new();
-    private readonly HashSet<GrainId> _logged = [];
-    private long _since = time.GetTimestamp();
+    /// <summary>Warns if a written state is so large that its writes may soon be rejected.</summary>
+    /// <param name="stateName">The state's name.</param>
+    /// <param name="grain">The grain.</param>
+    /// <param name="form">The form in which the state has this size, such as "as stored".</param>
+    /// <param name="bytes">The size.</param>
+    /// <param name="limit">The limit for that form.</param>
+    public void WarnIfNearLimit(string stateName, GrainId grain, string form, int bytes, int limit)
+    {
+        if (StateSize.IsNearLimit(bytes, limit) && _warnings.TryAdd(grain))
+        {
+            LogNearLimit(logger, stateName, grain, storage, bytes, form, limit);
+        }
+    }
 
     /// <summary>Reports a state that exceeds one of the store's limits.</summary>
     public OrleansException Report(string stateName, GrainId grain, DoozerException rejection) => Report(
@@ -25,7 +35,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     /// <summary>Creates the error, and logs it at most once a minute for each grain.</summary>
     public OrleansException Report(GrainId grain, string message, Exception? cause = null)
     {
-        if (IsNew(grain))
+        if (_errors.TryAdd(grain))
         {
             LogRejected(logger, message);
         }
@@ -36,7 +46,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
     /// <summary>Logs a serializer's exception at the same rate, because the caller may receive only its text.</summary>
     public void ReportSerializerFailure(GrainId grain, Exception failure)
     {
-        if (IsNew(grain))
+        if (_errors.TryAdd(grain))
         {
             LogSerializerFailed(logger, failure, grain);
         }
@@ -63,23 +73,15 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
             + "such as an event log.";
     }
 
-    private bool IsNew(GrainId grain)
-    {
-        lock (_lock)
-        {
-            if (time.GetElapsedTime(_since) >= Interval)
-            {
-                _since = time.GetTimestamp();
-                _logged.Clear();
-            }
-
-            return _logged.Count < GrainsPerInterval && _logged.Add(grain);
-        }
-    }
-
     [LoggerMessage(1, LogLevel.Error, "{Rejection}")]
     private static partial void LogRejected(ILogger logger, string rejection);
 
     [LoggerMessage(2, LogLevel.Error, "The serializer failed on the state of grain {Grain}")]
     private static partial void LogSerializerFailed(ILogger logger, Exception failure, GrainId grain);
+
+    [LoggerMessage(4, LogLevel.Warning,
+        "The state '{State}' of grain {Grain} in the storage '{Storage}' has {Bytes} bytes {Form}, and its writes fail above "
+        + "{Limit} bytes. Keep it from growing, split it over several grains, or move it to a database or blob storage provider.")]
+    private static partial void LogNearLimit(
+        ILogger logger, string state, GrainId grain, string storage, int bytes, string form, int limit);
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer;
 
 /// <summary>Locates the files of one grain storage.</summary>
@@ -6,4 +8,48 @@ internal sealed class StateFiles(string serviceId, string storage)
     public string Root { get; } = OrleansFiles.StorageDirectory(serviceId, storage);
 
     public string Of(GrainId grain, string state) => OrleansFiles.StateFile(Root, grain.ToString(), state);
+
+    /// <summary>Lists the states as of one revision, without those that are cleared.</summary>
+    public async IAsyncEnumerable<StoredState> ListAsync(
+        IDoozer doozer, ValueCodec codec, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        // A name record follows its state in the walk. The keys are the paths of the records that are still expected.
+        var shortened = new Dictionary<string, string>(StringComparer.Ordinal);
+        await foreach (var file in doozer.WalkAsync($"{Root}/*/*", default, cancellationToken).ConfigureAwait(false))
+        {
+            if (shortened.Remove(file.Path, out var statePath))
+            {
+                yield return Identify(statePath, new NameRecord(file.Path, file.Value).Read(codec));
+            }
+            else if (OrleansFiles.IsNameRecord(file.Path) || OrleansFiles.IsCleared(file.Path, file.Value.Span))
+            {
+                continue;
+            }
+            else if (OrleansFiles.FindNameRecord(file.Path) is { } record)
+            {
+                shortened.Add(record, file.Path);
+            }
+            else
+            {
+                var names = file.Path.Split('/');
+                yield return Identify(file.Path, (OrleansFiles.Unescape(names[^2]), OrleansFiles.Unescape(names[^1])));
+            }
+        }
+
+        foreach (var path in shortened.Values)
+        {
+            yield return new(path, null, null);
+        }
+    }
+
+    /// <summary>Returns a state with its names if they really lead to its path, because an operator can write any file.</summary>
+    private StoredState Identify(string path, (string Grain, string State)? names)
+    {
+        if (names is var (id, state) && GrainId.TryParse(id, out var grain) && Of(grain, state) == path)
+        {
+            return new(path, grain, state);
+        }
+
+        return new(path, null, null);
+    }
 }

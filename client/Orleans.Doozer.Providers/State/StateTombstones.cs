@@ -10,28 +10,46 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
     private volatile LeaseGroup? _last;
 
-    /// <summary>Clears the state at a path if its file is at the expected revision.</summary>
-    public async Task<TransactionResult> ClearAsync(string path, Revision expected, CancellationToken cancellationToken)
+    /// <summary>Clears the state at a path if its file is at the expected revision. A name record lasts as long as the tombstone.</summary>
+    public async Task<TransactionResult> ClearAsync(
+        string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
     {
         try
         {
-            return await MarkAsync(path, expected, cancellationToken).ConfigureAwait(false);
+            return await MarkAsync(path, expected, names, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerException exception) when (exception.LacksRoom)
         {
             // A nearly full store rejects tombstones, because only a delete is certain to free space.
-            return await doozer.If(path).IsAt(expected).Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
+            var deletion = doozer.If(path).IsAt(expected);
+            if (names is not null)
+            {
+                deletion.Delete(names.Path);
+            }
+
+            return await deletion.Delete(path).CommitAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task<TransactionResult> MarkAsync(string path, Revision expected, CancellationToken cancellationToken)
+    // The tombstone comes last, because its ETag is the revision of the transaction's last change.
+    private static TransactionBuilder Mark(TransactionBuilder transaction, string path, NameRecord? names, LeaseId lease)
     {
-        if (_last is { } last && last.TryAdd(time))
+        if (names is not null)
+        {
+            transaction.Set(names.Path, names.Value, lease);
+        }
+
+        return transaction.Set(path, OrleansFiles.Tombstone.ToArray(), lease);
+    }
+
+    private async Task<TransactionResult> MarkAsync(
+        string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
+    {
+        if (_last is { } last && last.TryAdd(names is null ? 1 : 2, time))
         {
             try
             {
-                return await doozer.If(path).IsAt(expected)
-                    .Set(path, OrleansFiles.Tombstone.ToArray(), last.Lease)
+                return await Mark(doozer.If(path).IsAt(expected), path, names, last.Lease)
                     .CommitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)
@@ -41,10 +59,8 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
         }
 
         var next = new LeaseGroup(LeaseId.Create(), time.GetTimestamp());
-        var cleared = await doozer.If(path).IsAt(expected)
-            .Set(next.Lease.Path, LeaseFile.Format(2 * Retention, owner))
-            .Set(path, OrleansFiles.Tombstone.ToArray(), next.Lease)
-            .CommitAsync(cancellationToken).ConfigureAwait(false);
+        var grant = doozer.If(path).IsAt(expected).Set(next.Lease.Path, LeaseFile.Format(2 * Retention, owner));
+        var cleared = await Mark(grant, path, names, next.Lease).CommitAsync(cancellationToken).ConfigureAwait(false);
         if (cleared.Succeeded)
         {
             _last = next;
@@ -62,7 +78,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
 
         public LeaseId Lease => lease;
 
-        public bool TryAdd(TimeProvider time) =>
-            time.GetElapsedTime(since) < Retention && Interlocked.Increment(ref _files) <= MaxFiles;
+        public bool TryAdd(int files, TimeProvider time) =>
+            time.GetElapsedTime(since) < Retention && Interlocked.Add(ref _files, files) <= MaxFiles;
     }
 }

@@ -19,6 +19,7 @@ internal static class OrleansFiles
     private const int MaxNameLength = 200;
     private const string KeySeparator = "%2F";
     private const string AnyHash = "????????-";
+    private const string NameRecordSuffix = DoozerPath.HashMarker + "name";
 
     /// <summary>Gets the value that marks cleared state. No serializer produces it.</summary>
     public static ReadOnlySpan<byte> Tombstone => "(cleared)"u8;
@@ -27,6 +28,33 @@ internal static class OrleansFiles
 
     public static string StateFile(string storageDirectory, string grain, string state) =>
         $"{storageDirectory}/{Escape(grain)}/{Escape(state)}";
+
+    /// <summary>
+    /// Returns the path of the record that holds a state's grain ID and name in full, or null if the path shortens neither. The
+    /// record is in the grain's directory, where earlier releases take it for another state, and delete it with the grain.
+    /// </summary>
+    public static string? FindNameRecord(string statePath)
+    {
+        if (!statePath.Contains(DoozerPath.HashMarker, StringComparison.Ordinal) || IsNameRecord(statePath))
+        {
+            return null;
+        }
+
+        if (FindStorage(statePath) is not { } storage)
+        {
+            return null;
+        }
+
+        var isShortened = statePath.AsSpan(storage.Length).Contains(DoozerPath.HashMarker, StringComparison.Ordinal);
+        return isShortened ? statePath + NameRecordSuffix : null;
+    }
+
+    /// <summary>Determines whether a path comes from <see cref="FindNameRecord"/>.</summary>
+    public static bool IsNameRecord(string path) =>
+        path.EndsWith(NameRecordSuffix, StringComparison.Ordinal) && DoozerPath.IsAtOrBelow(path, States);
+
+    /// <summary>Returns the directory of the storage that contains a state, or null for another file.</summary>
+    public static string? FindStorage(string path) => FindOwner(path) is null ? null : DoozerPath.Parent(DoozerPath.Parent(path));
 
     public static string ServiceReminders(string serviceId) => $"{Reminders}/{Escape(serviceId)}";
 
@@ -116,6 +144,9 @@ internal static class OrleansFiles
         var name = glob.Split('/')[^2].Replace(AnyHash, "", StringComparison.Ordinal);
         return DoozerPath.Unescape(name[..name.IndexOf(KeySeparator, StringComparison.Ordinal)]);
     }
+
+    /// <summary>Returns the text of a name that is not shortened. A lone percent sign stands for empty text.</summary>
+    public static string Unescape(string name) => name == "%" ? "" : DoozerPath.Unescape(name);
 
     private static string Escape(string name) => DoozerPath.Escape(name, MaxNameLength);
 }

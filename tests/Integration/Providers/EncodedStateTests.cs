@@ -58,6 +58,24 @@ public sealed class EncodedStateTests(SingleNode shared) : IClassFixture<SingleN
         Assert.Equal([error.Message], _log.Of(typeof(DoozerGrainStorage).FullName!));
     }
 
+    [Theory]
+    [InlineData(false, false, 760 << 10, null)]
+    [InlineData(false, false, 770 << 10, "as stored")]
+    [InlineData(false, true, 600 << 10, "as stored")]
+    [InlineData(true, false, 4 << 20, null)]
+    [InlineData(true, false, 13 << 20, "before compression")]
+    public async Task State_WrittenTwiceNearALimit_IsNamedInOneWarning(bool compress, bool encrypt, int size, string? form)
+    {
+        var storage = Storage(Codec, compress, encrypt);
+        var state = new GrainState<Cart>(new() { Note = new('x', size) });
+
+        await storage.WriteStateAsync(Name, Grain, state);
+        await storage.WriteStateAsync(Name, Grain, state);
+
+        Assert.Equal(form is null ? 0 : 1, _log.All.Count());
+        Assert.All(_log.All, line => Assert.Matches($"'{Name}' of grain {Grain} .* bytes {form}", line));
+    }
+
     private async Task<Cart> ReadAsync(ValueCodec codec)
     {
         var state = new GrainState<Cart>(new());

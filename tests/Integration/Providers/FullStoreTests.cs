@@ -76,7 +76,7 @@ public sealed class FullStoreTests
             nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
         var written = await cluster.Client.SetAsync("/grain/a", new byte[bytes], Revision.Clobber);
 
-        await new StateTombstones(cluster.Client, "test", TimeProvider.System).ClearAsync("/grain/a", written, default);
+        await new StateTombstones(cluster.Client, "test", TimeProvider.System).ClearAsync("/grain/a", written, null, default);
 
         Assert.Equal(leavesTombstone, (await cluster.Client.StatAsync("/grain/a")).IsFile);
     }

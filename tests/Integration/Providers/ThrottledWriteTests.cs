@@ -17,7 +17,7 @@ public sealed class ThrottledWriteTests
     {
         var tombstones = new StateTombstones(_client, "owner", TimeProvider.System);
 
-        await Assert.ThrowsAsync<DoozerException>(() => tombstones.ClearAsync("/state", new(5), CancellationToken.None));
+        await Assert.ThrowsAsync<DoozerException>(() => tombstones.ClearAsync("/state", new(5), null, CancellationToken.None));
 
         Assert.Single(Store.Commits);
     }

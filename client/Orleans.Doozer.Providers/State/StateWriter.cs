@@ -1,0 +1,77 @@
+using Orleans.Storage;
+
+namespace Orleans.Doozer;
+
+/// <summary>Changes a state's file only if it still has the state that an ETag stands for, in whichever encoding.</summary>
+internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
+{
+    // One run of 'doozer encrypt' rewrites an unchanged file once.
+    private const int MaxReencodings = 4;
+
+    /// <summary>Makes a conditional write, and repeats it if only the file's encoding has changed.</summary>
+    /// <param name="state">The state and its file.</param>
+    /// <param name="etag">The caller's ETag.</param>
+    /// <param name="write">Commits the change if the file is at a revision.</param>
+    /// <param name="cancellationToken">Cancels the read after a conflict.</param>
+    /// <returns>The revision of the change.</returns>
+    /// <exception cref="InconsistentStateException">The state has changed.</exception>
+    public async Task<Revision> WriteAsync(
+        StoredState state, string? etag, Func<Revision, Task<TransactionResult>> write, CancellationToken cancellationToken)
+    {
+        if (StateEtag.Parse(etag) is not { } expected)
+        {
+            throw Conflict(state, etag);
+        }
+
+        var written = await write(expected.Revision).ConfigureAwait(false);
+        if (!written.Succeeded && expected.IsCleared)
+        {
+            // The tombstone has expired, unless another activation overwrote it.
+            written = await write(Revision.Missing).ConfigureAwait(false);
+        }
+
+        var known = KnownState.Find(etag);
+        for (var attempt = 0; !written.Succeeded; attempt++)
+        {
+            if (known is null || attempt == MaxReencodings)
+            {
+                throw Conflict(state, etag);
+            }
+
+            var file = await doozer.GetAsync(state.Path, default, cancellationToken).ConfigureAwait(false);
+            if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
+            {
+                throw Conflict(state, etag);
+            }
+
+            var stored = Identify(state, etag, file);
+            if (!known.IsReencodedAs(stored, file.Author))
+            {
+                throw Conflict(state, etag);
+            }
+
+            known = stored;
+            written = await write(file.Revision).ConfigureAwait(false);
+        }
+
+        return written.Revision;
+    }
+
+    private static InconsistentStateException Conflict(StoredState state, string? etag, string detail = "") => new(
+        $"The state '{state.Name}' of grain {state.Grain} was not written: its ETag does not match. "
+            + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
+            + $"{detail}Orleans deactivates the grain, and the next call reloads the state.",
+        storedEtag: null, currentEtag: etag);
+
+    private KnownState Identify(StoredState state, string? etag, DoozerEntry file)
+    {
+        try
+        {
+            return new(codec.Decode(file.Path, file.Value, out var encoding).Span, encoding);
+        }
+        catch (ValueCodecException exception)
+        {
+            throw Conflict(state, etag, $"The stored state cannot be compared, because {exception.Message}. ");
+        }
+    }
+}
