@@ -74,6 +74,10 @@ public sealed class DoozerOptions
     /// The default is 3.</summary>
     public int Voters { get; set; } = 3;
 
+    /// <summary>Gets or sets the stores whose voters this node never changes while it leads. The register's acceptors stay
+    /// too, if the store that they follow is among them.</summary>
+    internal IReadOnlyList<string> StoresWithFixedVoters { get; set; } = [];
+
     /// <summary>Gets or sets the number of voters that a new store waits for. With 3, the store accepts its first client write
     /// when three nodes vote, so that no disk holds the only copy, or after 10 seconds if they do not join. With 1, it accepts
     /// writes immediately. The default is 3 if <c>UseDoozerClustering</c> lists at least three silos, and 1 otherwise. Set it
@@ -136,6 +140,9 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets the timing of the consensus protocol. Change the values together, and identically on all
     /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();
+
+    /// <summary>Returns the value of <see cref="Voters"/> that applies to a store.</summary>
+    internal int VotersOf(string store) => StoresWithFixedVoters.Contains(store) ? 0 : Voters;
 
     /// <summary>Determines whether this node must not create a store.</summary>
     internal bool MustJoin(string store) => Join || (JoinsDefaultStore && store == DefaultStore);

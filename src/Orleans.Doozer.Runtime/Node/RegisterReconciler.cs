@@ -67,7 +67,8 @@ internal sealed partial class RegisterReconciler(
 
     private List<string> MemberAddresses() => host.Machine is { } machine ? [.. RegisterPlan.AddressesOf(machine.Current)] : [];
 
-    private bool HasStep(RegisterPlan? plan) => plan?.NextStep(options.Voters, register.AcceptorCount) is not null;
+    private bool HasStep(RegisterPlan? plan) => !options.StoresWithFixedVoters.Contains(host.Store)
+        && plan?.NextStep(options.Voters, register.AcceptorCount) is not null;
 
     private RegisterPlan? CreatePlan() => FollowsStore && host.Machine is { } machine && locator.Find(host.Self.Value) is not null
         ? new(machine.Current, register.Acceptors, node => locator.Find(node.Value) is not null)

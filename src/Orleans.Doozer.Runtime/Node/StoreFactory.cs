@@ -32,14 +32,15 @@ internal sealed class StoreFactory(
     private ReplicaOptions CreateReplicaOptions(string store, StoreHostServices services)
     {
         var options = services.Options;
+        var voters = options.VotersOf(store);
         var replica = new ReplicaOptions
         {
             Times = options.Times,
             Voters = new VoterOptions
             {
-                Count = options.Voters,
+                Count = voters,
                 InitialCount = Math.Min(
-                    options.FirstVoters ?? IdentityRules.InitialVoters(silos?.Count ?? 0, isRecovered: false), options.Voters),
+                    options.FirstVoters ?? IdentityRules.InitialVoters(silos?.Count ?? 0, isRecovered: false), voters),
                 SilenceMs = (long)options.VoterTimeout.TotalMilliseconds,
                 DeregisterMs = 10 * (long)options.VoterTimeout.TotalMilliseconds,
 

@@ -66,7 +66,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Checksums = checksums?.Sums,
             ChecksumMismatches = host.Checksum.Mismatches,
             HasAdoptedChecksum = host.Checksum.HasAdopted,
-            VotersWanted = services.Options.Voters,
+            VotersWanted = services.Options.VotersOf(host.Store),
             MaxBytes = services.Options.MaxStoreBytes,
             IsMemoryFull = memoryUse.IsFull,
             MemoryBytes = memoryUse.UsedBytes,
