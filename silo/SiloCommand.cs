@@ -57,6 +57,7 @@ internal static class SiloCommand
         try
         {
             var stop = StopSignals.Listen();
+            ServedSiloCommandLine.RequireNoConflict(result);
             if (RecoveryCommandLine.FindBackupDump(result) is { } dump)
             {
                 await OfflineDump.PrintBackupAsync(
@@ -81,13 +82,19 @@ internal static class SiloCommand
                 return 0;
             }
 
+            ServedSiloCommandLine.DiscardReplaced(result, external);
             var settings = await SettingsReader.ReadAsync(
                 () => SiloCommandLine.Read(result, external), Console.Error.WriteLine, TimeProvider.System, stop);
-            if (settings.IsOffline)
+            if (settings.IsOffline || RecoveryCommandLine.NamesSilo(result))
             {
                 var variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
                 var application = new ApplicationSettings(result, variables, Environment.CurrentDirectory, Report);
-                await DirectoryPreparation.RunOfflineAsync(await application.ApplyAsync(settings, external, stop), stop);
+                settings = await application.ApplyAsync(settings, external, stop);
+            }
+
+            if (settings.IsOffline)
+            {
+                await DirectoryPreparation.RunOfflineAsync(settings, stop);
                 return 0;
             }
 

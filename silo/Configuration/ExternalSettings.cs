@@ -69,6 +69,15 @@ internal sealed class ExternalSettings
             && !section.GetSection(entry.Key).GetChildren().Any();
     }
 
+    /// <summary>Discards a setting, with a notice if it was set.</summary>
+    public void Discard(Setting setting, string reason)
+    {
+        if (_values.Remove(setting, out var value))
+        {
+            _notices.Add($"{value.Name} is not used, because {reason}");
+        }
+    }
+
     private void Add(Source source, IEnumerable<KeyValuePair<string, string?>> entries)
     {
         var found = new Dictionary<Setting, ExternalValue>();

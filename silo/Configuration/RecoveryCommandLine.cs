@@ -10,15 +10,17 @@ internal static class RecoveryCommandLine
 
     public static readonly Option<string> SettingsFile = new("--settings")
     {
-        Description = "For UseEmbeddedDoozer: the application's appsettings.json. As in the application, "
-            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override it. "
+        Description = "Act on the directory of a stopped silo of UseEmbeddedDoozer, which has this appsettings.json. Without a "
+            + "command, serve that directory. As in the application, "
+            + "appsettings.ENVIRONMENT.json and variables such as Orleans__Doozer__Peers override the file. "
             + "An environment's file is read with the appsettings.json beside it.",
         HelpName = "file",
     };
 
     public static readonly Option<string> Section = new("--section")
     {
-        Description = $"For UseEmbeddedDoozer: the name of its configuration section. [default: {DefaultSection}]",
+        Description = "The configuration section of UseEmbeddedDoozer. Without --settings, only the silo's variables are read. "
+            + $"[default: {DefaultSection}]",
         HelpName = "name",
     };
 
@@ -115,7 +117,7 @@ internal static class RecoveryCommandLine
         HelpName = "name",
     };
 
-    public static IEnumerable<Option> All => [Recover, Yes, Survivor, Restore, Dump, Store, IntactPrefix];
+    public static IEnumerable<Option> All => [SettingsFile, Section, Recover, Yes, Survivor, Restore, Dump, Store, IntactPrefix];
 
     public static IEnumerable<Command> CreateCommands() =>
     [
@@ -141,6 +143,20 @@ internal static class RecoveryCommandLine
     ];
 
     public static bool IsOffline(ParseResult result) => result.CommandResult.Command is not RootCommand;
+
+    /// <summary>Determines whether the command line asks for the settings of an embedded silo.</summary>
+    public static bool NamesSilo(ParseResult result) => (result.GetValue(SettingsFile) ?? result.GetValue(Section)) is not null;
+
+    /// <summary>Finds an option of the root command by its name.</summary>
+    public static Option FindOption(ParseResult result, string name) =>
+        result.RootCommandResult.Command.Options.Single(option => option.Name == name);
+
+    public static bool IsGiven(ParseResult result, string option) =>
+        result.GetResult(FindOption(result, option)) is { Implicit: false };
+
+    /// <summary>Determines whether the command is <c>restore</c> or <c>recover</c>.</summary>
+    public static bool PreparesDirectory(ParseResult result) =>
+        result.CommandResult.Command.Name is RestoreCommand or RecoverCommand;
 
     public static bool WantsCopyDeleted(ParseResult result) => result.CommandResult.Command.Name == DeleteCopyCommand;
 

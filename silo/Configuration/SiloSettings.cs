@@ -74,8 +74,14 @@ internal sealed record SiloSettings(
     /// <summary>Gets the copies of the other survivors' data directories, which a recovery also reads.</summary>
     public IReadOnlyList<string> Survivors { get; init; } = [];
 
-    /// <summary>Gets the membership of the embedded silo whose directory is restored or recovered, or null for doozerd.</summary>
+    /// <summary>Gets the membership of the embedded silo that owns the directory, or null for doozerd.</summary>
     public NodeMembership? Embedded { get; init; }
+
+    /// <summary>Gets the embedded silo whose directory this node serves, or null.</summary>
+    public ServedSilo? Served { get; init; }
+
+    /// <summary>Gets the name of the setting from which the node's ports follow, for messages.</summary>
+    public string AddressSetting => Served?.AddressSetting ?? "-l";
 
     /// <summary>Gets the membership of the node whose directory is restored or recovered.</summary>
     public NodeMembership Membership => Embedded ?? new(RegisterAddress, [.. Attach.Select(address => address.ToString())]);
@@ -93,7 +99,7 @@ internal sealed record SiloSettings(
         Recovers = Recover,
         IgnoresMarkerWithoutId = Embedded is not null,
         IsWebUiOpen = true,
-        CreateListenError = (_, failure) => new SettingsException($"{failure}; choose another address with -l"),
+        CreateListenError = (_, failure) => new SettingsException($"{failure}; choose another address with {AddressSetting}"),
     };
 
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
@@ -130,7 +136,10 @@ internal sealed record SiloSettings(
         options.VoterTimeout = VoterTimeout;
         options.Times = Times;
         options.Zone = Zone;
-        options.RefuseOtherGrains = true;
+        options.StoresWithFixedVoters = Served?.ExistingStores ?? [];
+
+        // This option enlarges the memory for files, and a copy must be checked against the limit that the silo will have.
+        options.RefuseOtherGrains = Served is null;
         options.HasApplication = false;
         options.Stores.Clear();
         foreach (var store in Stores)

@@ -14,8 +14,9 @@ internal static class FreePorts
     /// Checks that an endpoint can be bound. Waits a few seconds for a port that is in use but has no listener, because the
     /// operating system also assigns high ports to short-lived outgoing connections.
     /// </summary>
-    /// <exception cref="SettingsException">The endpoint cannot be bound.</exception>
-    public static async Task RequireAsync(IPEndPoint endpoint, TimeProvider time, CancellationToken cancellationToken)
+    /// <exception cref="SettingsException">The endpoint cannot be bound. The message names the setting.</exception>
+    public static async Task RequireAsync(
+        IPEndPoint endpoint, string setting, TimeProvider time, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         while (FindProblem(endpoint) is { } problem)
@@ -23,14 +24,14 @@ internal static class FreePorts
             if (problem != SocketError.AddressAlreadyInUse)
             {
                 var reason = new SocketException((int)problem).Message;
-                throw new SettingsException($"the address {endpoint} cannot be bound: {reason}; choose another -l");
+                throw new SettingsException($"the address {endpoint} cannot be bound: {reason}; choose another {setting}");
             }
 
             if (time.GetElapsedTime(started) >= Timeout
                 || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == endpoint.Port))
             {
                 throw new SettingsException(
-                    $"the address {endpoint} is in use; stop the process that uses it, or choose another -l");
+                    $"the address {endpoint} is in use; stop the process that uses it, or choose another {setting}");
             }
 
             await Task.Delay(RetryDelay, time, cancellationToken);

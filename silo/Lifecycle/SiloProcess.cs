@@ -100,7 +100,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
     {
         foreach (var port in new[] { settings.Listen!.Port, settings.SiloPort, settings.GatewayPort, settings.RegisterPort })
         {
-            await FreePorts.RequireAsync(new(settings.Listen.Address, port), TimeProvider.System, stop);
+            await FreePorts.RequireAsync(new(settings.Listen.Address, port), settings.AddressSetting, TimeProvider.System, stop);
         }
     }
 

@@ -8,6 +8,7 @@ using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus.Identity;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Transfers;
 using Orleans.Doozer.Viewer;
@@ -76,10 +77,7 @@ internal sealed class SiloRun(
         node.PrepareEntry();
         await node.ReportWaitAsync(DescribeSearch());
 
-        var join = await MustJoinAsync(identity, names, stop);
-        await journal.BootstrapAsync(join, stop);
-        await register.StartAsync(identity.ClusterId, stop);
-        await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
+        var join = await EnterClusterAsync(identity, journal, register, names, stop);
         node.StartMonitors();
 
         // A new node without a node list serves only after a running cluster would have claimed its address.
@@ -95,6 +93,24 @@ internal sealed class SiloRun(
         await using var disposal = (IAsyncDisposable)app;
         await claimed;
         return await ServeAsync(app, register, fault, stop);
+    }
+
+    /// <summary>Starts the register in its cluster, and returns whether this node may only join the default store.</summary>
+    private async Task<bool> EnterClusterAsync(
+        NodeIdentity identity, NodeJournal journal, RegisterNode register, NameService? names, CancellationToken stop)
+    {
+        if (settings.Served is not null)
+        {
+            // The register of embedded silos has its own cluster ID, and their stores take theirs from the membership table.
+            await register.StartAsync(stop);
+            return false;
+        }
+
+        var join = await MustJoinAsync(identity, names, stop);
+        await journal.BootstrapAsync(join, stop);
+        await register.StartAsync(identity.ClusterId, stop);
+        await identity.AdoptClusterAsync(register.ClusterId, CancellationToken.None);
+        return join;
     }
 
     private async Task<NodeExit> ServeAsync(IHost app, RegisterNode register, NodeFault fault, CancellationToken stop)
@@ -129,6 +145,11 @@ internal sealed class SiloRun(
                 + $"Check each node's advertised address, and that its silo port (here {settings.SiloPort}) is open");
             await CleanUpAsync(app);
             return NodeExit.After(fault.Reason, restarts: true);
+        }
+
+        if (settings.Served is not null)
+        {
+            ServedSiloReport.Print(app.Services, register);
         }
 
         onServing(register);
@@ -196,6 +217,11 @@ internal sealed class SiloRun(
                 endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen!.Address, settings.SiloPort);
                 endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
             }));
+        if (settings.Served is { HasGrainPrefix: true })
+        {
+            builder.UseOrleans(silo => silo.UseDoozerGrainPrefix());
+        }
+
         builder.Services.AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.Membership)
             .AddKeyedSingleton<TimeProvider, LateTimers>(TimeProviderNames.SystemTimers);
         builder.Services.AddSingleton<ITypeConverter, UnreadableTypes>();
@@ -244,10 +270,15 @@ internal sealed class SiloRun(
             ListenEndpoint = new IPEndPoint(settings.Listen!.Address, settings.RegisterPort),
             AdvertisedAddress = settings.RegisterAddress,
             HasDynamicPorts = settings.HasDynamicPorts,
-            ListSetting = "-a",
+            ListSetting = settings.Served?.PeersSetting ?? "-a",
             NameOf = address => HostAddress.Parse("-a", address, 0).Minus(SiloSettings.RegisterOffset).ToString(),
             CreateCluster = async cancellationToken =>
             {
+                if (settings.Served is not null)
+                {
+                    return DataDirectory.NewClusterId();
+                }
+
                 await journal.BootstrapAsync(join: false, cancellationToken);
                 return identity.ClusterId!;
             },

@@ -6,7 +6,7 @@ using static Doozer.Silo.RecoveryCommandLine;
 
 namespace Doozer.Silo;
 
-/// <summary>Gives a restore or a recovery the directory, addresses and credentials that <c>UseEmbeddedDoozer</c> uses.</summary>
+/// <summary>Gives a command the directory, addresses and credentials that <c>UseEmbeddedDoozer</c> uses.</summary>
 /// <param name="result">The command line, which overrides the application's settings.</param>
 /// <param name="variables">All environment variables.</param>
 /// <param name="workingDirectory">The directory in which the command runs.</param>
@@ -27,9 +27,8 @@ internal sealed class ApplicationSettings(
         SiloSettings settings, ExternalSettings external, CancellationToken cancellationToken)
     {
         WarnAboutUnreadFile();
-        var hasNodeOptions = settings.Embedded is not null
-            || Array.Exists(NodeOptions, name => result.GetResult(FindOption(name)) is { Implicit: false });
-        if ((result.GetValue(SettingsFile) ?? result.GetValue(Section)) is not null)
+        var hasNodeOptions = settings.Embedded is not null || Array.Exists(NodeOptions, name => IsGiven(result, name));
+        if (NamesSilo(result))
         {
             if (hasNodeOptions)
             {
@@ -37,7 +36,11 @@ internal sealed class ApplicationSettings(
                     + $"{string.Join(", ", NodeOptions)}; describe the node in one way");
             }
 
-            return Apply(settings, ReadSilo());
+            var named = ReadSilo();
+            settings = Apply(settings, named);
+            return settings.IsOffline
+                ? settings
+                : await StoppedSilo.TakePlaceAsync(settings, named.Settings, named.Plan, cancellationToken);
         }
 
         if (!variables.GetSection(DefaultSection).Exists())
@@ -55,7 +58,8 @@ internal sealed class ApplicationSettings(
         }
 
         var silo = ReadSilo();
-        if (isRestore && Given("-d") is not null && await IsRunningAsync(silo.Plan.Self, settings, cancellationToken))
+        if (isRestore && Given("-d") is not null
+            && await StoppedSilo.IsRunningAsync(silo.Plan.Self, settings, cancellationToken))
         {
             report($"warning: the Orleans__Doozer__ variables are not used, because a silo is running at {silo.Plan.Self}; "
                 + "to restore that silo, stop all silos first");
@@ -64,11 +68,6 @@ internal sealed class ApplicationSettings(
 
         return Apply(settings, silo);
     }
-
-    // A routing silo has no register, and a storage silo that waits for its peers has not opened its silo port.
-    private static async Task<bool> IsRunningAsync(SiloAddresses silo, SiloSettings settings, CancellationToken stop) =>
-        await PeerProbe.IsListeningAsync(silo.Register, settings.ProbeTimeout, stop)
-        || await PeerProbe.IsListeningAsync($"{silo.Host}:{silo.SiloPort}", settings.ProbeTimeout, stop);
 
     private void WarnAboutUnreadFile()
     {
@@ -133,7 +132,9 @@ internal sealed class ApplicationSettings(
             Warnings = [.. DoubtfulSettings.Find(section), .. plan.Doubts],
         };
         report($"using the application's settings: Address {plan.Self}, Peers [{string.Join(", ", section.Peers)}]");
-        foreach (var warning in plan.Warnings.Concat(settings.Warnings))
+
+        // A node that serves prints the warnings of its settings itself.
+        foreach (var warning in plan.Warnings.Concat(settings.IsOffline ? settings.Warnings : []))
         {
             report($"warning: {warning}");
         }
@@ -149,7 +150,8 @@ internal sealed class ApplicationSettings(
         var setting = section.PathOf(nameof(section.DataDirectory));
         if (section.DataDirectory is null)
         {
-            throw new SettingsException($"{setting} is not set; give this command the variables and the --settings of a "
+            var cause = plan.DataDirectory is null ? ", so these settings describe a routing silo, which has no data" : "";
+            throw new SettingsException($"{setting} is not set{cause}; give this command the variables and the --settings of a "
                 + "storage silo, or name its directory with -d");
         }
 
@@ -216,9 +218,7 @@ internal sealed class ApplicationSettings(
         };
     }
 
-    private string? Given(string name) => result.GetValue((Option<string>)FindOption(name));
-
-    private Option FindOption(string name) => result.RootCommandResult.Command.Options.Single(option => option.Name == name);
+    private string? Given(string name) => result.GetValue((Option<string>)FindOption(result, name));
 
     private sealed record DescribedSilo(SiloSection Settings, SiloPlan Plan, string Source);
 }

@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Configuration;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Server;
 
 namespace Doozer.Silo.Tests;
 
-/// <summary>Tests how <c>doozerd restore</c> and <c>recover</c> read the settings of <c>UseEmbeddedDoozer</c>.</summary>
+/// <summary>Tests how <c>doozerd</c>, <c>restore</c> and <c>recover</c> read the settings of <c>UseEmbeddedDoozer</c>.</summary>
 public sealed class ApplicationSettingsTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-application-").FullName;
@@ -190,11 +191,89 @@ public sealed class ApplicationSettingsTests : IDisposable
         Assert.Contains("appsettings.json is not used", Assert.Single(_messages), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Serving_VariablesOfAStatefulSet_HasTheSilosPortsAndSecret()
+    {
+        var secret = ClusterSecret.Create();
+        _variables["DOOZER_SECRET_FILE"] = Path.Combine(_root, "secret");
+        await File.WriteAllTextAsync(_variables["DOOZER_SECRET_FILE"], secret);
+        _variables["Orleans__Doozer__DataDirectory"] = Path.Combine(_root, "doozer");
+        _variables["Orleans__Doozer__ReplaceDamaged"] = "true";
+
+        var settings = await ReadAsync("--section", "Orleans:Doozer", "--stores", "state,default");
+
+        Assert.Equal(
+            [_port, _port + 5_000, _port + 10_000, _port + 15_000, _port + 20_000],
+            [settings.Listen!.Port, settings.Web!.Address.Port, settings.SiloPort, settings.RegisterPort, settings.GatewayPort]);
+        Assert.Equal(settings.Embedded!.Address, settings.RegisterAddress);
+        Assert.Equal(settings.Embedded.Peers, settings.Attach.Select(peer => $"{peer}"));
+        Assert.Equal((secret, secret), (settings.Identity!.Secret, settings.OrleansIdentity!.Secret));
+        Assert.Equal(["default", "state"], settings.Stores);
+        Assert.True(settings.Served!.HasGrainPrefix);
+        Assert.False(settings.ReplacesDamaged);
+        Assert.Empty(settings.Warnings);
+    }
+
+    [Fact]
+    public async Task Serving_SameMemoryAsTheSilo_HasTheSameLimit()
+    {
+        const long Heap = 512 << 20;
+        var served = new DoozerOptions();
+
+        (await ReadAsync("--section", "Orleans:Doozer", "-d", _root)).Apply(served);
+
+        Assert.Equal(new MemoryBudget(new(), Heap).FileBytes, new MemoryBudget(served, Heap).FileBytes);
+    }
+
+    [Fact]
+    public async Task Serving_VariablesOfDoozerd_AreNotUsed()
+    {
+        _variables["DOOZER_LISTEN"] = "not an address";
+        _variables["DOOZER_MEMORY"] = "true";
+
+        var settings = await ReadAsync("--section", "Orleans:Doozer", "-d", _root, "-w", "false");
+
+        Assert.Equal(($"127.0.0.1:{_port}", _root), ($"{settings.Name}", settings.DataDirectory));
+        Assert.Equal(2, settings.Notices.Count(notice => notice.Contains("is not used", StringComparison.Ordinal)));
+        Assert.Null(settings.Web);
+    }
+
+    [Theory]
+    [InlineData("", "describe a routing silo")]
+    [InlineData("-l 127.0.0.1:9000", "exclude -l;")]
+    [InlineData("--memory", "exclude --memory;")]
+    [InlineData("--timeout 5", "exclude --timeout;")]
+    [InlineData("--restore backup", "run 'doozerd restore'")]
+    [InlineData("--dump", "with -d instead")]
+    [InlineData("delete-damaged-copy", "does not read --settings")]
+    public async Task Serving_DescribesNoSingleStorageSilo_IsRefusedWithOneMessage(string options, string expected)
+    {
+        _variables["Orleans__Doozer__Address"] = "127.0.0.1:8054";
+        var arguments = $"--section Orleans:Doozer {options}".Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+        var refusal = await Assert.ThrowsAsync<SettingsException>(() => ReadAsync(arguments));
+
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(_messages);
+    }
+
+    [Fact]
+    public async Task Serving_DoubtfulSettingAndNoData_CreatesNoCluster()
+    {
+        _variables["ORLEANS_DOOZER_PEERS"] = "127.0.0.1:8053";
+
+        var settings = await ReadAsync("--section", "Orleans:Doozer", "-d", _root);
+
+        Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan));
+    }
+
     private async Task<SiloSettings> ReadAsync(params string[] arguments)
     {
         var parsed = SiloCommandLine.Create().Parse(arguments);
         Assert.Empty(parsed.Errors);
         var external = TestSettings.Of([.. _variables.Select(variable => (variable.Key, variable.Value))]);
+        ServedSiloCommandLine.RequireNoConflict(parsed);
+        ServedSiloCommandLine.DiscardReplaced(parsed, external);
         var keys = _variables.ToDictionary(
             variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), string? (variable) => variable.Value);
         var variables = new ConfigurationBuilder().AddInMemoryCollection(keys).Build();

@@ -172,13 +172,13 @@ public sealed class CommandLineTests
         passing.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var endpoint = new IPEndPoint(IPAddress.Loopback, ((IPEndPoint)passing.LocalEndPoint!).Port);
 
-        var waiting = FreePorts.RequireAsync(endpoint, new InstantTimeProvider(), default);
+        var waiting = FreePorts.RequireAsync(endpoint, "-l", new InstantTimeProvider(), default);
         passing.Dispose();
         await waiting;
 
         using var server = new TcpListener(endpoint);
         server.Start();
-        Assert.Contains("is in use; stop the process", (await Assert.ThrowsAsync<SettingsException>(() => FreePorts.RequireAsync(endpoint, new InstantTimeProvider(), default))).Message, StringComparison.Ordinal);
+        Assert.Contains("is in use; stop the process", (await Assert.ThrowsAsync<SettingsException>(() => FreePorts.RequireAsync(endpoint, "-l", new InstantTimeProvider(), default))).Message, StringComparison.Ordinal);
     }
 
     /// <summary>A monitor polls the node's health every second.</summary>

@@ -17,7 +17,7 @@ internal sealed class HostedSilo : IAsyncDisposable
     private IHost? _host;
     private bool _isRunning;
 
-    public HostedSilo(int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null)
+    public HostedSilo(int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null, string? secret = null)
     {
         Uri = $"doozer:?ca=127.0.0.1:{port}";
         Set("Orleans:Doozer:Address", $"127.0.0.1:{port}");
@@ -25,6 +25,11 @@ internal sealed class HostedSilo : IAsyncDisposable
         if (peers.Length > 0)
         {
             Set("Orleans:Doozer:Peers", string.Join(',', peers.Select(peer => $"127.0.0.1:{peer}")));
+        }
+
+        if (secret is not null)
+        {
+            Set("Orleans:Doozer:Secret", secret);
         }
 
         Builder.Logging.AddProvider(_log).SetMinimumLevel(LogLevel.None).AddFilter("Orleans.Doozer", LogLevel.Warning);

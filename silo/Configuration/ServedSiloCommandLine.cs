@@ -1,0 +1,64 @@
+using System.CommandLine;
+using static Doozer.Silo.RecoveryCommandLine;
+
+namespace Doozer.Silo;
+
+/// <summary>Keeps doozerd's own settings from contradicting those of the embedded silo whose directory it serves.</summary>
+internal static class ServedSiloCommandLine
+{
+    private const string Reason = "the node has the silo's addresses, secret and directory, and moves no vote";
+
+    private static readonly (string Option, Setting Setting)[] Replaced =
+    [
+        ("-l", Setting.Listen), ("--advertise", Setting.Advertise), ("-a", Setting.Attach), ("-b", Setting.BootUri),
+        ("--silo-port", Setting.SiloPort), ("--gateway-port", Setting.GatewayPort), ("--dynamic-ports", Setting.DynamicPorts),
+        ("--insecure", Setting.Insecure), ("--memory", Setting.Memory), ("--timeout", Setting.Timeout),
+        ("--replace-damaged", Setting.ReplaceDamaged),
+    ];
+
+    private static readonly (string Option, string Remedy)[] OtherActions =
+    [
+        ("--restore", "run 'doozerd restore' with those settings first"),
+        ("--recover", "run 'doozerd recover' with those settings first"),
+        ("--dump", "name the silo's directory with -d instead"),
+    ];
+
+    /// <summary>Verifies that --settings and --section come with no option or command that would ignore them.</summary>
+    /// <exception cref="SettingsException">They do.</exception>
+    public static void RequireNoConflict(ParseResult result)
+    {
+        if (!NamesSilo(result) || PreparesDirectory(result))
+        {
+            return;
+        }
+
+        if (IsOffline(result))
+        {
+            throw new SettingsException(
+                $"'doozerd {result.CommandResult.Command.Name}' does not read --settings and --section; leave them out");
+        }
+
+        var conflicts = Replaced.Select(replaced => (replaced.Option, Remedy: $"leave it out, because {Reason}"));
+        foreach (var (option, remedy) in conflicts.Concat(OtherActions))
+        {
+            if (IsGiven(result, option))
+            {
+                throw new SettingsException($"--settings and --section exclude {option}; {remedy}");
+            }
+        }
+    }
+
+    /// <summary>Discards the variables and keys of the excluded options, if the command serves a silo's directory.</summary>
+    public static void DiscardReplaced(ParseResult result, ExternalSettings external)
+    {
+        if (!NamesSilo(result) || IsOffline(result))
+        {
+            return;
+        }
+
+        foreach (var (_, setting) in Replaced)
+        {
+            external.Discard(setting, Reason);
+        }
+    }
+}
