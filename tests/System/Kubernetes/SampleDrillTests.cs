@@ -47,6 +47,57 @@ public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
+    [SkippableFact]
+    public async Task Volumes_ServedByDoozerdAndBySilosInTurn_KeepAllData()
+    {
+        Skip.If(ControlPlane.Tools is null, "DOOZER_TEST_KUBERNETES must name the folder of kube-apiserver; see .ci/scheduled");
+        Skip.IfNot(Environment.IsPrivilegedProcess, "network namespaces need root");
+        output.WriteLine($"logs in {_root}");
+        using (var network = new PodNetwork(_root))
+        using (var api = new ControlPlane(_root))
+        using (var kubelet = new Kubelet(api, network, Namespace))
+        {
+            await api.StartAsync(network.Gateway);
+            var client = network.Add(Namespace);
+            var running = kubelet.RunAsync(_stop.Token);
+            var first = await Task.WhenAny(running, TakeTurnsAsync(new Operator(api, Namespace), kubelet, client));
+            await _stop.CancelAsync();
+            await running;
+            await first;
+        }
+
+        Directory.Delete(_root, recursive: true);
+    }
+
+    private static async Task TakeTurnsAsync(Operator person, Kubelet kubelet, Sandbox client)
+    {
+        var steps = BlocksOf("Serve the volumes without the application");
+        await person.ShellAsync($"mkdir -p {Sample} && cp -r {Programs.Root}/{Sample}/kubernetes {Sample}/");
+        await person.ShellAsync($"{steps[1].Split('\n')[0]}\n{CommandsOf("Install")}");
+        RequireOnlyDoozerd();
+        Assert.Contains("3 of 3 voters reachable", await DoozerAsync("status --wait"), StringComparison.Ordinal);
+        await DoozerAsync("add /copied </dev/null");
+
+        await person.ShellAsync(steps[2]);
+        await DoozerAsync("stat /copied");
+        await RequireClientOrderAsync(kubelet, client, 1);
+
+        await person.ShellAsync(steps[0] + steps[1]);
+        RequireOnlyDoozerd();
+        Assert.Contains("\"Orders\":1", await DoozerAsync("grain shop/north"), StringComparison.Ordinal);
+        Assert.True(await kubelet.ProbeAsync(kubelet.Pods.First(), "livenessProbe"), "doozerd fails the liveness probe");
+
+        void RequireOnlyDoozerd() =>
+            Assert.Equal(Enumerable.Repeat(Programs.Doozerd, StorageSilos), kubelet.Pods.Select(pod => pod.Container.Command[0]));
+
+        async Task<string> DoozerAsync(string arguments)
+        {
+            var result = await RunAsync(kubelet, client, "sh", "-c", $"{Programs.Doozer} {arguments}");
+            Assert.True(result.ExitCode == 0, $"{arguments}: {result}");
+            return result.Output;
+        }
+    }
+
     private static string[] BlocksOf(string heading) =>
         [.. Manual.Blocks(Manual.Section("docs/operations/embedded-kubernetes.md", heading), "sh")];
 

@@ -8,17 +8,19 @@ resources:
   - service.yaml
   - backup.yaml
   - restore.yaml
+# Without its #, the next line replaces the application with doozerd. Stop all silos before you change it.
+# components: [doozerd]
 images:
   - name: orders
     newName: orders
     newTag: local
-  # doozer and doozerd, for backups and restores. Use the version of the application's packages.
+  # doozer and doozerd, for backups, restores and repairs. Use the version of the application's packages.
   - name: orleans-doozer
     newName: orleans-doozer
     newTag: local
 configMapGenerator:
   - name: orders
-    # If the application has an Orleans:ClusterId, set Orleans__ClusterId here, because the restore needs it too.
+    # If the application has an Orleans:ClusterId, set Orleans__ClusterId here, because doozerd needs it too.
     literals:
       - CLUSTER_DOMAIN=cluster.local
       - ASPNETCORE_HTTP_PORTS=8080
