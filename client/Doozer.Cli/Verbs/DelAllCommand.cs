@@ -38,7 +38,8 @@ internal sealed class DelAllCommand : Verb
         them, which works for as long as it stays there.
 
         Files below /ctl and ephemeral files, such as locks, are kept. If a file is modified
-        concurrently, it is kept, the command stops, and the exit code is 1.
+        concurrently, it is kept, the command stops, and the exit code is 1. A grain state with
+        a shortened path is deleted together with the record of its full name.
 
         --older-than removes abandoned data. The age is that of the last write, not of the
         last use: a file that is only read grows old too. It is measured against this
@@ -72,6 +73,7 @@ internal sealed class DelAllCommand : Verb
             throw new CommandException(hint);
         }
 
+        files.AddRange(await GrainDeletions.FindNameRecordsAsync(session, files, cancellationToken));
         IEnumerable<Deletion> deletions = files.Select(Deletion.Of);
         if (age is not null)
         {

@@ -100,6 +100,7 @@ internal sealed class GrainCommand : Verb
     {
         var search = new PermittedSearch(session, await context.GetRevisionAsync(session, cancellationToken));
         List<SnapshotFile> files = await search.FindAsync(grain.Globs, cancellationToken);
+        files.RemoveAll(file => OrleansFiles.IsNameRecord(file.Path));
         foreach (SnapshotFile file in files)
         {
             context.Output.Write($"{(IsState(file.Path) ? "state" : "reminder")} {file.Path}{storeNote}\n");

@@ -4,12 +4,33 @@ using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
 /// <summary>Ties the selected states of each grain to its other states in its service, even those outside the glob.</summary>
 internal sealed class GrainDeletions(VerbContext context, Session session)
 {
+    /// <summary>Returns the name records of the selected states that are not selected themselves, without their values.</summary>
+    internal static async Task<List<SnapshotFile>> FindNameRecordsAsync(
+        Session session, List<SnapshotFile> selected, CancellationToken cancellationToken)
+    {
+        HashSet<string> wanted = [.. selected.Select(file => OrleansFiles.FindNameRecord(file.Path)).OfType<string>()];
+        wanted.ExceptWith(selected.Select(file => file.Path));
+        List<SnapshotFile> records = [];
+        foreach (string path in wanted)
+        {
+            // An earlier release wrote no record, and an access token may not cover it.
+            var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
+            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 } found)
+            {
+                records.Add(new() { Path = path, Revision = found.Rev, TimeMs = found.TimeMs });
+            }
+        }
+
+        return records;
+    }
+
     /// <summary>Returns one deletion for each grain, and one for each file that is not a grain's state.</summary>
     internal async Task<List<Deletion>> GroupAsync(List<SnapshotFile> selected, CancellationToken cancellationToken)
     {
