@@ -137,7 +137,8 @@ public sealed class EncryptTests : EncryptionTest
     {
         string text = new('x', 1000);
         await PipeAsync(text, "put", "--compress", State);
-        Assert.Matches("(?s)fails one write.*versions purge", (await WithKeysAsync("encrypt", "/grain/**")).Error);
+        Assert.Contains("versions purge", (await WithKeysAsync("encrypt", "/grain/**")).Error, StringComparison.Ordinal);
+        Assert.True(AuthorName.IsOfEncoder(Store.Current.GetEntry(State)!.Author));
         Assert.Equal("encrypted 0 of 1 files\n", (await WithKeysAsync("encrypt", "/grain/**")).Output);
         string oldId = FirstKeyId;
         Keys = $"{EncryptionKeys.Generate()}\n{Keys}";
@@ -152,6 +153,32 @@ public sealed class EncryptTests : EncryptionTest
         await WithKeysAsync("encrypt", State);
         await WithKeysAsync("encrypt", "--undo", "/**");
         Assert.Equal(text, Store.Current.GetEntry(State)!.Text);
+    }
+
+    [Fact]
+    public async Task DryRun_SeveralStorages_CountsEachOnStandardError()
+    {
+        await WithKeysAsync("put", "--encrypt", State, Password);
+        Store.Set($"{State}2", "plain");
+        Store.Set("/grain/shop/PubSubStore/stream%2F1/state", "plain");
+
+        CommandResult result = await WithKeysAsync("encrypt", "/grain/shop/**", "--dry-run");
+
+        Assert.Equal($"key {FirstKeyId} (first key): 1\nnot encrypted: 2\nwould encrypt 2 of 3 files\n", result.Output);
+        Assert.Equal(
+            $"/grain/shop/Default: would encrypt 1 of 2 files (key {FirstKeyId} (first key): 1; not encrypted: 1)\n"
+                + "/grain/shop/PubSubStore: would encrypt 1 of 1 files (not encrypted: 1)\n",
+            result.Error);
+    }
+
+    [Fact]
+    public async Task KeyIds_TwoKeysOrNone_PrintsTheIdsInOrderOrFails()
+    {
+        string second = FirstKeyId;
+        Keys = $"{EncryptionKeys.Generate()},{Keys}";
+
+        Assert.Equal($"{FirstKeyId} (first key), {second}\n", (await WithKeysAsync("secret", "--key-ids")).Output);
+        Assert.Equal(2, (await RunAsync("secret", "--key-ids")).ExitCode);
     }
 
     [Fact]

@@ -38,6 +38,9 @@ internal sealed class Session : IDisposable
 
     internal CommandConnection Connection { get; }
 
+    /// <summary>Gets or sets the name that the store records with this session's writes.</summary>
+    internal string Author { get; set; } = StampText.CurrentAuthor;
+
     /// <summary>Gets how long a request waits while no node answers.</summary>
     internal TimeSpan OutageTimeout { get; }
 
@@ -84,10 +87,10 @@ internal sealed class Session : IDisposable
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
         await FileList.ReadAsync(SendAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
 
-    /// <summary>Sends a write under this user's name. Only a transaction is repeated after a lost connection.</summary>
+    /// <summary>Sends a write under the author's name. Only a transaction is repeated after a lost connection.</summary>
     internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken)
     {
-        request.Author = StampText.CurrentAuthor;
+        request.Author = Author;
         return ReadAsync(request, cancellationToken, expected: -1);
     }
 

@@ -21,8 +21,29 @@ internal static class EncodableFiles
         !Array.Exists(DoozersDirectories, directory => DoozerPath.IsAtOrBelow(path, directory));
 
     /// <summary>Determines whether a path or glob is within the directories whose usual readers decrypt.</summary>
-    internal static bool IsDecrypted(string path) =>
-        DoozerPath.IsAtOrBelow(path, Settings) || DoozerPath.IsAtOrBelow(path, OrleansFiles.States);
+    internal static bool IsDecrypted(string path) => IsSetting(path) || DoozerPath.IsAtOrBelow(path, OrleansFiles.States);
+
+    /// <summary>Determines whether a path or glob is within the directory of the settings.</summary>
+    internal static bool IsSetting(string path) => DoozerPath.IsAtOrBelow(path, Settings);
+
+    /// <summary>
+    /// Returns the directory with all settings of the application that a path or glob belongs to, such as <c>/config/shop</c>.
+    /// It is <c>/config</c> if no application is named, and null for a path elsewhere.
+    /// </summary>
+    internal static string? FindApplication(string glob)
+    {
+        if (!IsSetting(glob))
+        {
+            return null;
+        }
+
+        if (glob.Split('/') is [_, _, var application, _, ..] && !application.AsSpan().ContainsAny('*', '?'))
+        {
+            return $"{Settings}/{application}";
+        }
+
+        return Settings;
+    }
 
     /// <summary>Describes where the plaintext remains after the files in a directory were encrypted.</summary>
     internal static string DescribeEarlierPlaintext(string program, string quotedDirectory) =>

@@ -28,7 +28,8 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
     internal long GrowthBytes { get; private set; }
 
-    internal bool HasStateEdits { get; private set; }
+    /// <summary>The counts of each grain storage, by its directory.</summary>
+    internal Dictionary<string, StorageCounts> Storages { get; } = [];
 
     /// <summary>Whether a file that was not encrypted is now to be encrypted.</summary>
     internal bool ReplacesPlaintext { get; private set; }
@@ -58,6 +59,8 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         string? key = ValueCodec.FindKeyId(file.Path, file.Value.Span);
         string encoding = Describe(key, file.Value);
         Encodings[encoding] = Encodings.GetValueOrDefault(encoding) + 1;
+        StorageCounts? storage = FindStorage(file.Path);
+        storage?.Add(encoding);
         ReadOnlyMemory<byte> value = file.Value.Memory;
 
         // A value that stays is decoded too, so that a damaged one is reported.
@@ -88,9 +91,25 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
         Edits++;
         GrowthBytes += value.Length - file.Value.Length;
-        HasStateEdits |= DoozerPath.IsAtOrBelow(file.Path, OrleansFiles.States);
+        storage?.AddEdit();
         ReplacesPlaintext |= key is null && targetKey is not null;
         return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision);
+    }
+
+    private StorageCounts? FindStorage(string path)
+    {
+        if (OrleansFiles.FindStorage(path) is not { } directory)
+        {
+            return null;
+        }
+
+        if (!Storages.TryGetValue(directory, out StorageCounts? counts))
+        {
+            counts = new();
+            Storages.Add(directory, counts);
+        }
+
+        return counts;
     }
 
     private string Describe(string? key, ByteString value)
@@ -110,5 +129,22 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         {
             Problems.Add(problem);
         }
+    }
+}
+
+/// <summary>Counts the files of one grain storage in an <see cref="EncryptionPass"/>.</summary>
+internal sealed class StorageCounts
+{
+    private readonly Dictionary<string, int> _encodings = [];
+    private int _edits;
+
+    internal void AddEdit() => _edits++;
+
+    internal void Add(string encoding) => _encodings[encoding] = _encodings.GetValueOrDefault(encoding) + 1;
+
+    internal string Describe(string action)
+    {
+        IEnumerable<string> counts = _encodings.Keys.Order(StringComparer.Ordinal).Select(name => $"{name}: {_encodings[name]}");
+        return $"{action} {_edits} of {_encodings.Values.Sum()} files ({string.Join("; ", counts)})";
     }
 }

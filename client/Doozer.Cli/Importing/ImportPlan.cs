@@ -13,6 +13,9 @@ internal sealed record ImportChange(string Path, ByteString Value, ByteString? O
 {
     /// <summary>The file's revision if the change only encrypts its value, which needs no <c>--overwrite</c>.</summary>
     internal long? EncryptsRevision { get; init; }
+
+    /// <summary>The value of the input, if the import has encrypted it.</summary>
+    internal ByteString? Plaintext { get; init; }
 }
 
 /// <summary>A file in the store, as an import read it.</summary>
@@ -99,6 +102,17 @@ internal sealed class ImportPlan
     /// <summary>Stored files that the input does not mention, such as the tail of a list that became shorter.</summary>
     internal IEnumerable<string> Leftovers =>
         stored.Keys.Where(path => !targets.ContainsKey(path) && !TreeFile.IsControl(path)).Except(Spared);
+
+    /// <summary>The files of the input and the kept files that are not encrypted after the import.</summary>
+    internal IEnumerable<string> PlaintextPaths
+    {
+        get
+        {
+            Dictionary<string, ByteString> values = stored.Values.ToDictionary(old => old.Path, old => old.Value);
+            Changes.ForEach(change => values[change.Path] = change.Value);
+            return values.Keys.Where(path => !ImportSecrets.IsEncrypted(values[path])).Order(StringComparer.Ordinal);
+        }
+    }
 
     private IEnumerable<string> StoredSettings =>
         file.HoldsSettings ? stored.Keys.Where(path => IsBelow(prefix, path)).Order(StringComparer.Ordinal) : [];
@@ -287,7 +301,11 @@ internal sealed class ImportPlan
                 Reject(entry, $"has {value.Length} bytes when it is encrypted; the cluster's limit is {valueBytesMax}");
             }
 
-            Changes.Add(new(path, value, old?.Value) { EncryptsRevision = isSame ? old!.Revision : null });
+            Changes.Add(new(path, value, old?.Value)
+            {
+                EncryptsRevision = isSame ? old!.Revision : null,
+                Plaintext = ImportSecrets.IsEncrypted(entry.Value) ? null : entry.Value,
+            });
         }
         catch (ValueCodecException exception)
         {

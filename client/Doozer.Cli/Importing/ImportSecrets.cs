@@ -1,4 +1,5 @@
 using Doozer.Cli.Copies;
+using Doozer.Cli.Secrets;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
@@ -8,15 +9,20 @@ namespace Doozer.Cli.Importing;
 /// <summary>Decides which values of an import are secret, and encrypts and decrypts them.</summary>
 internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable<string> patterns)
 {
-    private readonly Dictionary<string, Glob> _globs =
-        patterns.Distinct().ToDictionary(pattern => pattern, pattern => Parse(prefix, pattern));
+    private readonly List<(Glob Glob, SettingPattern Setting)> _patterns =
+        [.. patterns.Distinct().Select(pattern => Parse(prefix, pattern))];
+
+    /// <summary>Gets whether the input has .NET settings. The keys of other formats are settings only within /config.</summary>
+    internal bool HoldsSettings { get; init; }
+
+    internal IReadOnlyList<SettingPattern> Patterns => _patterns.ConvertAll(pattern => pattern.Setting);
 
     /// <summary>Returns the patterns that match no path. A misspelled one would leave a secret in plaintext.</summary>
     internal IEnumerable<string> FindUnused(IEnumerable<string> paths) =>
-        _globs.Keys.Where(pattern => !paths.Any(path => IsMatch(_globs[pattern], path)));
+        _patterns.Where(pattern => !paths.Any(path => IsMatch(pattern, path))).Select(pattern => pattern.Setting.Text);
 
     /// <summary>Determines whether a file must be encrypted, and its values must not be printed.</summary>
-    internal bool IsSecret(string path, ByteString? old) => IsEncrypted(old) || _globs.Values.Any(glob => IsMatch(glob, path));
+    internal bool IsSecret(string path, ByteString? old) => IsEncrypted(old) || _patterns.Exists(pattern => IsMatch(pattern, path));
 
     internal static bool IsEncrypted(ByteString? value) => value is not null && ValueCodec.IsEncrypted(value.Span);
 
@@ -60,10 +66,7 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
         return UnsafeByteOperations.UnsafeWrap(codec.Encrypt(path, value.Memory));
     }
 
-    // The keys of settings are case-insensitive, and a stored file keeps its spelling.
-    private static bool IsMatch(Glob glob, string path) => glob.IsMatch(path.ToUpperInvariant());
-
-    private static Glob Parse(string prefix, string pattern)
+    private static (Glob, SettingPattern) Parse(string prefix, string pattern)
     {
         string absolute = pattern.StartsWith('/') ? pattern : $"{prefix.TrimEnd('/')}/{pattern}";
         if (!Glob.TryParse(absolute.ToUpperInvariant(), out Glob? glob))
@@ -73,6 +76,18 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
                 "import");
         }
 
-        return glob;
+        return (glob, new(pattern, prefix, absolute));
+    }
+
+    // The keys of settings are case-insensitive, and a stored file keeps its spelling.
+    private bool IsMatch((Glob Glob, SettingPattern Setting) pattern, string path)
+    {
+        if (pattern.Glob.IsMatch(path.ToUpperInvariant()))
+        {
+            return true;
+        }
+
+        bool isSetting = HoldsSettings || EncodableFiles.IsSetting(path);
+        return isSetting && pattern.Setting.MatchesKeyOf(path);
     }
 }

@@ -1,5 +1,6 @@
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Doozer.Cli.Secrets;
 using Google.Protobuf;
 using Orleans.Doozer;
 
@@ -43,6 +44,11 @@ internal static class EncodingOptions
         }
 
         CheckPath(context);
+        if (context.Get(Encrypt))
+        {
+            SecretWarnings.WarnIfEmpty(context.Console, context.Path, value.Memory);
+        }
+
         return UnsafeByteOperations.UnsafeWrap(Encode(context, value.Memory));
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Doozer.Cli.Secrets;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -36,11 +37,16 @@ internal sealed class EncryptCommand : Verb
         The file has one key on each line. The first key encrypts, and all keys decrypt.
         Give the application the keys first. Without its key, a value is lost.
 
-        Each write is a compare-and-set, and the command can be repeated. An active grain whose
-        state is rewritten fails one write. Ephemeral files are skipped, and so are the files that
-        Doozer itself must read: /ctl, locks, jobs, services, reminders, membership and /keys.
+        Each write is a compare-and-set, and the command can be repeated. Active grains do not
+        notice it, except on silos of Preview 9 or earlier and after a migration to another silo.
+        Ephemeral files are skipped, and so are the files that Doozer itself must read: /ctl,
+        locks, jobs, services, reminders, membership and /keys.
 
-          --dry-run  count the values of each key; write nothing
+        Name one storage at a time, as in '/grain/shop/Default/**', because a storage without the
+        key cannot read an encrypted state.
+
+          --dry-run  count the values of each key, and on standard error those of each
+                     storage; write nothing
           --undo     remove both encryption and compression; with --keep-compression, only
                      the encryption
           --force    required to encrypt outside /config and /grain, because only the
@@ -76,9 +82,13 @@ internal sealed class EncryptCommand : Verb
 
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         var plan = new EncryptionPass(context.Codec, key, bytesMax) { KeepsCompression = context.Get(KeepCompression) };
+        Dictionary<string, string> settings = [];
         await foreach (SnapshotFile file in ReadFilesAsync(context, session, cancellationToken))
         {
-            plan.Plan(file);
+            if (plan.Plan(file) is not null && key is not null && EncodableFiles.IsSetting(file.Path))
+            {
+                settings.Add(file.Path, key);
+            }
         }
 
         if (context.Get(DryRun))
@@ -87,7 +97,14 @@ internal sealed class EncryptCommand : Verb
         }
 
         await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
-        Warn(context, plan);
+        WarnOfEarlierPlaintext(context, plan);
+        if (key is not null)
+        {
+            var warnings = new SecretWarnings(context, session);
+            await warnings.CheckKeysAsync(context.Path, settings, cancellationToken);
+            await warnings.CheckUnmatchedAsync(Glob.Parse(context.Path), cancellationToken);
+        }
+
         if (context.Get(DryRun))
         {
             RequireComplete(context, plan, modified: 0);
@@ -123,6 +140,8 @@ internal sealed class EncryptCommand : Verb
     private static async Task RewriteAllAsync(
         VerbContext context, Session session, string? key, int bytesMax, CancellationToken cancellationToken)
     {
+        // Grain storage recognizes this author, and then repeats a write that these writes have overtaken.
+        session.Author = AuthorName.OfEncoder(session.Author);
         var writer = new BatchWriter(session, bytesMax, context.Console);
         EncryptionPass pass;
         int passes = 0;
@@ -176,16 +195,18 @@ internal sealed class EncryptCommand : Verb
         context.Output.Write("\n");
         await context.Output.FlushAsync(cancellationToken);
         pass.Problems.ForEach(context.Console.WriteError);
+        if (context.Get(DryRun))
+        {
+            // Scripts parse standard output, so its lines stay as they are.
+            foreach (string storage in pass.Storages.Keys.Order(StringComparer.Ordinal))
+            {
+                context.Console.WriteError($"{storage}: {pass.Storages[storage].Describe(action)}");
+            }
+        }
     }
 
-    private static void Warn(VerbContext context, EncryptionPass pass)
+    private static void WarnOfEarlierPlaintext(VerbContext context, EncryptionPass pass)
     {
-        if (pass.HasStateEdits)
-        {
-            context.Console.WriteWarning(
-                "each active grain whose state is rewritten fails one write with InconsistentStateException, and reloads it");
-        }
-
         if (pass.ReplacesPlaintext && !context.Get(DryRun))
         {
             var glob = Glob.Parse(context.Path);

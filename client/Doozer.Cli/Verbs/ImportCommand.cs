@@ -2,6 +2,7 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Doozer.Cli.Importing;
+using Doozer.Cli.Secrets;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
@@ -45,7 +46,8 @@ internal sealed class ImportCommand : Verb
           --format NAME  appsettings, env, azure, consul or etcd, instead of detecting it
           --label LIST   the labels of an Azure export in rising priority; \0 means no label
           --encrypt GLOB encrypt the matching files, such as 'ConnectionStrings/**'. GLOB is
-                         absolute or relative to --prefix, ignores case, and may be repeated
+                         absolute or relative to --prefix, and may be repeated. It ignores
+                         case, and a colon in a setting's key counts as a slash
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
           --prune        delete the files below --prefix that the input does not have
@@ -93,8 +95,8 @@ internal sealed class ImportCommand : Verb
             throw new UsageException($"{Name}: --prune would delete every application's files; add --prefix PATH", Name);
         }
 
-        var secrets = new ImportSecrets(context.Codec, prefix, context.Get(Encrypt));
         var file = ImportFile.Parse((await ReadInputAsync(context, cancellationToken)).Memory, format, context.Get(Label));
+        var secrets = new ImportSecrets(context.Codec, prefix, context.Get(Encrypt)) { HoldsSettings = file.HoldsSettings };
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
@@ -102,6 +104,7 @@ internal sealed class ImportCommand : Verb
         (List<ExistingFile> stored, long revision) = await ReadStoreAsync(session, scope, cancellationToken);
         var plan = new ImportPlan(file, prefix, stored, bytesMax, prune, secrets);
         Check(context, file, plan);
+        await WarnOfSecretsAsync(context, session, scope, plan, secrets, cancellationToken);
         if (prune && plan.DeletesAll)
         {
             await ConfirmPruneAsync(context, plan, prefix, revision, cancellationToken);
@@ -132,8 +135,49 @@ internal sealed class ImportCommand : Verb
             }
         }
 
+        ReportEncrypted(context, plan);
         ReportKept(context.Console, file, plan);
         return ExitCode.Success;
+    }
+
+    private static async Task WarnOfSecretsAsync(
+        VerbContext context, Session session, string scope, ImportPlan plan, ImportSecrets secrets,
+        CancellationToken cancellationToken)
+    {
+        Dictionary<string, string> keys = [];
+        foreach (ImportChange change in plan.Changes)
+        {
+            if (KeyCheck.FindKeyId(change.Path, change.Value.Span) is { } key)
+            {
+                keys.Add(change.Path, key);
+            }
+
+            if (change.Plaintext is { } plain)
+            {
+                SecretWarnings.WarnIfEmpty(context.Console, change.Path, plain.Memory);
+            }
+        }
+
+        await new SecretWarnings(context, session).CheckKeysAsync(DoozerPath.Combine(scope, "**"), keys, cancellationToken);
+        if (secrets.Patterns is { Count: > 0 } patterns)
+        {
+            var check = new PlaintextCheck(patterns, context.Console);
+            plan.PlaintextPaths.ToList().ForEach(check.Add);
+            check.Complete();
+        }
+    }
+
+    // Scripts parse the summary on standard output, so this count goes to standard error.
+    private static void ReportEncrypted(VerbContext context, ImportPlan plan)
+    {
+        int count = plan.Changes.Count(change => change.Plaintext is not null);
+        if (count > 0)
+        {
+            string action = context.Get(DryRun) ? "would encrypt" : "encrypted";
+            context.Console.WriteError(
+                $"doozer: {action} {count} of the {plan.Changes.Count} new or changed values, "
+                + $"with key {context.Codec.RequireFirstKey().Id}");
+        }
     }
 
     private static async Task ConfirmPruneAsync(

@@ -9,6 +9,7 @@ namespace Doozer.Cli.Verbs;
 internal sealed class SecretCommand : Verb
 {
     private static readonly VerbOption<bool> ForValues = VerbOption.Flag("--encryption-key");
+    private static readonly VerbOption<bool> KeyIds = VerbOption.Flag("--key-ids");
 
     internal override string Name => "secret";
 
@@ -32,16 +33,35 @@ internal sealed class SecretCommand : Verb
              authenticated with it.
 
           --encryption-key  print a key for encrypted values instead ('doozer help encrypt')
+          --key-ids         print the IDs of the encryption keys in the environment instead, in
+                            their order; an application logs the same IDs
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [ForValues];
+    internal override IEnumerable<VerbOption> OwnOptions => [ForValues, KeyIds];
 
     internal override Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         SessionFactory.RequireOpenSsl();
+        if (context.Get(KeyIds))
+        {
+            PrintKeyIds(context);
+            return Task.FromResult(ExitCode.Success);
+        }
+
         string secret = context.Get(ForValues) ? EncryptionKeys.Generate() : ClusterSecret.Create();
         context.Output.Write(secret + "\n");
         return Task.FromResult(ExitCode.Success);
+    }
+
+    private void PrintKeyIds(VerbContext context)
+    {
+        if (context.Get(ForValues))
+        {
+            throw new UsageException($"{Name}: --key-ids generates no key; use only one of the options", Name);
+        }
+
+        context.Codec.RequireFirstKey();
+        context.Output.Write(EncryptionKeys.Describe(context.Codec.LoadKeys()) + "\n");
     }
 }

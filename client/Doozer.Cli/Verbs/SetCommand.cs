@@ -1,7 +1,9 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
+using Doozer.Cli.Secrets;
 using Google.Protobuf;
+using Orleans.Doozer;
 
 namespace Doozer.Cli.Verbs;
 
@@ -51,6 +53,12 @@ internal sealed class SetCommand : Verb
     {
         ByteString body = await EncodingOptions.ReadValueAsync(context, value, cancellationToken);
         using Session session = await context.OpenSessionAsync(cancellationToken);
+        if (KeyCheck.FindKeyId(context.Path, body.Span) is { } key && DoozerPath.IsValid(context.Path))
+        {
+            var keys = new Dictionary<string, string> { [context.Path] = key };
+            await new SecretWarnings(context, session).CheckKeysAsync(context.Path, keys, cancellationToken);
+        }
+
         long written = await new FileWriter(session).SetAsync(context.Path, body, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");
         return ExitCode.Success;

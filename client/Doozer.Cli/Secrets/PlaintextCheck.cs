@@ -1,0 +1,35 @@
+namespace Doozer.Cli.Secrets;
+
+/// <summary>Warns of the settings that a command leaves in plaintext, although one of its patterns names them.</summary>
+internal sealed class PlaintextCheck(IReadOnlyList<SettingPattern> patterns, CliConsole console)
+{
+    private const int ShownMax = 100;
+
+    private int _count;
+
+    /// <summary>Checks a setting that stays in plaintext.</summary>
+    internal void Add(string path)
+    {
+        if (patterns.FirstOrDefault(pattern => pattern.Names(path)) is not { } pattern)
+        {
+            return;
+        }
+
+        _count++;
+        if (_count <= ShownMax)
+        {
+            console.WriteWarning(
+                $"{path} stays in plaintext, although '{pattern.Text}' names it or its section; "
+                + "if it is a secret, encrypt it too");
+        }
+    }
+
+    /// <summary>Counts the settings that were too many to name.</summary>
+    internal void Complete()
+    {
+        if (_count > ShownMax)
+        {
+            console.WriteWarning($"{_count - ShownMax} more such settings stay in plaintext");
+        }
+    }
+}
