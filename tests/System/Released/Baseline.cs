@@ -6,6 +6,8 @@ namespace Orleans.Doozer.SystemTests.Released;
 /// <summary>Records the packages, names and sample application of a release, for later builds to be compared with.</summary>
 internal static class Baseline
 {
+    private const string ApiFolder = "Api";
+
     private static readonly string[] Projects =
     [
         "src/Orleans.Doozer.Abstractions", "client/Orleans.Doozer.Client", "src/Orleans.Doozer.Security", "src/Orleans.Doozer.TestingHost",
@@ -17,7 +19,11 @@ internal static class Baseline
 
     /// <summary>Gets the released commits. Each has a folder of that name.</summary>
     public static IEnumerable<string> Commits =>
-        new DirectoryInfo(PublicTypes.Folder).GetDirectories().Select(folder => folder.Name).Order(StringComparer.Ordinal);
+        new DirectoryInfo(PublicTypes.Folder).GetDirectories().Select(folder => folder.Name)
+            .Where(name => name != ApiFolder).Order(StringComparer.Ordinal);
+
+    /// <summary>Gets the path of a file of the API baseline, which all releases share.</summary>
+    public static string ApiPathOf(string name) => PathOf(ApiFolder, name);
 
     /// <summary>Gets the path of a file that was recorded for a release.</summary>
     public static string PathOf(string commit, string name) => Path.Combine(PublicTypes.Folder, commit, name);
@@ -27,16 +33,16 @@ internal static class Baseline
     public static IEnumerable<string> Assemblies(string root) =>
         Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net10.0/ref", $"{Path.GetFileName(project)}.dll"));
 
-    /// <summary>Records a release, except for the data directory of a node.</summary>
+    /// <summary>Adds a release to the API baseline, and records its sample application.</summary>
     /// <param name="root">A built copy of the release, with its sample.</param>
     /// <param name="commit">The name of the release's folder.</param>
     public static void Keep(string root, string commit)
     {
-        Directory.CreateDirectory(PathOf(commit, "packages"));
+        Directory.CreateDirectory(Path.Combine(PublicTypes.Folder, commit));
         foreach (var file in Assemblies(root))
         {
             var name = Path.GetFileNameWithoutExtension(file);
-            using var package = Create(PathOf(commit, $"packages/{name}.nupkg"));
+            using var package = Create(ApiPathOf($"packages/{name}.nupkg"));
             Add(package, $"{name}.nuspec", Encoding.UTF8.GetBytes(
                 $"<package><metadata><id>{name}</id><version>0.1.0</version><authors>us</authors><description>To compare with.</description></metadata></package>"));
             Add(package, $"lib/net10.0/{name}.dll", PublicTypes.Strip(file));
@@ -54,7 +60,8 @@ internal static class Baseline
 
         foreach (var (file, read) in Names.ByFile)
         {
-            File.WriteAllLines(PathOf(commit, file), read().Distinct().Order(StringComparer.Ordinal));
+            var earlier = File.ReadAllLines(ApiPathOf(file));
+            File.WriteAllLines(ApiPathOf(file), earlier.Union(read()).Order(StringComparer.Ordinal));
         }
     }
 

@@ -30,12 +30,11 @@ public sealed class ReleasedTests : IAsyncLifetime
     [MemberData(nameof(Files))]
     public void Names_OfTheReleasedVersion_AreStillThere(string file)
     {
-        var released = Baseline.Commits.Select(commit => File.ReadAllLines(Baseline.PathOf(commit, file))).ToList();
+        var released = File.ReadAllLines(Baseline.ApiPathOf(file));
 
-        var gone = released.SelectMany(lines => lines).Except(Names.ByFile[file]()).ToList();
+        var gone = released.Except(Names.ByFile[file]()).ToList();
 
         Assert.NotEmpty(released);
-        Assert.All(released, Assert.NotEmpty);
         Assert.True(gone.Count == 0, $"These released names were removed or changed:\n  {string.Join("\n  ", gone)}\n{Remedy}");
     }
 
@@ -61,10 +60,16 @@ public sealed class ReleasedTests : IAsyncLifetime
         var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
         var node = await StartAsync(commit);
 
+        // Only a command that decrypts reads this file, so the releases without encryption need none.
+        var keys = new Dictionary<string, string>
+        {
+            ["DOOZER_ENCRYPTION_KEY_FILE"] = Baseline.PathOf(commit, "encryption-keys.txt"),
+        };
+
         var answers = new List<string>();
         foreach (var command in transcript.Split('\n').Where(line => line.StartsWith("$ doozer ", StringComparison.Ordinal)))
         {
-            var result = await Programs.RunAsync(Programs.Doozer, command.Split(' ')[2..], uri: node.Uri);
+            var result = await Programs.RunAsync(Programs.Doozer, command.Split(' ')[2..], uri: node.Uri, environment: keys);
             answers.Add($"{command}\n{result.Output}exit {result.ExitCode}\n");
         }
 
