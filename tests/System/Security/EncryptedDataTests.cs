@@ -110,15 +110,8 @@ public sealed class EncryptedDataTests : IAsyncLifetime
             await StorageOf(call).ReadStateAsync("state", grain, state, CancellationToken.None);
             Assert.Equal(acknowledged[counter], state.State!.Count);
             state.State.Add(call);
-            try
-            {
-                await StorageOf(call).WriteStateAsync("state", grain, state, CancellationToken.None);
-                acknowledged[counter]++;
-            }
-            catch (InconsistentStateException)
-            {
-                // 'doozer encrypt' has rewritten the state, and the next read must show it unchanged.
-            }
+            await StorageOf(call).WriteStateAsync("state", grain, state, CancellationToken.None);
+            acknowledged[counter]++;
         }
 
         return acknowledged.Sum();
