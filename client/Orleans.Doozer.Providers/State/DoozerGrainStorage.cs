@@ -54,7 +54,7 @@ internal sealed class DoozerGrainStorage(
         }
 
         grainState.State = Deserialize<T>(stateName, grainId, file, out var known) ?? New<T>();
-        grainState.ETag = known.IssueEtag(file.Revision);
+        IssuedEtags.IssueAfterRead(grainState, file.Revision, known);
         grainState.RecordExists = true;
     }
 
@@ -68,10 +68,10 @@ internal sealed class DoozerGrainStorage(
         {
             var revision = await new StateWriter(doozer, Codec).WriteAsync(
                 new(path, grainId, stateName),
-                grainState.ETag,
-                expected => SetAsync(path, expected, value, names, cancellationToken),
+                grainState,
+                expected => CommitAsync(names, record => SetAsync(path, expected, value, record, cancellationToken)),
                 cancellationToken).ConfigureAwait(false);
-            grainState.ETag = known.IssueEtag(revision);
+            IssuedEtags.IssueAfterWrite(grainState, revision, known);
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
@@ -93,32 +93,40 @@ internal sealed class DoozerGrainStorage(
         var names = CreateNameRecord(stateName, grainId, path);
         var revision = await new StateWriter(doozer, Codec).WriteAsync(
             new(path, grainId, stateName),
-            grainState.ETag,
-            expected => _tombstones.ClearAsync(path, expected, names, cancellationToken),
+            grainState,
+            expected => CommitAsync(names, record => _tombstones.ClearAsync(path, expected, record, cancellationToken)),
             cancellationToken).ConfigureAwait(false);
         grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;
     }
 
-    private async Task<TransactionResult> SetAsync(
+    /// <summary>Makes a change together with the name record, or without it if only the record is in the way.</summary>
+    private static async Task<TransactionResult> CommitAsync(NameRecord? names, Func<NameRecord?, Task<TransactionResult>> commit)
+    {
+        try
+        {
+            return await commit(names).ConfigureAwait(false);
+        }
+        catch (DoozerException exception)
+            when (names is not null && (exception.LacksRoom || exception.Code == DoozerErrorCode.AccessDenied))
+        {
+            // The state may fit only by itself, or an access token may cover only its path. A listing reports the missing record.
+            return await commit(null).ConfigureAwait(false);
+        }
+    }
+
+    private Task<TransactionResult> SetAsync(
         string path, Revision expected, ReadOnlyMemory<byte> value, NameRecord? names, CancellationToken cancellationToken)
     {
+        var transaction = doozer.If(path).IsAt(expected);
         if (names is not null)
         {
-            try
-            {
-                // The state comes last, because its ETag is the revision of the transaction's last change.
-                return await doozer.If(path).IsAt(expected).Set(names.Path, names.Value).Set(path, value)
-                    .CommitAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (DoozerException exception) when (exception.LacksRoom)
-            {
-                // A state that fits by itself must not fail because of its name record. A later write adds the record.
-            }
+            transaction.Set(names.Path, names.Value);
         }
 
-        return await doozer.If(path).IsAt(expected).Set(path, value).CommitAsync(cancellationToken).ConfigureAwait(false);
+        // The state comes last, because its ETag is the revision of the transaction's last change.
+        return transaction.Set(path, value).CommitAsync(cancellationToken);
     }
 
     private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path)

@@ -10,14 +10,17 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
 
     /// <summary>Makes a conditional write, and repeats it if only the file's encoding has changed.</summary>
     /// <param name="state">The state and its file.</param>
-    /// <param name="etag">The caller's ETag.</param>
+    /// <param name="holder">Has the caller's ETag.</param>
     /// <param name="write">Commits the change if the file is at a revision.</param>
     /// <param name="cancellationToken">Cancels the read after a conflict.</param>
     /// <returns>The revision of the change.</returns>
     /// <exception cref="InconsistentStateException">The state has changed.</exception>
-    public async Task<Revision> WriteAsync(
-        StoredState state, string? etag, Func<Revision, Task<TransactionResult>> write, CancellationToken cancellationToken)
+    public async Task<Revision> WriteAsync<T>(
+        StoredState state, IGrainState<T> holder, Func<Revision, Task<TransactionResult>> write,
+        CancellationToken cancellationToken)
     {
+        var etag = holder.ETag;
+        var known = IssuedEtags.Find(holder);
         if (StateEtag.Parse(etag) is not { } expected)
         {
             throw Conflict(state, etag);
@@ -30,7 +33,6 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             written = await write(Revision.Missing).ConfigureAwait(false);
         }
 
-        var known = KnownState.Find(etag);
         for (var attempt = 0; !written.Succeeded; attempt++)
         {
             if (known is null || attempt == MaxReencodings)
@@ -45,7 +47,7 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             }
 
             var stored = Identify(state, etag, file);
-            if (!known.IsReencodedAs(stored, file.Author))
+            if (!known.Value.IsReencodedAs(stored, file.Author))
             {
                 throw Conflict(state, etag);
             }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Integration.Tests;
 using Orleans.Serialization.Serializers;
 
 namespace Orleans.Doozer.Providers.Tests;
@@ -73,6 +74,20 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
         Assert.Equal(new(_files.Of(LongGrain, "cart"), null, null), await storage.ListAsync(default).SingleAsync());
     }
 
+    [Fact]
+    public async Task WriteAndClear_TokenCoversOnlyTheState_Succeed()
+    {
+        await using var store = await (await TestCluster.Concurrent.Value).CreateStoreAsync();
+        var token = await store.CreateTokenAsync("shop", services: ["shop"], write: [$"{_files.Root}/*/cart"]);
+        var storage = Storage(client: store.Connect(token: token).Client);
+        var state = new GrainState<Cart>(new());
+
+        await storage.WriteStateAsync("cart", LongGrain, state);
+        await storage.ClearStateAsync("cart", LongGrain, state);
+
+        Assert.Equal("(cleared)", (await store.Client.WalkAsync($"{_files.Root}/**").SingleAsync()).Text);
+    }
+
     private Task<DoozerEntry?> ReadRecordAsync() =>
         shared.Client.GetAsync(OrleansFiles.FindNameRecord(_files.Of(LongGrain, "cart"))!);
 
@@ -83,8 +98,9 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
         await shared.Client.Transaction().Delete(lease.Path).CommitAsync();
     }
 
-    private DoozerGrainStorage Storage(bool encrypt = false) => new(
-        shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0), new FakeTimeProvider())
+    private DoozerGrainStorage Storage(bool encrypt = false, IDoozer? client = null) => new(
+        client ?? shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0),
+        new FakeTimeProvider())
     {
         Codec = ValueCodec.Create(EncryptionKeys.Parse(EncryptionKeys.Generate())),
         Encrypt = encrypt,

@@ -97,7 +97,7 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         var attempts = 0;
 
         await Assert.ThrowsAsync<InconsistentStateException>(() =>
-            new StateWriter(shared.Client, Codecs[0]).WriteAsync(new(path, Grain, Name), state.ETag, WriteLateAsync, default));
+            new StateWriter(shared.Client, Codecs[0]).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
 
         Assert.Equal(5, attempts);
 

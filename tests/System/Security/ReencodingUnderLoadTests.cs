@@ -20,7 +20,7 @@ public sealed class ReencodingUnderLoadTests : IAsyncLifetime
     private static readonly Type[] Kinds =
     [
         typeof(CallTallyGrain), typeof(ClearingTallyGrain), typeof(TimerTallyGrain), typeof(DeactivationTallyGrain),
-        typeof(JournalTallyGrain), typeof(SubscriptionTallyGrain),
+        typeof(EventLogTallyGrain), typeof(SnapshotTallyGrain), typeof(SubscriptionTallyGrain),
     ];
 
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-reencoding-").FullName;
@@ -141,7 +141,7 @@ public sealed class ReencodingUnderLoadTests : IAsyncLifetime
     {
         var keys = EncryptionKeys.FromFile(KeyFile);
         silo.Configure<ClusterOptions>(cluster => cluster.ServiceId = "shop");
-        silo.UseTransactions().AddLogStorageBasedLogConsistencyProvider(JournalTallyGrain.Provider);
+        silo.UseTransactions().AddLogStorageBasedLogConsistencyProvider().AddStateStorageBasedLogConsistencyProvider();
         silo.AddMemoryStreams(SubscriptionTallyGrain.Provider, streams => streams.ConfigurePartitioning(1));
         silo.Configure<TransactionalStateOptions>(options =>
         {

@@ -94,11 +94,14 @@ internal sealed class DeactivationTallyGrain : Grain<Tally>, ITallyGrain
     public Task<int> ReadAsync() => Task.FromResult(State.Count);
 }
 
-[LogConsistencyProvider(ProviderName = Provider)]
-internal sealed class JournalTallyGrain : JournaledGrain<Tally, TallyAdded>, ITallyGrain
-{
-    public const string Provider = "tally-log";
+[LogConsistencyProvider(ProviderName = "LogStorage")]
+internal sealed class EventLogTallyGrain : JournalTallyGrain;
 
+[LogConsistencyProvider(ProviderName = "StateStorage")]
+internal sealed class SnapshotTallyGrain : JournalTallyGrain;
+
+internal abstract class JournalTallyGrain : JournaledGrain<Tally, TallyAdded>, ITallyGrain
+{
     public Task AddAsync()
     {
         RaiseEvent(new TallyAdded(1));

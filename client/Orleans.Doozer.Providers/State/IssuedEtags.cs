@@ -1,0 +1,68 @@
+using System.Runtime.CompilerServices;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Remembers the state that an ETag stands for, as long as its holder lives. The ETag's text cannot carry that, because a grain
+/// can migrate to a silo of an earlier release.
+/// </summary>
+/// <remarks>
+/// An event log replaces its <see cref="IGrainState{T}"/> for each write, and keeps only the ETag's string instance, so that
+/// instance is the key. A new entry for every write slows the garbage collector, though. A holder that has written before
+/// therefore reuses its entry.
+/// </remarks>
+internal static class IssuedEtags
+{
+    private static readonly ConditionalWeakTable<object, Entry> Entries = [];
+
+    /// <summary>Returns the state that a holder's ETag stands for, or null if this process did not issue that instance.</summary>
+    public static KnownState? Find<T>(IGrainState<T> holder) => FindAt(holder, holder.ETag) ?? FindAt(holder.ETag, holder.ETag);
+
+    /// <summary>Gives a holder the ETag of the state that it has read.</summary>
+    public static void IssueAfterRead<T>(IGrainState<T> holder, Revision revision, KnownState state) =>
+        holder.ETag = Add(revision, state).Etag;
+
+    /// <summary>Gives a holder the ETag of the state that it has written.</summary>
+    public static void IssueAfterWrite<T>(IGrainState<T> holder, Revision revision, KnownState state)
+    {
+        if (Entries.TryGetValue(holder, out var entry))
+        {
+            entry.Etag = Format(revision);
+            entry.State = state;
+        }
+        else
+        {
+            entry = Add(revision, state);
+            Entries.AddOrUpdate(holder, entry);
+        }
+
+        holder.ETag = entry.Etag;
+    }
+
+    private static KnownState? FindAt(object? key, string? etag)
+    {
+        if (key is not null && Entries.TryGetValue(key, out var entry) && ReferenceEquals(entry.Etag, etag))
+        {
+            return entry.State;
+        }
+
+        return null;
+    }
+
+    private static Entry Add(Revision revision, KnownState state)
+    {
+        var entry = new Entry { Etag = Format(revision), State = state };
+        Entries.Add(entry.Etag, entry);
+        return entry;
+    }
+
+    // The text is copied, because .NET shares the strings of small numbers.
+    private static string Format(Revision revision) => new(new StateEtag(revision).ToString().AsSpan());
+
+    private sealed class Entry
+    {
+        public required string Etag { get; set; }
+
+        public required KnownState State { get; set; }
+    }
+}
