@@ -224,6 +224,24 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Rollback_ClearedStateWithALongId_MakesItsNameRecordPermanent()
+    {
+        string state = OrleansFiles.StateFile("/grain/shop/Default", $"cart/{new string('k', 300)}", "state");
+        string names = OrleansFiles.FindNameRecord(state)!;
+
+        // A clear does not change the record's value.
+        Store.Set(names, "{}");
+        long target = Store.Set(state, "9");
+        await SetEphemeralAsync(names, "{}"u8.ToArray());
+        await SetEphemeralAsync(state);
+
+        CommandResult result = await RunAsync("rollback", DoozerPath.Parent(state), "--to", $"{target}");
+
+        Assert.Equal((0, $"change {state}\nchange {names}\n"), (result.ExitCode, result.Output));
+        Assert.True(Store.Current.LeaseOf(names).IsNone);
+    }
+
+    [Fact]
     public async Task Rollback_EphemeralFileIsInThePlaceOfAFile_RestoresTheOthersAndFailsUntilItIsGone()
     {
         Store.Set("/app/a", "1");
@@ -243,11 +261,11 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>
-    private async Task<LeaseId> SetEphemeralAsync(string path)
+    private async Task<LeaseId> SetEphemeralAsync(string path, byte[]? value = null)
     {
         LeaseId lease = LeaseId.Create();
         Store.Set(lease.Path, "7200000 test");
-        DoozerWrite write = new(WriteKind.Set, path, OrleansFiles.Tombstone.ToArray(), lease);
+        DoozerWrite write = new(WriteKind.Set, path, value ?? OrleansFiles.Tombstone.ToArray(), lease);
         await Store.WriteAsync(new(Store.NewRequestId(), new DoozerTransaction([], [write], [])), default);
         Assert.Equal(lease, Store.Current.LeaseOf(path));
         return lease;

@@ -98,6 +98,9 @@ internal static class OrleansFiles
     public static bool IsCleared(string path, ReadOnlySpan<byte> value) =>
         value.SequenceEqual(Tombstone) && DoozerPath.IsAtOrBelow(path, States);
 
+    /// <summary>Determines whether an ephemeral file is a tombstone or its name record, whose lease only makes it expire.</summary>
+    public static bool IsLeftByClear(string path, ReadOnlySpan<byte> value) => IsCleared(path, value) || IsNameRecord(path);
+
     /// <summary>Determines whether Orleans keeps using a file without rewriting it, so that its age means nothing.</summary>
     public static bool IsLongLived(string path)
     {

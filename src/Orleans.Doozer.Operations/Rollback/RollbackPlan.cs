@@ -4,7 +4,7 @@ namespace Orleans.Doozer.Operations.Rollback;
 internal sealed record RollbackFile(string Path, ReadOnlyMemory<byte> Value, Revision Revision, bool IsEphemeral = false)
 {
     /// <summary>Gets whether the file belongs to a lease's holder. A tombstone has a lease only so that it expires.</summary>
-    public bool IsHeld => IsEphemeral && !OrleansFiles.IsCleared(Path, Value.Span);
+    public bool IsHeld => IsEphemeral && !OrleansFiles.IsLeftByClear(Path, Value.Span);
 }
 
 /// <summary>One write of a rollback.</summary>
@@ -58,7 +58,7 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
             {
                 blocked.Add(new(file.Path, existing, file));
             }
-            else if (existing is null || !existing.Value.Span.SequenceEqual(file.Value.Span))
+            else if (existing is null or { IsEphemeral: true } || !existing.Value.Span.SequenceEqual(file.Value.Span))
             {
                 changes.Add(new(file.Path, existing, file));
             }
