@@ -11,7 +11,7 @@ public sealed class NameRecordTests : EncryptionTest
     private static readonly string Names = OrleansFiles.FindNameRecord(State)!;
 
     [Fact]
-    public async Task Grain_ShortenedId_PrintsOnlyTheState()
+    public async Task Grain_ShortenedId_PrintsTheRecordOnlyOnceItsStateIsGone()
     {
         WriteFiles();
 
@@ -19,6 +19,8 @@ public sealed class NameRecordTests : EncryptionTest
 
         Assert.StartsWith($"state {State}\n", result.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(Names, result.Output, StringComparison.Ordinal);
+        Store.Delete(State);
+        Assert.Contains(Names, (await RunAsync("grain", Grain)).Output, StringComparison.Ordinal);
     }
 
     [Theory]

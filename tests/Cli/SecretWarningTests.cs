@@ -32,6 +32,19 @@ public sealed class SecretWarningTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Encrypt_StatesWithTheKeyOfAnotherEnvironment_WarnsInTheDryRun()
+    {
+        await WithKeysAsync("put", "--encrypt", "/grain/shop/PubSubStore/stream%2F1/state", Password);
+        Store.Set("/grain/shop/Default/cart%2F1/state", "plain");
+        string production = FirstKeyId;
+        Keys = EncryptionKeys.Generate();
+
+        CommandResult result = await WithKeysAsync("encrypt", "/grain/shop/Default/**", "--dry-run");
+
+        Assert.Matches($"warning: .*key {FirstKeyId}, but .* with key {production}", result.Error);
+    }
+
+    [Fact]
     public async Task Put_CiphertextOfAnotherEnvironment_Warns()
     {
         await WithKeysAsync("put", "--encrypt", "/config/staging/Password", Password);
@@ -94,6 +107,15 @@ public sealed class SecretWarningTests : EncryptionTest
         Assert.Matches($"Db/Old stays in plaintext.*\n.*Db/Tenants/North stays in plaintext", result.Error);
         Assert.Contains($"encrypted 1 of the 3 new or changed values, with key {FirstKeyId}", result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("Limit", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task ImportDryRun_PatternMissesASettingThatItNames_DoesNotPrintItsValue()
+    {
+        CommandResult result = await PipeAsync(
+            $"Db__Password=a\nPassword={Password}\n", "import", "-", "--prefix", Shop, "--encrypt", "**/Password", "--dry-run");
+
+        Assert.Contains($"+ {Shop}/Password (plaintext, not shown)\n", result.Output, StringComparison.Ordinal);
     }
 
     [Theory]

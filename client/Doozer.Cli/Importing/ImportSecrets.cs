@@ -24,6 +24,9 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
     /// <summary>Determines whether a file must be encrypted, and its values must not be printed.</summary>
     internal bool IsSecret(string path, ByteString? old) => IsEncrypted(old) || _patterns.Exists(pattern => IsMatch(pattern, path));
 
+    /// <summary>Determines whether a pattern names a setting, which may then be a secret even if the pattern misses it.</summary>
+    internal bool IsNamed(string path) => _patterns.Exists(pattern => pattern.Setting.Names(path));
+
     internal static bool IsEncrypted(ByteString? value) => value is not null && ValueCodec.IsEncrypted(value.Span);
 
     /// <exception cref="ValueCodecException">The value is damaged, or its key is missing.</exception>

@@ -68,8 +68,8 @@ internal sealed class KeyCheck(ValueCodec codec, IReadOnlyDictionary<string, str
 
     private static string Describe(string path, string stored, string key) =>
         $"this command uses key {key}, but {path} is encrypted with key {stored}, which is not in the same set of keys; "
-        + "an application without the former key stops receiving its settings, and cannot start; "
-        + $"if {EncryptionKeys.FileVariable} or the input belongs to another environment, write the value again with the right key";
+        + "an application reads only the values of its own keys; compare both IDs with those in its log, and write each value "
+        + "that has another key again with 'doozer put --encrypt' and the application's key file";
 
     // A rotation gives the application and its operators the old and the new key together.
     private bool BelongTogether(string stored, string key) => stored == key || (HasKey(stored) && HasKey(key));

@@ -7,7 +7,7 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Secrets;
 
-/// <summary>Reads an application's settings before a command encrypts some of them, and warns of likely mistakes.</summary>
+/// <summary>Reads an application's files before a command encrypts some of them, and warns of likely mistakes.</summary>
 internal sealed class SecretWarnings(VerbContext context, Session session)
 {
     /// <summary>Warns of a secret that has no text, as after a failed command in a pipe.</summary>
@@ -20,11 +20,12 @@ internal sealed class SecretWarnings(VerbContext context, Session session)
     }
 
     /// <summary>Warns if files are about to get a key that their application does not use.</summary>
+    /// <param name="application">The directory with the application's files, or null to compare only the glob's.</param>
     /// <param name="glob">The files that the command addresses.</param>
     /// <param name="written">The ID of the key of each file that it writes encrypted.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     internal async Task CheckKeysAsync(
-        string glob, IReadOnlyDictionary<string, string> written, CancellationToken cancellationToken)
+        string? application, string glob, IReadOnlyDictionary<string, string> written, CancellationToken cancellationToken)
     {
         if (written.Count == 0)
         {
@@ -32,7 +33,7 @@ internal sealed class SecretWarnings(VerbContext context, Session session)
         }
 
         var check = new KeyCheck(context.Codec, written);
-        await VisitApplicationAsync(glob, file => check.Add(file.Path, file.Value.Span), cancellationToken);
+        await VisitAsync(application, glob, file => check.Add(file.Path, file.Value.Span), cancellationToken);
         if (check.FindWarning() is { } warning)
         {
             context.Console.WriteWarning(warning);
@@ -48,7 +49,7 @@ internal sealed class SecretWarnings(VerbContext context, Session session)
         }
 
         var check = new PlaintextCheck([new(glob.Pattern, directory, glob.Pattern)], context.Console);
-        await VisitApplicationAsync(glob.Pattern, Add, cancellationToken);
+        await VisitAsync(directory, glob.Pattern, Add, cancellationToken);
         check.Complete();
 
         void Add(SnapshotFile file)
@@ -60,13 +61,12 @@ internal sealed class SecretWarnings(VerbContext context, Session session)
         }
     }
 
-    /// <summary>Visits the settings of a glob's application. Without one, or without the permission, it visits the glob.</summary>
-    private async Task VisitApplicationAsync(string glob, Action<SnapshotFile> visit, CancellationToken cancellationToken)
+    /// <summary>Visits the files of a directory. Without one, or without the permission, it visits those of a glob.</summary>
+    private async Task VisitAsync(string? directory, string glob, Action<SnapshotFile> visit, CancellationToken cancellationToken)
     {
         try
         {
             var search = new PermittedSearch(session, await session.GetRevisionAsync(cancellationToken));
-            string? directory = EncodableFiles.FindApplication(glob);
             if (directory is not null)
             {
                 await search.VisitAsync([$"{directory}/**"], visit, cancellationToken);

@@ -74,7 +74,8 @@ internal sealed class DelAllCommand : Verb
         }
 
         files.AddRange(await GrainDeletions.FindNameRecordsAsync(session, files, cancellationToken));
-        IEnumerable<Deletion> deletions = files.Select(Deletion.Of);
+        IEnumerable<Deletion> deletions = files.GroupBy(file => OrleansFiles.FindNameRecord(file.Path) ?? file.Path)
+            .Select(together => new Deletion([.. together], []));
         if (age is not null)
         {
             deletions = (await new GrainDeletions(context, session).GroupAsync(files, cancellationToken)).FindAll(age.Selects);

@@ -82,12 +82,14 @@ internal sealed class EncryptCommand : Verb
 
         int bytesMax = await session.GetBytesMaxAsync(cancellationToken);
         var plan = new EncryptionPass(context.Codec, key, bytesMax) { KeepsCompression = context.Get(KeepCompression) };
-        Dictionary<string, string> settings = [];
+
+        // One file stands for all the files of its application that the command would write.
+        Dictionary<string, string> applications = [];
         await foreach (SnapshotFile file in ReadFilesAsync(context, session, cancellationToken))
         {
-            if (plan.Plan(file) is not null && key is not null && EncodableFiles.IsSetting(file.Path))
+            if (plan.Plan(file) is not null && FindApplication(file.Path) is { } application)
             {
-                settings.Add(file.Path, key);
+                applications.TryAdd(application, file.Path);
             }
         }
 
@@ -101,7 +103,12 @@ internal sealed class EncryptCommand : Verb
         if (key is not null)
         {
             var warnings = new SecretWarnings(context, session);
-            await warnings.CheckKeysAsync(context.Path, settings, cancellationToken);
+            foreach ((string application, string path) in applications)
+            {
+                var written = new Dictionary<string, string> { [path] = key };
+                await warnings.CheckKeysAsync(application, context.Path, written, cancellationToken);
+            }
+
             await warnings.CheckUnmatchedAsync(Glob.Parse(context.Path), cancellationToken);
         }
 
@@ -116,6 +123,10 @@ internal sealed class EncryptCommand : Verb
 
         return ExitCode.Success;
     }
+
+    /// <summary>Returns the directory with all states of a state's service, or all settings of a setting's application.</summary>
+    private static string? FindApplication(string path) =>
+        OrleansFiles.FindStorage(path) is { } storage ? DoozerPath.Parent(storage) : EncodableFiles.FindApplication(path);
 
     private static IAsyncEnumerable<SnapshotFile> ReadFilesAsync(
         VerbContext context, Session session, CancellationToken cancellationToken) =>

@@ -100,7 +100,10 @@ internal sealed class GrainCommand : Verb
     {
         var search = new PermittedSearch(session, await context.GetRevisionAsync(session, cancellationToken));
         List<SnapshotFile> files = await search.FindAsync(grain.Globs, cancellationToken);
-        files.RemoveAll(file => OrleansFiles.IsNameRecord(file.Path));
+
+        // A name record is printed only if its state is gone, so that an operator can remove it.
+        HashSet<string?> records = [.. files.Select(file => OrleansFiles.FindNameRecord(file.Path))];
+        files.RemoveAll(file => records.Contains(file.Path));
         foreach (SnapshotFile file in files)
         {
             context.Output.Write($"{(IsState(file.Path) ? "state" : "reminder")} {file.Path}{storeNote}\n");

@@ -158,7 +158,8 @@ internal sealed class ImportCommand : Verb
             }
         }
 
-        await new SecretWarnings(context, session).CheckKeysAsync(DoozerPath.Combine(scope, "**"), keys, cancellationToken);
+        string glob = DoozerPath.Combine(scope, "**");
+        await new SecretWarnings(context, session).CheckKeysAsync(EncodableFiles.FindApplication(glob), glob, keys, cancellationToken);
         if (secrets.Patterns is { Count: > 0 } patterns)
         {
             var check = new PlaintextCheck(patterns, context.Console);
@@ -300,7 +301,7 @@ internal sealed class ImportCommand : Verb
     {
         foreach (ImportChange change in plan.Changes)
         {
-            bool isSecret = ImportSecrets.IsEncrypted(change.Value);
+            bool isSecret = ImportSecrets.IsEncrypted(change.Value) || secrets.IsNamed(change.Path);
             if (change.Old is not null)
             {
                 DumpFormat.Write(output, $"- {change.Path}", Mask(change.Old, isSecret));
@@ -312,7 +313,8 @@ internal sealed class ImportCommand : Verb
 
         foreach (ExistingFile old in plan.Deletions)
         {
-            DumpFormat.Write(output, $"- {old.Path}", Mask(old.Value, secrets.IsSecret(old.Path, old.Value)));
+            bool isSecret = secrets.IsSecret(old.Path, old.Value) || secrets.IsNamed(old.Path);
+            DumpFormat.Write(output, $"- {old.Path}", Mask(old.Value, isSecret));
             await output.FlushIfLargeAsync(cancellationToken);
         }
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
 using Doozer.Cli.Secrets;
 using Google.Protobuf;
 using Orleans.Doozer;
@@ -56,7 +57,8 @@ internal sealed class SetCommand : Verb
         if (KeyCheck.FindKeyId(context.Path, body.Span) is { } key && DoozerPath.IsValid(context.Path))
         {
             var keys = new Dictionary<string, string> { [context.Path] = key };
-            await new SecretWarnings(context, session).CheckKeysAsync(context.Path, keys, cancellationToken);
+            string? application = EncodableFiles.FindApplication(context.Path);
+            await new SecretWarnings(context, session).CheckKeysAsync(application, context.Path, keys, cancellationToken);
         }
 
         long written = await new FileWriter(session).SetAsync(context.Path, body, revision, cancellationToken);
