@@ -19,9 +19,9 @@ public sealed class OverdueCodeTests(OverTcp shared) : IClassFixture<OverTcp>
     private readonly Work _work = new();
 
     [Fact]
-    public async Task Leader_DrainsUntilItsDeadline_LeadsAgain()
+    public async Task Leader_AbortsAtItsDeadline_LeadsAgain()
     {
-        _builder.Services.AddLeaderElectedService<Draining>(_name);
+        _builder.Services.AddLeaderElectedService<Aborting>(_name);
         using var host = await StartAsync();
 
         await BreakLeadershipAsync();
@@ -43,6 +43,36 @@ public sealed class OverdueCodeTests(OverTcp shared) : IClassFixture<OverTcp>
         Assert.Equal(1, _work.Starts);
         await ResumeAsync(host);
         await shared.Cluster.UntilAsync(() => _work.Starts == 2, "the service did not lead again");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Leader_StopsWaitingAtItsDeadline_IsReportedAndNotStartedTwice()
+    {
+        _builder.Services.AddLeaderElectedService<Impatient>(_name);
+        using var host = await StartAsync();
+
+        await BreakLeadershipAsync();
+
+        await AdvanceUntilAsync(() => IsDegradedAsync(host, "Impatient has not stopped"), "the check is degraded");
+        Assert.Equal(1, _work.Starts);
+        await ResumeAsync(host);
+        await shared.Cluster.UntilAsync(() => _work.Starts == 2, "the service did not lead again");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Leader_FailsAndDoesNotStop_LetsAnotherProcessLead()
+    {
+        _builder.Services.AddLeaderElectedService<FailingImpatient>(_name);
+        using var host = await StartAsync();
+        await shared.Cluster.UntilAsync(() => _work.Starts == 1, "the service did not start");
+
+        var campaign = shared.Client.CampaignAsync(_name, "other"u8.ToArray());
+
+        await AdvanceUntilAsync(() => Task.FromResult(campaign.IsCompleted), "another process leads");
+        await using var other = await campaign;
+        _work.Resumed.SetResult();
         await host.StopAsync();
     }
 
@@ -178,15 +208,43 @@ public sealed class OverdueCodeTests(OverTcp shared) : IClassFixture<OverTcp>
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => work.RunAsync();
     }
 
-    private sealed class Draining(Work work) : IHostedService, IDisposable
+    private class Impatient(Work work) : IHostedService
     {
+        private Task _running = Task.CompletedTask;
+
+        public virtual Task StartAsync(CancellationToken cancellationToken)
+        {
+            _running = work.RunAsync();
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => _running.WaitAsync(cancellationToken);
+    }
+
+    private sealed class FailingImpatient(Work work) : Impatient(work)
+    {
+        public override async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await base.StartAsync(cancellationToken);
+            throw new InvalidOperationException("the start failed halfway");
+        }
+    }
+
+    private sealed class Aborting(Work work) : IHostedService, IDisposable
+    {
+        private readonly TaskCompletionSource _running = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public Task StartAsync(CancellationToken cancellationToken)
         {
             work.Starts++;
             return Task.CompletedTask;
         }
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await using var aborting = cancellationToken.Register(() => _running.TrySetCanceled(cancellationToken));
+            await _running.Task;
+        }
 
         public void Dispose() => work.Stops++;
     }

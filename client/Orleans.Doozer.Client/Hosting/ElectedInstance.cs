@@ -1,11 +1,25 @@
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
+/// <summary>The limits for stopping a leader-elected service.</summary>
+/// <param name="Timeout">The time for one call of <c>StopAsync</c>.</param>
+/// <param name="Clock">Measures that time.</param>
+/// <param name="HostStopping">Canceled when the host begins to stop. No other instance follows then.</param>
+/// <param name="HostDeadline">Canceled when the stopping host no longer waits.</param>
+internal sealed record StopLimits(
+    TimeSpan Timeout, TimeProvider Clock, CancellationToken HostStopping, CancellationToken HostDeadline);
+
 /// <summary>Takes one instance of a leader-elected service through the lifecycle that a host would give it.</summary>
-internal sealed class ElectedInstance(IHostedService service)
+internal sealed partial class ElectedInstance(IHostedService service, StopLimits limits, ILogger logger)
 {
+    // A call needs some time to show that the work has ended, even if the application has a shutdown timeout of zero.
+    private static readonly TimeSpan MinRepeatTimeout = TimeSpan.FromSeconds(1);
+
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
+    private readonly List<Exception> _failures = [];
 
     private Task? Execution => (service as BackgroundService)?.ExecuteTask;
 
@@ -36,31 +50,91 @@ internal sealed class ElectedInstance(IHostedService service)
     }
 
     /// <summary>Stops and disposes the service. It waits beyond the deadline, because two instances must not overlap.</summary>
-    public async Task StopAsync(CancellationToken deadline)
+    /// <param name="resign">Releases the leadership, so that other processes do not wait for a service that is overdue.</param>
+    public async Task StopAsync(Func<Task> resign)
     {
-        try
+        using var timeout = new CancellationTokenSource(limits.Timeout, limits.Clock);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, limits.HostDeadline);
+        var deadline = linked.Token;
+        await TryStepAsync(() => _lifecycle?.StoppingAsync(deadline), deadline).ConfigureAwait(false);
+        var hasReturned = await TryStepAsync(() => service.StopAsync(deadline), deadline).ConfigureAwait(false);
+        if (deadline.IsCancellationRequested && !limits.HostStopping.IsCancellationRequested)
         {
-            await RunStopStepAsync(() => _lifecycle?.StoppingAsync(deadline), deadline).ConfigureAwait(false);
-            await RunStopStepAsync(() => service.StopAsync(deadline), deadline).ConfigureAwait(false);
-            await RunStopStepAsync(() => _lifecycle?.StoppedAsync(deadline), deadline).ConfigureAwait(false);
+            await TryStepAsync(resign, CancellationToken.None).ConfigureAwait(false);
+            await ConfirmStopAsync(hasReturned).ConfigureAwait(false);
         }
-        finally
+
+        await TryStepAsync(() => _lifecycle?.StoppedAsync(deadline), deadline).ConfigureAwait(false);
+
+        // An override of BackgroundService.StopAsync need not wait for the work.
+        await (Execution ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DisposeServiceAsync().ConfigureAwait(false);
+        if (_failures.Count > 1)
         {
-            // BackgroundService.StopAsync returns at the deadline, even if the work continues.
-            await (Execution ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await DisposeServiceAsync().ConfigureAwait(false);
+            throw new AggregateException(_failures);
         }
+
+        _failures.ForEach(ExceptionDispatchInfo.Throw);
     }
 
-    private static async Task RunStopStepAsync(Func<Task?> step, CancellationToken deadline)
+    /// <summary>Runs a step, and returns whether it returned normally. As in a host, a failure skips no later step.</summary>
+    private async Task<bool> TryStepAsync(Func<Task?> step, CancellationToken deadline)
     {
         try
         {
             await (step() ?? Task.CompletedTask).ConfigureAwait(false);
+            return true;
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            // The step has observed its deadline. As in a host, the remaining steps still run.
+            return false;
+        }
+        catch (Exception exception)
+        {
+            _failures.Add(exception);
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Repeats <c>StopAsync</c> until a call ends before its deadline. A call that ends later may have aborted the work, or may
+    /// only have stopped waiting for it.
+    /// </summary>
+    private async Task ConfirmStopAsync(bool hasReturned)
+    {
+        var duration = TimeSpan.FromTicks(Math.Max(limits.Timeout.Ticks, MinRepeatTimeout.Ticks));
+        while (!limits.HostStopping.IsCancellationRequested)
+        {
+            using var timeout = new CancellationTokenSource(duration, limits.Clock);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, limits.HostDeadline);
+            var hasFailed = false;
+            try
+            {
+                await service.StopAsync(deadline.Token).ConfigureAwait(false);
+                hasReturned = true;
+            }
+            catch (OperationCanceledException)
+            {
+                // Before the deadline, this is the outcome of work that an earlier call has aborted.
+            }
+            catch (Exception exception)
+            {
+                hasFailed = true;
+                LogRepeatFailed(logger, exception, service.GetType().Name);
+            }
+
+            if (deadline.IsCancellationRequested)
+            {
+                continue;
+            }
+
+            if (hasFailed && !hasReturned)
+            {
+                // Nothing can show any longer that the work has ended, so this process stays out of the election.
+                await Task.Delay(Timeout.Infinite, limits.HostStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return;
         }
     }
 
@@ -74,4 +148,9 @@ internal sealed class ElectedInstance(IHostedService service)
         (service as IDisposable)?.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    [LoggerMessage(7, LogLevel.Error,
+        "{Service}.StopAsync failed when it was called again after its deadline. Unless one of its calls has returned, this "
+        + "process does not campaign until it restarts. Make StopAsync safe to call twice.")]
+    private static partial void LogRepeatFailed(ILogger logger, Exception exception, string service);
 }

@@ -164,7 +164,7 @@ internal sealed partial class LeaderElectedService<
             scope = services.CreateAsyncScope();
             var provider = scope.Value.ServiceProvider;
             provider.GetRequiredService<CurrentLeadership>().Value = leadership;
-            await RunAsync(provider, work, term.Token).ConfigureAwait(false);
+            await RunAsync(provider, work, ReleaseEarlyAsync, term.Token, shutdown).ConfigureAwait(false);
             await Task.Delay(Timeout.Infinite, term.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stopping.IsCancellationRequested)
             {
@@ -175,6 +175,8 @@ internal sealed partial class LeaderElectedService<
         {
             await RevocableLock.RevokeAndReleaseAsync(held, ResignAsync).ConfigureAwait(false);
         }
+
+        Task ReleaseEarlyAsync() => RevocableLock.RevokeAndReleaseAsync(held, leadership.DisposeAsync);
 
         async ValueTask ResignAsync()
         {
@@ -188,7 +190,9 @@ internal sealed partial class LeaderElectedService<
         }
     }
 
-    private async Task RunAsync(IServiceProvider scope, CancellationTokenSource work, CancellationToken term)
+    private async Task RunAsync(
+        IServiceProvider scope, CancellationTokenSource work, Func<Task> resign, CancellationToken term,
+        CancellationToken shutdown)
     {
         var limit = _shutdownTimeout + StopMargin;
         if (_shutdownTimeout == Timeout.InfiniteTimeSpan)
@@ -197,7 +201,8 @@ internal sealed partial class LeaderElectedService<
         }
 
         using var watch = _stalls.WatchAfter(StopProblem, limit, term, work.Token);
-        var instance = new ElectedInstance(ActivatorUtilities.CreateInstance<T>(scope));
+        var limits = new StopLimits(_shutdownTimeout, _clock, shutdown, _hostDeadline.Token);
+        var instance = new ElectedInstance(ActivatorUtilities.CreateInstance<T>(scope), limits, logger);
         try
         {
             await instance.RunAsync(work.Token, term).ConfigureAwait(false);
@@ -206,9 +211,7 @@ internal sealed partial class LeaderElectedService<
         {
             // After a failure, the work is not canceled yet.
             _ = work.CancelAsync();
-            using var timeout = new CancellationTokenSource(_shutdownTimeout, _clock);
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _hostDeadline.Token);
-            await instance.StopAsync(deadline.Token).ConfigureAwait(false);
+            await instance.StopAsync(resign).ConfigureAwait(false);
         }
     }
 
