@@ -64,14 +64,24 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
 
     private string? DescribeDelay()
     {
-        JobTurn? waiting = IsPending && owner is null ? state.Turn : JobRules.FindDue(state, null, now);
-        if (waiting is null || now - waiting.First <= LateAfter)
+        if (FindDueSince() is not { } due || now - due <= LateAfter)
         {
             return null;
         }
 
         string cause = owner is null ? $"no process is running it. {NoProcessRemedy}" : "its previous run has not finished";
-        return $"is late: it has been due since {JobText.Format(waiting.First)}, and {cause}";
+        return $"is late: it has been due since {JobText.Format(due)}, and {cause}";
+    }
+
+    // A start deadline does not matter here: only a process that runs the job advances its next due time.
+    private DateTimeOffset? FindDueSince()
+    {
+        if (IsPending && owner is null)
+        {
+            return state.Turn!.First;
+        }
+
+        return Next;
     }
 
     // A failure needs no attention if its retry succeeded, or if it is the only one and a later run succeeded.

@@ -168,7 +168,7 @@ function describeOverrun({ started, turn }, now) {
  */
 function describeDelay(state, isRunning, now) {
     const scheduled = state.isPaused ? undefined : state.next;
-    const due = Date.parse((isPending(state) && !isRunning ? state.turn?.due : scheduled) ?? '');
+    const due = Date.parse((isPending(state) && !isRunning ? state.turn?.first : scheduled) ?? '');
     const cause = isRunning ? 'the previous run has not finished' : 'no process is running it';
     return now - due > LATE_MS ? `Due since ${moment(due)}, but ${cause}` : '';
 }
