@@ -143,6 +143,45 @@ public abstract class MembershipTests(SharedCluster shared)
         await first.StopAsync();
     }
 
+    [Theory]
+    [InlineData(true, "no longer has this silo's row")]
+    [InlineData(false, "went back from version 2 to 1")]
+    public async Task Silo_TableIsDeletedOrOlder_ReportsAFatalError(bool isDeleted, string reason)
+    {
+        var ports = TestPorts.Take(2);
+        var errors = new FatalErrors();
+        using var silo = Silo(ports[0], ports[1], errors);
+        await silo.StartAsync();
+
+        if (isDeleted)
+        {
+            await Table().DeleteMembershipTableEntriesAsync(_cluster, default);
+        }
+        else
+        {
+            await shared.Client.SetAsync(new MembershipFiles(_cluster).Version, "1", Revision.Clobber);
+        }
+
+        Assert.Contains(reason, await errors.First.Task.WaitAsync(TestTimes.Hang), StringComparison.Ordinal);
+        await silo.StopAsync();
+    }
+
+    [Fact]
+    public async Task Heartbeat_OwnRowIsGone_ReportsAFatalError()
+    {
+        var ports = TestPorts.Take(2);
+        var errors = new FatalErrors();
+        using var silo = Silo(ports[0], ports[1], errors);
+        await silo.StartAsync();
+        var address = silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        await shared.Client.DeleteAsync(new MembershipFiles(_cluster).Silo(address), Revision.Clobber);
+
+        await silo.Services.GetRequiredService<IMembershipTable>().UpdateIAmAliveAsync(new() { SiloAddress = address }, default);
+
+        Assert.Contains("row", await errors.First.Task.WaitAsync(TestTimes.Hang), StringComparison.Ordinal);
+        await silo.StopAsync();
+    }
+
     private static HostApplicationBuilder Builder()
     {
         var builder = Host.CreateApplicationBuilder();
@@ -150,10 +189,15 @@ public abstract class MembershipTests(SharedCluster shared)
         return builder;
     }
 
-    private IHost Silo(int silo, int gateway)
+    private IHost Silo(int silo, int gateway, IFatalErrorHandler? errors = null)
     {
         var builder = Builder();
         builder.UseOrleans(orleans => UseStore(orleans.ConfigureEndpoints(IPAddress.Loopback, silo, gateway).Services));
+        if (errors is not null)
+        {
+            builder.Services.AddSingleton(errors);
+        }
+
         return builder.Build();
     }
 
@@ -179,6 +223,16 @@ public abstract class MembershipTests(SharedCluster shared)
         StartTime = DateTime.UtcNow,
         IAmAliveTime = DateTime.UtcNow,
     };
+
+    private sealed class FatalErrors : IFatalErrorHandler
+    {
+        public TaskCompletionSource<string?> First { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool IsUnexpected(Exception exception) => true;
+
+        public void OnFatalException(object? sender = null, string? context = null, Exception? exception = null) =>
+            First.TrySetResult(context);
+    }
 }
 
 public sealed class MembershipTestsOverOrleans(OverOrleans shared) : MembershipTests(shared), IClassFixture<OverOrleans>;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer;
@@ -22,10 +23,24 @@ public static class DoozerMembershipExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var doozer = ClientRegistration.RegisterShared(services, uri);
-        services.RemoveAll<IMembershipTable>().AddSingleton<IMembershipTable>(
-            provider => new StoreMembershipTable(doozer(provider), provider.GetRequiredService<IOptions<ClusterOptions>>()));
+        services.RemoveAll<MembershipMonitor>().AddSingleton(provider => new MembershipMonitor(
+            doozer(provider), new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId),
+            new MonitoredSilo(provider), DoozerClock.Of(provider), provider.GetRequiredService<ILogger<MembershipMonitor>>()));
+        services.RemoveAll<IMembershipTable>().AddSingleton<IMembershipTable>(provider => new StoreMembershipTable(
+            doozer(provider), provider.GetRequiredService<IOptions<ClusterOptions>>(), FindMonitor(provider)));
         services.RemoveAll<IGatewayListProvider>().AddSingleton<IGatewayListProvider, StoreGateways>();
         services.Configure<GatewayOptions>(gateway => gateway.GatewayListRefreshPeriod = GatewayFinder.RefreshPeriod);
         return services;
+    }
+
+    private static MembershipMonitor? FindMonitor(IServiceProvider provider)
+    {
+        // An Orleans client has no row in the table.
+        if (provider.GetService<ILocalSiloDetails>() is null)
+        {
+            return null;
+        }
+
+        return provider.GetRequiredService<MembershipMonitor>();
     }
 }

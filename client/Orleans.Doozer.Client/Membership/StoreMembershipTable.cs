@@ -8,7 +8,9 @@ using Orleans.Configuration;
 namespace Orleans.Doozer;
 
 /// <summary>Stores an Orleans application's membership table in a Doozer cluster. Each change is one transaction.</summary>
-internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptions> cluster) : IMembershipTable
+/// <remarks>Only the table of a silo has a <paramref name="monitor"/>.</remarks>
+internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptions> cluster, MembershipMonitor? monitor = null)
+    : IMembershipTable
 {
     // This matches how long a starting silo waits for other silos.
     private static readonly TimeSpan StartupTimeout = TimeSpan.FromMinutes(5);
@@ -45,10 +47,17 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
         MembershipEntry entry, string etag, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WriteAsync(entry, MembershipFiles.ParseEtag(etag), tableVersion, cancellationToken);
 
-    public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken) =>
-        await doozer.If(_files.Silo(entry.SiloAddress)).Exists()
+    public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
+    {
+        var known = monitor?.GetKnownVersion();
+        var written = await doozer.If(_files.Silo(entry.SiloAddress)).Exists()
             .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.FormatTime(entry.IAmAliveTime)))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
+        if (!written.Succeeded)
+        {
+            monitor?.ReportMissingRow(known, entry.SiloAddress);
+        }
+    }
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
@@ -95,14 +104,17 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
 
     private async Task<MembershipTableData> ReadAsync(SiloAddress? only, CancellationToken cancellationToken)
     {
+        var known = monitor?.GetKnownVersion();
         var files = new List<DoozerEntry>();
         var glob = _files.Root + "/**";
-        await foreach (var file in doozer.WalkAsync(glob, cancellationToken: cancellationToken).ConfigureAwait(false))
+        await foreach (var file in doozer.WalkAsync(glob, DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false))
         {
             files.Add(file);
         }
 
-        return _files.Read(files, only);
+        var table = _files.Read(files, only);
+        monitor?.Check(known, table.Version.Version, files);
+        return table;
     }
 
     private async Task<bool> WriteAsync(
@@ -113,6 +125,11 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
             .Set(silo, JsonSerializer.SerializeToUtf8Bytes(SiloRecord.Of(entry), SiloRecordJson.Default.SiloRecord))
             .Set(_files.Version, Encoding.UTF8.GetBytes(next.Version.ToString(CultureInfo.InvariantCulture)))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
+        if (written.Succeeded)
+        {
+            monitor?.RecordWrite(entry, next.Version);
+        }
+
         return written.Succeeded;
     }
 }
