@@ -35,7 +35,7 @@ internal sealed class NodeRemoval(ClusterSurvey survey, CliConsole console, Time
         if (hasSuccessor && timeout > RefillTimeout)
         {
             after = await new MemberWait(survey, console, timeout).UntilAsync(
-                now => now.Reserve.MayFail == true || console.Time.GetElapsedTime(started) > RefillTimeout, cancellationToken);
+                now => now.Reserve.AllowsRestart || console.Time.GetElapsedTime(started) > RefillTimeout, cancellationToken);
         }
 
         return after;

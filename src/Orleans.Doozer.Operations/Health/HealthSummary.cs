@@ -100,6 +100,13 @@ internal sealed record HealthSummary(ClusterHealth Status, string Description, s
                 state.DiskSpaceRemedy ?? $"Give the others more {state.LackingResource}, or delete files.");
         }
 
+        if (state.Reserve.LacksOnlyRoom)
+        {
+            return Warning(
+                $"no other node may fail now: {state.Reserve.Reason}",
+                state.DiskSpaceRemedy ?? ClusterNotices.First(state) ?? $"Give the voters more {state.LackingResource}.");
+        }
+
         return state.Voters.Count == 2
             ? Warning("no node may fail: there are only 2 voters", "Add a third node.")
             : Warning($"do not stop a node yet: {state.Reserve.Reason}", "Wait a few seconds.");

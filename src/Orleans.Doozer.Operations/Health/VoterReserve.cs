@@ -20,7 +20,8 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
     /// <summary>Gets whether a rolling restart may continue. A lack of room does not stop it, because it is the remedy.</summary>
     internal bool AllowsRestart => MayFail == true || LacksOnlyRoom;
 
-    private bool LacksOnlyRoom { get; init; }
+    /// <summary>Gets whether a quorum would remain, but the store could be full.</summary>
+    internal bool LacksOnlyRoom { get; private init; }
 
     private string Rule { get; init; } = OnlyVoters;
 
@@ -58,12 +59,11 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
             return new(false, string.Join(", ", cuts), []);
         }
 
-        // The leader's limits decide whether the store is full.
-        if (state.LastWithRoom is { } last)
+        // The leader's own limits decide whether the store is full, and any voter can become the leader when that one stops.
+        // Room on every voter also satisfies the leader's other rule, that a majority of the running voters has disk space.
+        if (reliable.Exists(voter => voter.LacksRoom))
         {
-            string others = string.Join(" or ", reliable.Where(voter => voter.LacksRoom).Select(state.NameOf));
-            string reason = $"only {state.Short(last.Id)} has {state.LackingResource} enough for the store";
-            return new(false, $"{reason}; restart {others} next, with more", []) { LacksOnlyRoom = true };
+            return new(false, DescribeLackOfRoom(state, reliable), []) { LacksOnlyRoom = true };
         }
 
         IEnumerable<string> zones = reliable.Select(voter => voter.Zone).Distinct()
@@ -71,6 +71,25 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
         return new(true, "", [.. zones.Order(StringComparer.Ordinal)]);
 
         bool KeepsQuorum(Predicate<NodeState> remains) => CutLink.HaveConnectedQuorum(reliable.FindAll(remains), state.Quorum);
+    }
+
+    private static string DescribeLackOfRoom(ClusterState state, List<NodeState> voters)
+    {
+        List<NodeState> small = voters.FindAll(voter => voter.LacksRoom);
+        if (small.Exists(voter => voter.NeedsDiskSpace && voter.Id != state.Leader))
+        {
+            // The leader also reports the need of its majority, so its own disk may be large.
+            small.RemoveAll(voter => voter.NeedsDiskSpace && voter.Id == state.Leader);
+        }
+
+        string subject = "not every voter";
+        if (state.LastWithRoom is { } last)
+        {
+            subject = $"only {state.Short(last.Id)}";
+        }
+
+        string names = string.Join(" or ", small.Select(state.NameOf));
+        return $"{subject} has {state.LackingResource} enough for the store; restart {names} next, with more";
     }
 
     /// <summary>Returns why the failure of a node could make the membership register unavailable, or null.</summary>

@@ -108,6 +108,33 @@ public sealed class CapacityStatusTests
         Assert.NotNull(Survey(3).RestartObstacle);
     }
 
+    [Theory]
+    [InlineData("3", true, "10.0.0.3:8046")]
+    [InlineData("3", false, "10.0.0.3:8046")]
+    [InlineData("1", true, "10.0.0.1:8046")]
+    [InlineData("123", true, "10.0.0.2:8046 or 10.0.0.3:8046")]
+    public void Reserve_AVoterLacksRoom_NamesItAndAllowsItsRestart(string nodes, bool isDisk, string first)
+    {
+        var stores = StoreStates.Of(States.Of(change: report =>
+        {
+            report.StoreFull = nodes.Any(node => report.Node == States.Id(node - '0'));
+            report.NeedsDiskSpace = report.StoreFull && isDisk;
+        }));
+
+        Assert.False((bool)JsonNode.Parse(StatusDocument.Of(stores))!["voterMayFail"]!);
+        Assert.EndsWith($"; restart {first} next, with more", stores.Reserve.Reason, StringComparison.Ordinal);
+        Assert.Equal(stores.TakesWrites, stores.Summary.EndsWith(stores.Reserve.Reason, StringComparison.Ordinal));
+        Assert.Null(stores.RestartObstacle);
+    }
+
+    [Fact]
+    public void Reserve_OnlyANonVoterLacksRoom_LetsAVoterFail()
+    {
+        var state = States.Of(four: true, change: report => report.StoreFull = report.Node == States.Id(4));
+
+        Assert.True(state.Reserve.MayFail);
+    }
+
     [Fact]
     public async Task Status_StoreIsFull_FailsOnlyWithoutWait()
     {

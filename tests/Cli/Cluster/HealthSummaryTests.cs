@@ -19,7 +19,7 @@ public sealed class HealthSummaryTests
     [InlineData("full 2, waits 3", "stopped", "Writes are unavailable: the disk of 10.0.0.2:8046 is full, 10.0.0.3:8046 is waiting for other nodes.", "Free space on 10.0.0.2:8046;")]
     [InlineData("broken 2", "warning", "The cluster can write, but no other node may fail now: 10.0.0.2:8046 is broken.", "Restart 10.0.0.2:8046.")]
     [InlineData("leaderless", "stopped", "Writes are unavailable: there is no leader.", "The nodes elect a leader")]
-    [InlineData("crowded 3", "warning", "The cluster can write, and one more node may fail.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node takes 2000 (")]
+    [InlineData("crowded 3", "warning", "The cluster can write, but no other node may fail now: not every voter has memory enough for the store; restart 10.0.0.3:8046 next, with more.", "10.0.0.3:8046 has too little memory: the store has 3000 bytes, and this node takes 2000 (")]
     [InlineData("crowded 2 3", "warning", "The cluster can write, but 10.0.0.1:8046 must not fail: no other voter has enough memory for the store.", "Give the others more memory")]
     [InlineData("crowded 1 2, silent 3", "stopped", "Writes are unavailable: the store is full and rejects whatever enlarges it.", "Delete files")]
     [InlineData("crowded 1", "stopped", "Writes are unavailable: the store is full and rejects whatever enlarges it.", "Delete files")]
