@@ -4,33 +4,38 @@ using System.Runtime.InteropServices;
 namespace Doozer.Cli.Locks;
 
 /// <summary>Tracks and signals the processes that do a command's work: the command and its descendants.</summary>
-internal sealed class CommandProcesses(Process command, Task exited, OrphanReaper? orphans, TimeProvider time)
+internal sealed class CommandProcesses(
+    Process command, Task exited, OrphanReaper? orphans, Func<int, ProcessIdentity?> identify, TimeProvider time)
 {
-    // A command that outlives SIGHUP by this long took it for a reload. The PIDs of that time may be reused later.
+    // A command that outlives SIGHUP by this long took it for a reload.
     private static readonly TimeSpan HangUpWindow = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly int _command = command.Id;
-    private int[] _known = [];
-    private int[] _knownAtHangUp = [];
+    private ProcessIdentity[] _known = [];
     private long? _hangUpAt;
 
-    /// <summary>Lists the remaining processes, and remembers them in case their parents exit.</summary>
+    /// <summary>Lists the remaining processes. Unless orphans are adopted, it remembers them in case their parents exit.</summary>
     internal int[] Refresh()
     {
         lock (_lock)
         {
-            _known = Find();
-            return _known;
+            int[] remaining = Find();
+            if (orphans is null)
+            {
+                _known = [.. remaining.Select(identify).OfType<ProcessIdentity>()];
+            }
+
+            return remaining;
         }
     }
 
-    /// <summary>Records a SIGHUP, and remembers the current processes for as long as it is recent.</summary>
+    /// <summary>Records a SIGHUP, which may end the command.</summary>
     internal void RecordHangUp()
     {
         lock (_lock)
         {
-            _knownAtHangUp = Find();
+            Refresh();
             _hangUpAt = time.GetTimestamp();
         }
     }
@@ -57,11 +62,6 @@ internal sealed class CommandProcesses(Process command, Task exited, OrphanReape
 
     private int[] Find()
     {
-        if (!HasRecentHangUp())
-        {
-            _knownAtHangUp = [];
-        }
-
         List<int> children = [];
         if (!exited.IsCompleted)
         {
@@ -69,7 +69,8 @@ internal sealed class CommandProcesses(Process command, Task exited, OrphanReape
         }
 
         children.AddRange(orphans?.List() ?? []);
-        return [.. children.Union(ProcessTree.Of([.. children, .. _known, .. _knownAtHangUp]))];
+        IEnumerable<int> known = _known.Where(process => identify(process.Id) == process).Select(process => process.Id);
+        return [.. children.Union(ProcessTree.Of([.. children, .. known]))];
     }
 
     private void Send(int process, int signal)
@@ -85,5 +86,5 @@ internal sealed class CommandProcesses(Process command, Task exited, OrphanReape
     }
 
     [DllImport("libc", EntryPoint = "kill")]
-    private static extern int SendSignal(int process, int signal);
+    internal static extern int SendSignal(int process, int signal);
 }

@@ -27,17 +27,17 @@ internal sealed class LockedCommand : IDisposable
 
     private readonly TaskCompletionSource _stopSignaled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Process _process;
-    private readonly Task<int> _exited;
+    private readonly Task<Exit> _exited;
     private readonly CliConsole _console;
     private readonly CommandProcesses _work;
     private volatile bool _isStopping;
 
-    private LockedCommand(Process process, Task<int> exited, CliConsole console)
+    private LockedCommand(Process process, Task<Exit> exited, CliConsole console)
     {
         _process = process;
         _exited = exited;
         _console = console;
-        _work = new(process, exited, console.Orphans.Value, TimeProvider.System);
+        _work = new(process, exited, console.Orphans.Value, ProcessTree.Identify, TimeProvider.System);
     }
 
     /// <summary>Runs the command while a lock is held.</summary>
@@ -83,12 +83,18 @@ internal sealed class LockedCommand : IDisposable
         }
 
         // Ctrl-C is not forwarded, so only this token reports it.
-        await using CancellationTokenRegistration registration = interrupted.Register(command.RecordStopSignal);
+        var interrupt = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration registration = interrupted.Register(() =>
+        {
+            command.RecordStopSignal();
+            interrupt.SetResult();
+        });
         int? status = await command.WaitAsync(grace, lost);
         if (command._stopSignaled.Task.IsCompleted || IsStopSignal(status - SignalExitCodeBase))
         {
             // A stop signal can end the command before it cancels the token, from which the caller learns of the interrupt.
-            await Task.Delay(SignalDelay, interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await interrupt.Task.WaitAsync(SignalDelay, context.Console.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return status;
@@ -129,6 +135,8 @@ internal sealed class LockedCommand : IDisposable
     private static Task<LockedCommand> StartAsync(ProcessStartInfo start, CliConsole console)
     {
         var started = new TaskCompletionSource<LockedCommand>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var exited = new TaskCompletionSource<Exit>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Process? process = null;
         new Thread(Run) { IsBackground = true }.Start();
         return started.Task;
 
@@ -136,16 +144,29 @@ internal sealed class LockedCommand : IDisposable
         {
             try
             {
-                var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-                Process process = console.Orphans.Value?.Start(start) ?? Process.Start(start)!;
-                started.SetResult(new LockedCommand(process, exited.Task, console));
-                process.WaitForExit();
-                exited.SetResult(process.ExitCode);
+                int? signal = null;
+                if (console.Orphans.Value is { } orphans)
+                {
+                    signal = orphans.Run(start, OnStarted);
+                }
+                else
+                {
+                    OnStarted(Process.Start(start)!);
+                }
+
+                process!.WaitForExit();
+                exited.SetResult(new(process.ExitCode, signal ?? process.ExitCode - SignalExitCodeBase));
             }
             catch (Win32Exception exception)
             {
                 started.SetException(exception);
             }
+        }
+
+        void OnStarted(Process child)
+        {
+            process = child;
+            started.SetResult(new LockedCommand(child, exited.Task, console));
         }
     }
 
@@ -157,14 +178,14 @@ internal sealed class LockedCommand : IDisposable
         bool hasExited = _exited.IsCompleted;
         if (hasExited && !await HasInterruptedWorkAsync())
         {
-            return await _exited;
+            return (await _exited).Code;
         }
 
         _isStopping = true;
         _work.SignalAll(Terminate);
         if (hasExited && await WaitWhileHeldAsync(lost))
         {
-            return await _exited;
+            return (await _exited).Code;
         }
 
         using var gracePeriod = new CancellationTokenSource(grace());
@@ -186,7 +207,7 @@ internal sealed class LockedCommand : IDisposable
             return false;
         }
 
-        int signal = await _exited - SignalExitCodeBase;
+        int signal = (await _exited).Signal;
         if (signal is CommandSignals.HangUp or CommandSignals.Interrupt or CommandSignals.Quit or Kill or Terminate)
         {
             return true;
@@ -255,4 +276,9 @@ internal sealed class LockedCommand : IDisposable
         // Where orphans are not adopted, this is the last chance to find the descendants.
         _work.Refresh();
     }
+
+    /// <summary>How the command ended.</summary>
+    /// <param name="Code">The exit code.</param>
+    /// <param name="Signal">The signal that killed it, if positive. Without a wait status, the exit code implies it.</param>
+    private sealed record Exit(int Code, int Signal);
 }

@@ -17,7 +17,7 @@ internal sealed class OrphanReaper : IDisposable
     private readonly PosixSignalRegistration _childExited;
 
     // These processes preceded the current command, like a daemon that an earlier run of a job has left behind.
-    private HashSet<int> _unrelated = [];
+    private HashSet<ProcessIdentity?> _unrelated = [];
     private int _command;
 
     [SupportedOSPlatform("linux")]
@@ -36,16 +36,26 @@ internal sealed class OrphanReaper : IDisposable
         return null;
     }
 
-    /// <summary>Starts a command. The runtime reaps that process itself, to learn its exit code.</summary>
-    internal Process Start(ProcessStartInfo start)
+    /// <summary>Starts a command, and blocks until it exits. The runtime then reaps it, to learn its exit code.</summary>
+    /// <returns>The signal that killed the command, 0 if it exited normally, or null if that is unknown.</returns>
+    internal int? Run(ProcessStartInfo start, Action<Process> started)
     {
-        lock (_lock)
+        using var exits = new ChildExits();
+        started(Start(start));
+        while (ChildExits.Wait() is (int process, int signal))
         {
-            _unrelated = [.. ProcessTree.Of(Environment.ProcessId)];
-            Process process = Process.Start(start)!;
-            _command = process.Id;
-            return process;
+            if (process == _command)
+            {
+                return signal;
+            }
+
+            lock (_lock)
+            {
+                _ = WaitForProcess(process, 0, NoHang);
+            }
         }
+
+        return null;
     }
 
     /// <summary>
@@ -57,12 +67,23 @@ internal sealed class OrphanReaper : IDisposable
         lock (_lock)
         {
             Reap();
-            return [.. ListAdopted().Except(_unrelated)];
+            return [.. ListAdopted().Where(orphan => !_unrelated.Contains(ProcessTree.Identify(orphan)))];
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _childExited.Dispose();
+
+    private Process Start(ProcessStartInfo start)
+    {
+        lock (_lock)
+        {
+            _unrelated = [.. ProcessTree.Of(Environment.ProcessId).Select(ProcessTree.Identify).Where(known => known is not null)];
+            Process process = Process.Start(start)!;
+            _command = process.Id;
+            return process;
+        }
+    }
 
     private IEnumerable<int> ListAdopted() => ProcessTree.ReadChildren(Environment.ProcessId).Where(child => child != _command);
 
@@ -72,10 +93,7 @@ internal sealed class OrphanReaper : IDisposable
         {
             foreach (int orphan in ListAdopted())
             {
-                if (WaitForProcess(orphan, 0, NoHang) == orphan)
-                {
-                    _unrelated.Remove(orphan);
-                }
+                _ = WaitForProcess(orphan, 0, NoHang);
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
@@ -8,6 +9,7 @@ internal static class ProcessTree
 {
     // The fields of /proc/PID/stat are counted from the state, which follows the program's name.
     private const int ThreadCountField = 17;
+    private const int StartTimeField = 19;
 
     /// <summary>
     /// Lists the given processes that still run, followed by their descendants. On Windows, the list is empty, because the
@@ -26,6 +28,32 @@ internal static class ProcessTree
         }
 
         return FromPs(roots);
+    }
+
+    /// <summary>Returns the process that has a PID now, or null if there is none or the system hides it.</summary>
+    internal static ProcessIdentity? Identify(int process)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            string[] fields = ReadStatus(process);
+            if (fields.Length <= StartTimeField)
+            {
+                return null;
+            }
+
+            return new(process, long.Parse(fields[StartTimeField], CultureInfo.InvariantCulture));
+        }
+
+        try
+        {
+            using var found = Process.GetProcessById(process);
+            return new(process, found.StartTime.ToUniversalTime().Ticks);
+        }
+        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException or Win32Exception)
+        {
+            // The process has exited, or belongs to another user.
+            return null;
+        }
     }
 
     /// <summary>Asks <c>ps</c>, for systems without /proc, such as macOS.</summary>
@@ -66,11 +94,16 @@ internal static class ProcessTree
 
     private static bool IsRunning(int process)
     {
-        string status = ReadOrEmpty($"/proc/{process}/stat");
-        string[] fields = status[(status.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        string[] fields = ReadStatus(process);
 
         // A process whose main thread has exited is shown as a zombie while its other threads work.
         return fields.Length > ThreadCountField && (fields[0] != "Z" || fields[ThreadCountField] != "1");
+    }
+
+    private static string[] ReadStatus(int process)
+    {
+        string status = ReadOrEmpty($"/proc/{process}/stat");
+        return status[(status.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
     }
 
     private static IEnumerable<int> ReadChildrenOfThread(string thread) => Parse(ReadOrEmpty($"{thread}/children"));

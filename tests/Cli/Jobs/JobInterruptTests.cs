@@ -2,7 +2,7 @@ using Doozer.Cli.Tests.Support;
 
 namespace Doozer.Cli.Tests.Jobs;
 
-/// <summary>Tests interrupts that arrive while a write of a job's files is unanswered.</summary>
+/// <summary>Tests interrupts that arrive while a write of a job's files is unanswered, or just after its command.</summary>
 public sealed class JobInterruptTests : GatewayTest
 {
     private const string Name = "report";
@@ -30,6 +30,22 @@ public sealed class JobInterruptTests : GatewayTest
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
     }
 
+    [UnixFact("SIGTERM")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Job_StopSignalEndsItsCommandBeforeTheInterrupt_ExitsWithItsCodeAndRecordsNoFailure()
+    {
+        using var interrupt = new CancellationTokenSource();
+        Task<CommandResult> job = await StartJobAsync(interrupt.Token, "kill -TERM $$");
+        await RunAsync("jobs", "run", Name);
+
+        // The command has exited when doozer begins to wait this long for its own signal.
+        await _job.Time.WaitForTimerAsync(TimeSpan.FromMilliseconds(200));
+        await interrupt.CancelAsync();
+
+        Assert.Equal(143, (await job).ExitCode);
+        Assert.DoesNotContain("exit code", (await RunAsync("get", StateFile)).Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task JobsPause_InterruptedAfterSending_ReportsAnUnknownOutcome()
     {
@@ -48,10 +64,11 @@ public sealed class JobInterruptTests : GatewayTest
     }
 
     /// <summary>Starts a job that is never due during the test, and waits until it has stored its state.</summary>
-    private async Task<Task<CommandResult>> StartJobAsync(CancellationToken interrupted)
+    private async Task<Task<CommandResult>> StartJobAsync(CancellationToken interrupted, string script = "true")
     {
         Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        Task<CommandResult> job = _job.RunAsync(["-a", Uri, "job", Name, "0 0 1 1 *", "--", "true"], [], interrupted);
+        string[] arguments = ["-a", Uri, "job", Name, "0 0 1 1 *", "--", "sh", "-c", script];
+        Task<CommandResult> job = _job.RunAsync(arguments, [], interrupted);
         Assert.Equal(0, (await RunAsync("-r", "1", "wait", StateFile)).ExitCode);
         return job;
     }

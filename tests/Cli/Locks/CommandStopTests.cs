@@ -68,25 +68,44 @@ public sealed class CommandStopTests : GatewayTest
     [SkippableTheory]
     [InlineData(1, true)]
     [InlineData(6, false)]
-    public void Sighup_BeforeTheExit_CountsWithItsProcessesOnlyWhileRecent(int seconds, bool counts)
+    public void Sighup_BeforeTheExit_CountsOnlyWhileRecent(int seconds, bool counts)
     {
         Skip.If(OperatingSystem.IsWindows(), "Windows lists no descendants");
         using var survivor = new ChildProcess(new("cat") { RedirectStandardInput = true });
         var exited = new TaskCompletionSource();
         var time = new ManualClock();
-        var work = new CommandProcesses(survivor.Process, exited.Task, orphans: null, time);
+        var work = new CommandProcesses(survivor.Process, exited.Task, orphans: null, ProcessTree.Identify, time);
         work.RecordHangUp();
 
         time.Seconds = seconds;
         exited.SetResult();
 
         Assert.Equal(counts, work.HasRecentHangUp());
-        Assert.Equal(counts, work.Refresh().Contains(survivor.Id));
+        Assert.Contains(survivor.Id, work.Refresh());
+    }
+
+    [SkippableFact]
+    public void Processes_AnotherProcessReceivesARememberedPid_ExcludeIt()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "Windows lists no descendants");
+        using var bystander = new ChildProcess(new("cat") { RedirectStandardInput = true });
+        var exited = new TaskCompletionSource();
+        Func<int, ProcessIdentity?> identify = process => new ProcessIdentity(process, StartTime: 0);
+        var work = new CommandProcesses(bystander.Process, exited.Task, orphans: null, id => identify(id), TimeProvider.System);
+        Assert.Contains(bystander.Id, work.Refresh());
+
+        exited.SetResult();
+        identify = ProcessTree.Identify;
+
+        Assert.Empty(work.Refresh());
     }
 
     [SkippableTheory]
     [InlineData(0)]
+    [InlineData(130)]
+    [InlineData(137)]
     [InlineData(141)]
+    [InlineData(143)]
     public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning(int exitCode)
     {
         using ChildProcess doozer = await StartAsync("lock", $"(read line <&3; echo cleaned) & echo up; exit {exitCode}");
