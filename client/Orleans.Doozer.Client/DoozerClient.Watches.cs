@@ -34,6 +34,11 @@ public sealed partial class DoozerClient
             return ReadEventsAsync(parsed, token => VerifyStartAsync(revision, cluster, token), cancellationToken);
         }
 
+        if (cancellationToken.IsCancellationRequested)
+        {
+            return ReadEventsAsync(parsed, ValueTask.FromCanceled<WatchStart>, cancellationToken);
+        }
+
         var now = _starts.ResolveAsync();
         return ReadEventsAsync(parsed, token => StartAfterAsync(now, token), cancellationToken);
     }

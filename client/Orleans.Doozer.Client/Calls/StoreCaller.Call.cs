@@ -53,6 +53,7 @@ internal sealed partial class StoreCaller
                 return;
             }
 
+            cancellationToken.ThrowIfCancellationRequested();
             if (_connection.IsClosed)
             {
                 throw caller.CreateFailure(deadline, null);

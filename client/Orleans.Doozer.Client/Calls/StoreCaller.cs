@@ -79,6 +79,8 @@ internal sealed partial class StoreCaller
     /// <summary>Returns a log position for a new write, and requests one if no reply is recent enough.</summary>
     public async ValueTask<long> GetPositionAsync(CallDeadline deadline, CancellationToken cancellationToken)
     {
+        // The request for a position is shared, so it has no token of its own.
+        cancellationToken.ThrowIfCancellationRequested();
         while (true)
         {
             try

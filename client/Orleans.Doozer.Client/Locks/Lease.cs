@@ -58,6 +58,7 @@ internal sealed class Lease : IDoozerLease
         IDoozer doozer, TimeSpan ttl, string owner, TimeProvider time, CancellationToken cancellationToken,
         bool expiresLocally = true)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         var pending = GrantAsync(doozer, ttl, owner, time, expiresLocally);
         try
         {

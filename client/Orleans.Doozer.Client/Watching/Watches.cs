@@ -25,6 +25,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         Glob glob, Revision from, string? cluster, bool completesTransactions,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         var next = Revision.Max(from, new(1));
         var refused = new HashSet<string>(StringComparer.Ordinal);
         Revision lastEvent = default;
