@@ -45,7 +45,7 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
         var best = hosts.Length > 0 ? await FindBestAsync(store, hosts).ConfigureAwait(false) : silos;
         if (best.Length == 0)
         {
-            throw new DoozerUnavailableException("no storage silo is active; start the silos that call AddDoozer()");
+            throw GrainOwner.NotFound("no storage silo is active; start the silos that call AddDoozer()");
         }
 
         // A client's channels lead to different silos, so that it can avoid one that has failed.

@@ -91,6 +91,13 @@ public sealed class DoozerUnavailableException(string message) : DoozerException
     /// <summary>Gets or sets the address of the calling silo, if a node rejected it because it was declared dead.</summary>
     [Id(0)]
     internal string? DeadSilo { get; set; }
+
+    /// <summary>Gets or sets a cause that is not sent to other processes.</summary>
+    [field: NonSerialized]
+    internal Exception? LocalCause { get; set; }
+
+    /// <summary>Returns the root cause, which is a <see cref="KeyNotFoundException"/> if a silo has found no active node.</summary>
+    public override Exception GetBaseException() => LocalCause ?? base.GetBaseException();
 }
 
 /// <summary>Thrown by a silo that does not host the store. The application sees it only if no known silo hosts it.</summary>

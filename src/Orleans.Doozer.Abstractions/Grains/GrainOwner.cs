@@ -36,11 +36,18 @@ internal static class GrainOwner
         var failure = $"node {node} is not currently active in this cluster";
         if (GrainNames.NameOf(grain.Type) == GrainNames.Directory)
         {
-            return new($"{failure}; the grain key '{grain.Key}' was read as 'store/node/path', because {DirectoryRemedy}");
+            return NotFound($"{failure}; the grain key '{grain.Key}' was read as 'store/node/path', because {DirectoryRemedy}");
         }
 
-        return new(failure);
+        return NotFound(failure);
     }
+
+    /// <summary>
+    /// Creates the error for a grain that no active silo can serve. That is normal while a node stops, and the caller tries
+    /// another node. Orleans logs every failure to address a message as an error, unless its cause is a missing key.
+    /// </summary>
+    public static DoozerUnavailableException NotFound(string failure) =>
+        new(failure) { LocalCause = new KeyNotFoundException(failure) };
 
     private static DoozerException Invalid(string key, string remedy) =>
         new(DoozerErrorCode.Other, $"the grain key '{key}' is invalid; {remedy}");

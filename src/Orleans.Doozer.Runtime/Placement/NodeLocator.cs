@@ -21,7 +21,7 @@ public sealed class NodeLocator(
             return Find(node) ?? throw GrainOwner.NotActive(grain, node);
         }
 
-        return FindNearest() ?? throw new DoozerUnavailableException("no node is currently active in this cluster");
+        return FindNearest() ?? throw GrainOwner.NotFound("no node is currently active in this cluster");
     }
 
     /// <summary>Returns the silo of a node, or null if the node is not active.</summary>
