@@ -62,7 +62,10 @@ public static class DoozerSiloBuilderExtensions
         services.TryAddSingleton(OpenIdentity);
         services.TryAddSingleton<DoozerMetrics>();
         services.TryAddSingleton<AuditTrail>();
-        services.TryAddSingleton<NodeJournal>();
+        DeferredLoggers.AddTo(services);
+        services.TryAddSingleton(provider => new NodeJournal(
+            provider.GetRequiredService<NodeIdentity>(), provider.GetRequiredService<NodeFault>(),
+            provider.GetRequiredService<DoozerMetrics>(), provider.GetRequiredService<DeferredLoggers>()));
         services.AddSingleton<INodeRecords>(provider => provider.GetRequiredService<NodeJournal>());
         services.AddSingleton<StoreHosts>();
         services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());

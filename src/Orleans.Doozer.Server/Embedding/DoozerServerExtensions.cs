@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Doozer;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Operations.Health;
@@ -25,19 +24,18 @@ public static class DoozerServerExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
         var services = AddNodeState(builder.Services).Configure(configure);
+        DeferredLoggers.AddTo(services);
         services.TryAddSingleton(EmbeddedStartup.CreatePlan);
         services.TryAddSingleton<NodeIdentity.Opener>(silo => store => EmbeddedStartup.OpenDirectory(silo, store));
         StartupSignals.AddTo(services);
         NodeRun.AddTo(services);
-        services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>, IOptions<EndpointOptions>>(
-            (store, endpoints, silo) =>
-            {
-                store.NodeFiles[NodeFileNames.Embedded] = "";
-                if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo.Value.AdvertisedIPAddress) is { } address)
-                {
-                    store.Address = address;
-                }
-            });
+
+        // These options yield the silo's name, which a logger may read. They cannot use EndpointOptions, which need a logger.
+        services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>>((store, endpoints) =>
+        {
+            store.NodeFiles[NodeFileNames.Embedded] = "";
+            store.Address = EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo: null) ?? store.Address;
+        });
         return builder;
     }
 
@@ -84,8 +82,10 @@ public static class DoozerServerExtensions
         }
 
         var store = provider.GetRequiredService<IOptions<DoozerOptions>>().Value;
-        store.SiloEndpoint ??= provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
+        var silo = provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
+        store.SiloEndpoint ??= silo.ToString();
+        store.Address = EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) ?? store.Address;
         return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity, PortProtection.Of(provider));
     }
 }

@@ -83,8 +83,7 @@ public static class EmbeddedNode
         builder.Services.AddHealthChecks().AddDoozerNode();
         if (plan.ReplacesDamaged)
         {
-            builder.Services.AddSingleton<StartToken>();
-            builder.Services.AddSingleton<IHostLifetime>(silo => silo.GetRequiredService<StartToken>());
+            StartToken.AddTo(builder.Services);
         }
     }
 

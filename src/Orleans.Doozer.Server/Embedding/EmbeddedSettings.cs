@@ -50,8 +50,9 @@ internal static class EmbeddedSettings
     /// <remarks>
     /// Silos on different machines may all listen on the same loopback address. They must not publish it, because a node takes
     /// over the vote of an unresponsive node that has its address.
+    /// Until the silo's own address is known, only an advertised address is returned.
     /// </remarks>
-    public static string? FindPublishedAddress(DoozerEndpointOptions options, IPAddress silo)
+    public static string? FindPublishedAddress(DoozerEndpointOptions options, IPAddress? silo)
     {
         if (ReadListen(options) is not { } listen)
         {
@@ -63,7 +64,7 @@ internal static class EmbeddedSettings
             return Parse(nameof(options.Advertise), advertise, listen.Port).ToString();
         }
 
-        if (IPAddress.IsLoopback(listen.Address) && !IPAddress.IsLoopback(silo))
+        if (silo is null || (IPAddress.IsLoopback(listen.Address) && !IPAddress.IsLoopback(silo)))
         {
             return null;
         }

@@ -16,8 +16,8 @@ internal static class EmbeddedStartup
     public static NodePlan CreatePlan(IServiceProvider silo)
     {
         // An application's logger may depend on the silo's name, which depends on this plan.
-        var loggers = new Lazy<ILoggerFactory>(silo.GetRequiredService<ILoggerFactory>);
-        var logger = new Lazy<ILogger>(() => loggers.Value.CreateLogger(LogCategory));
+        var loggers = silo.GetRequiredService<DeferredLoggers>();
+        var logger = loggers.CreateLogger(LogCategory);
         var store = silo.GetRequiredService<IOptions<DoozerOptions>>().Value;
         var endpoints = silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
 
@@ -25,15 +25,15 @@ internal static class EmbeddedStartup
         var section = silo.GetService<SiloPlan>();
         return new(
             store.InMemory ? null : store.DataDirectory,
-            logging => ForwardingLoggerProvider.Add(logging, loggers.Value),
-            notice => Log(logger.Value, NodeEvent.Warning, notice))
+            logging => ForwardingLoggerProvider.Add(logging, loggers),
+            notice => Log(logger, NodeEvent.Warning, notice))
         {
             Peers = [.. section?.Peers.Select(peer => peer.Register).Except([section.Self.Register]) ?? []],
             Doubts = silo.GetService<StartupCheck>()?.Doubts ?? [],
             ReplacesDamaged = section is { ReplacesDamaged: true },
             JoinsDespiteDoubts = true,
             IgnoresMarkerWithoutId = true,
-            Announce = (kind, notice) => Log(logger.Value, kind, notice),
+            Announce = (kind, notice) => Log(logger, kind, notice),
             CreateListenError = (port, failure) => EmbeddedSettings.CannotListen(endpoints, port, failure),
         };
     }
@@ -44,9 +44,7 @@ internal static class EmbeddedStartup
         var viewer = silo.GetRequiredService<ViewerNode>();
 
         // Only a silo that may replace itself can wait here.
-        var application = plan.ReplacesDamaged ? silo.GetService<IHostApplicationLifetime>() : null;
-        var stop = silo.GetService<StartToken>()?.Token ?? application?.ApplicationStopping ?? default;
-        StartupSignals.ListenUntilStarted(application);
+        var stop = plan.ReplacesDamaged ? ListenForStop(silo) : default;
         NodeRun.CheckDirectory(plan);
 
         // Orleans reads the silo's name while the host constructs its services, so the starting thread must wait here.
@@ -54,6 +52,25 @@ internal static class EmbeddedStartup
 
         NodeSettings ReadPorts() => EmbeddedSettings.Read(
             silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, store, silo.GetService<SiloPlan>()?.Identity);
+    }
+
+    private static CancellationToken ListenForStop(IServiceProvider silo)
+    {
+        if (silo.GetService<StartToken>()?.Token is { } token)
+        {
+            StartupSignals.ListenUntilStarted(silo.GetService<IHostApplicationLifetime>());
+            return token;
+        }
+
+        // The host may still be creating a logger that reads the silo's name, and its lifetime needs that logger.
+        var stopping = new CancellationTokenSource();
+        _ = Task.Run(() =>
+        {
+            var application = silo.GetService<IHostApplicationLifetime>();
+            StartupSignals.ListenUntilStarted(application);
+            application?.ApplicationStopping.Register(stopping.Cancel);
+        });
+        return stopping.Token;
     }
 
     private static void Log(ILogger logger, NodeEvent kind, string notice) =>

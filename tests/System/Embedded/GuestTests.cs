@@ -1,0 +1,109 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Doozer.Runtime;
+using Orleans.Doozer.Runtime.Node;
+
+namespace Orleans.Doozer.SystemTests.Embedded;
+
+/// <summary>Tests an embedded silo in a host whose own services the application has extended.</summary>
+[Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class GuestTests : IDisposable
+{
+    private readonly string _root = Directory.CreateTempSubdirectory("doozer-guest-").FullName;
+    private string? _loggedName;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public async Task Lifetime_DecoratedBeforeAndAfterUseOrleans_CallsEachDecoratorOnce()
+    {
+        List<string> calls = [];
+        using var host = await StartAsync(
+            replacesDamaged: true, services => Decorate(services, "inner", calls), services => Decorate(services, "outer", calls));
+
+        await host.StopAsync();
+
+        Assert.Equal(["outer", "inner"], calls);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Logger_ReadsTheSilosName_ReceivesTheNodeId(bool replacesDamaged)
+    {
+        using var host = await StartAsync(replacesDamaged, _ => { }, AddNamedLogger);
+
+        Assert.Equal(host.Services.GetRequiredService<NodeIdentity>().Self.Value, _loggedName);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Logger_ReadsTheSilosNameWithTheIndividualCalls_LetsTheSiloPublishItsAddress()
+    {
+        var ports = TestPorts.Take(2);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(ports[0], gatewayPort: 0).AddDoozer(store => store.InMemory = true)
+            .AddDoozerEndpoints(endpoints => endpoints.Listen = $"127.0.0.1:{ports[1]}"));
+        AddNamedLogger(builder.Services);
+
+        using var host = await StartAsync(builder);
+
+        Assert.Equal(host.Services.GetRequiredService<NodeIdentity>().Self.Value, _loggedName);
+        Assert.Equal($"127.0.0.1:{ports[1]}", host.Services.GetRequiredService<IStoreNodes>().Get("default").Status.Address);
+        await host.StopAsync();
+    }
+
+    private static async Task<IHost> StartAsync(HostApplicationBuilder builder)
+    {
+        var host = await Task.Run(builder.Build).WaitAsync(TestTimes.Hang);
+        await Task.Run(() => host.StartAsync()).WaitAsync(TestTimes.Hang);
+        return host;
+    }
+
+    private static void Decorate(IServiceCollection services, string name, List<string> calls)
+    {
+        var inner = services.Last(service => service.ServiceType == typeof(IHostLifetime));
+        services.Remove(inner);
+        services.AddSingleton<IHostLifetime>(silo => new Decorator(
+            (IHostLifetime)(inner.ImplementationFactory?.Invoke(silo) ?? ActivatorUtilities.CreateInstance(silo, inner.ImplementationType!)),
+            () => calls.Add(name)));
+    }
+
+    private Task<IHost> StartAsync(bool replacesDamaged, Action<IServiceCollection> before, Action<IServiceCollection> after)
+    {
+        var address = $"127.0.0.1:{HostedSilo.TakePorts(1)[0]}";
+        var builder = Host.CreateEmptyApplicationBuilder(new()
+        {
+            Args =
+            [
+                $"--Orleans:Doozer:Address={address}", $"--Orleans:Doozer:Peers={address}",
+                $"--Orleans:Doozer:DataDirectory={_root}/data", $"--Orleans:Doozer:ReplaceDamaged={replacesDamaged}",
+            ],
+        });
+        before(builder.Services);
+        builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
+        after(builder.Services);
+        return StartAsync(builder);
+    }
+
+    private void AddNamedLogger(IServiceCollection services) => services.AddSingleton<ILoggerProvider>(silo =>
+    {
+        _loggedName = silo.GetRequiredService<IOptions<SiloOptions>>().Value.SiloName;
+        return new LogLines();
+    });
+
+    private sealed class Decorator(IHostLifetime inner, Action onStart) : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken)
+        {
+            onStart();
+            return inner.WaitForStartAsync(cancellationToken);
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => inner.StopAsync(cancellationToken);
+    }
+}
