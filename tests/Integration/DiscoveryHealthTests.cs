@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
 using Yarp.ReverseProxy;
 using Yarp.ReverseProxy.Configuration;
 
@@ -87,6 +88,46 @@ public sealed class DiscoveryHealthTests
                 .Any(destination => destination.Model.Config.Address == "http://10.0.0.7:5000/")),
             "YARP has the instance");
         await proxy.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Resolution_AddressesHaveAPath_WarnsOnceAndOnlyInAProxy(bool isProxy, int warnings)
+    {
+        await using var store = await (await TestCluster.Concurrent.Value).CreateStoreAsync();
+        await store.Client.CreateAsync("/service/shop/one", "http://10.0.0.7:5000/api/");
+        await store.Client.CreateAsync("/service/shop/two", "http://10.0.0.8:5000/api/");
+        using var log = new LogLines();
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Services.AddSingleton<ILoggerFactory>(log).AddSingleton(store.Client).AddServiceDiscovery().AddDoozerEndpoints();
+        if (isProxy)
+        {
+            builder.Services.AddReverseProxy().AddServiceDiscoveryDestinationResolver();
+        }
+
+        await using var application = builder.Build();
+        await application.Services.GetRequiredService<KnownEndpoints>().EnsureLoadedAsync().WaitAsync(TestTimes.Hang);
+
+        await application.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync("http://shop", default);
+
+        Assert.Equal(warnings, log.All.Count(line => line.Contains("Address must end with /api/", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Announcement_ServerHasTwoHttpPorts_Warns()
+    {
+        await using var store = await (await TestCluster.Concurrent.Value).CreateStoreAsync();
+        using var log = new LogLines();
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls([.. TestPorts.Take(2).Select(port => $"http://127.0.0.1:{port}")]);
+        builder.Services.AddSingleton<ILoggerFactory>(log).AddSingleton(store.Client).AnnounceDoozerEndpoint("shop");
+        await using var application = builder.Build();
+
+        await application.StartAsync();
+
+        await log.UntilAsync(line => line.StartsWith("Calls to the service 'shop' may fail", StringComparison.Ordinal));
+        await application.StopAsync();
     }
 
     private sealed class UnknownHost : HttpMessageHandler

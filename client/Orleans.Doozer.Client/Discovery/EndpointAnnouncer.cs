@@ -72,9 +72,10 @@ internal sealed partial class EndpointAnnouncer(
             return;
         }
 
+        var listening = announcement.Address is null ? ServiceAddress.GetListenAddresses(ServiceAddress.FindServer(services)!) : [];
         var addresses = announcement.Address is { } given
             ? [given]
-            : ServiceAddress.GetServerAddresses(ServiceAddress.FindServer(services)!);
+            : ServiceAddress.ToReachable(listening, ServiceAddress.FindOwnHost);
         if (addresses.Count == 0)
         {
             _registration.Report("its server has no address that clients can call");
@@ -92,11 +93,31 @@ internal sealed partial class EndpointAnnouncer(
             var announcing = _health is null
                 ? _registration.KeepAsync(addresses, ending.Token)
                 : FollowHealthAsync(_health, addresses, ending.Token);
-            await announcing.ConfigureAwait(false);
+            await Task.WhenAll(announcing, WarnAsync(listening, addresses, ending.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
             // The application is stopping, and the addresses are withdrawn.
+        }
+    }
+
+    private async Task WarnAsync(IReadOnlyList<string> listening, IReadOnlyList<Uri> addresses, CancellationToken stop)
+    {
+        if (announcement.Address is not null)
+        {
+            return;
+        }
+
+        foreach (var warning in AnnouncementWarnings.OfPorts(_service, addresses))
+        {
+            LogDoubtful(_service, warning);
+        }
+
+        // A name lookup may not be cancelable, and must not delay the host's stop.
+        var routes = await ClusterRoutes.FindAsync(doozer, services, logger, stop).WaitAsync(stop).ConfigureAwait(false);
+        if (AnnouncementWarnings.OfRoute(_service, listening, addresses, routes) is { } mismatch)
+        {
+            LogDoubtful(_service, mismatch);
         }
     }
 
@@ -146,4 +167,7 @@ internal sealed partial class EndpointAnnouncer(
 
     [LoggerMessage(3, LogLevel.Warning, "This process is withdrawn from the service '{Service}' until it is healthy: {Reason}")]
     private partial void LogWithdrawn(string service, string reason);
+
+    [LoggerMessage(4, LogLevel.Warning, "Calls to the service '{Service}' may fail, because {Reason}.")]
+    private partial void LogDoubtful(string service, string reason);
 }

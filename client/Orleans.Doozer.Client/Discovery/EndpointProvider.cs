@@ -39,6 +39,7 @@ internal sealed class EndpointProvider(KnownEndpoints cache, string service, str
         var scheme = schemes.FirstOrDefault(scheme => addresses.Any(address => address.Scheme == scheme));
         foreach (var address in addresses.Where(address => schemes.Count == 0 || address.Scheme == scheme))
         {
+            cache.ProxyPaths.Check(service, address);
             endpoints.Endpoints.Add(EndpointOf(address));
         }
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
@@ -14,7 +15,8 @@ internal sealed partial class KnownEndpoints(
     IDoozer doozer,
     ILogger<KnownEndpoints> logger,
     TimeProvider? time = null,
-    IOptions<ServiceDiscoveryOptions>? options = null)
+    IOptions<ServiceDiscoveryOptions>? options = null,
+    IServiceProviderIsService? registered = null)
     : IServiceEndpointProviderFactory, IDisposable
 {
     // This wait lets an application that starts together with its cluster find its services on the first attempt.
@@ -35,6 +37,9 @@ internal sealed partial class KnownEndpoints(
 
     /// <summary>Gets why the addresses are not updated although the cluster answers, or null if they are.</summary>
     public string? Error => _error ?? _stalls.Describe();
+
+    /// <summary>Gets the warning about addresses that a proxy cannot use as they are.</summary>
+    public ProxyPathWarning ProxyPaths { get; } = new(registered, logger);
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {

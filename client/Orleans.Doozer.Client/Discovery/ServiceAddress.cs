@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Orleans.Doozer;
@@ -26,8 +27,8 @@ internal static class ServiceAddress
     /// <summary>Returns the application's web server, or null if it has none.</summary>
     public static object? FindServer(IServiceProvider services) => ServerType is null ? null : services.GetService(ServerType);
 
-    /// <summary>Returns the addresses at which clients can reach a server that has started listening.</summary>
-    public static IReadOnlyList<Uri> GetServerAddresses(object server)
+    /// <summary>Returns the listen addresses of a server that has started.</summary>
+    public static IReadOnlyList<string> GetListenAddresses(object server)
     {
         var features = (IFeatureCollection?)ServerType!.GetProperty("Features")!.GetValue(server);
         var listening = AddressesType is null ? null : features?[AddressesType];
@@ -36,8 +37,7 @@ internal static class ServiceAddress
             return [];
         }
 
-        var addresses = (IEnumerable<string>)AddressesType!.GetProperty("Addresses")!.GetValue(listening)!;
-        return ToReachable(addresses, FindOwnHost);
+        return [.. (IEnumerable<string>)AddressesType!.GetProperty("Addresses")!.GetValue(listening)!];
     }
 
     /// <summary>Converts listen addresses to addresses that clients can call, and omits those that have no such form.</summary>
@@ -46,19 +46,9 @@ internal static class ServiceAddress
     public static IReadOnlyList<Uri> ToReachable(IEnumerable<string> listening, Func<IPAddress> ownHost)
     {
         var reachable = new List<Uri>();
-        foreach (var text in listening)
+        foreach (var listener in Parse(listening))
         {
-            var isLocalFile = text.Contains("://unix:", StringComparison.OrdinalIgnoreCase)
-                || text.Contains("://pipe:", StringComparison.OrdinalIgnoreCase);
-            var normalized = text
-                .Replace("://+", "://0.0.0.0", StringComparison.Ordinal)
-                .Replace("://*", "://0.0.0.0", StringComparison.Ordinal);
-            if (isLocalFile || !Uri.TryCreate(normalized, UriKind.Absolute, out var address))
-            {
-                continue;
-            }
-
-            address = IsAnyHost(address) ? new UriBuilder(address) { Host = ownHost().ToString() }.Uri : address;
+            var address = IsAnyHost(listener) ? new UriBuilder(listener) { Host = ownHost().ToString() }.Uri : listener;
             if (FindProblem(address) is null && !reachable.Contains(address))
             {
                 reachable.Add(address);
@@ -68,15 +58,35 @@ internal static class ServiceAddress
         return reachable;
     }
 
-    private static bool IsAnyHost(Uri address) =>
-        IPAddress.TryParse(address.DnsSafeHost, out var host) && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));
+    /// <summary>Determines whether a wildcard listener accepts connections at an address of this machine.</summary>
+    public static bool HasWildcardFor(IEnumerable<string> listening, IPAddress own) => Parse(listening).Where(IsAnyHost)
+        .Any(listener => listener.HostNameType == UriHostNameType.IPv6 || own.AddressFamily == AddressFamily.InterNetwork);
 
     /// <summary>Returns an address of this machine, preferring a network interface that has a gateway.</summary>
-    private static IPAddress FindOwnHost() => NetworkInterface.GetAllNetworkInterfaces()
+    public static IPAddress FindOwnHost() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(adapter => adapter.OperationalStatus == OperationalStatus.Up
             && adapter.NetworkInterfaceType != NetworkInterfaceType.Loopback)
         .Select(adapter => adapter.GetIPProperties())
         .OrderByDescending(adapter => adapter.GatewayAddresses.Count)
         .SelectMany(adapter => adapter.UnicastAddresses.Select(own => own.Address).OrderBy(own => own.AddressFamily))
         .FirstOrDefault(own => !own.IsIPv6LinkLocal, IPAddress.Loopback);
+
+    private static bool IsAnyHost(Uri address) =>
+        IPAddress.TryParse(address.DnsSafeHost, out var host) && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));
+
+    private static IEnumerable<Uri> Parse(IEnumerable<string> listening)
+    {
+        foreach (var text in listening)
+        {
+            var isLocalFile = text.Contains("://unix:", StringComparison.OrdinalIgnoreCase)
+                || text.Contains("://pipe:", StringComparison.OrdinalIgnoreCase);
+            var normalized = text
+                .Replace("://+", "://[::]", StringComparison.Ordinal)
+                .Replace("://*", "://[::]", StringComparison.Ordinal);
+            if (!isLocalFile && Uri.TryCreate(normalized, UriKind.Absolute, out var address))
+            {
+                yield return address;
+            }
+        }
+    }
 }
