@@ -282,6 +282,18 @@ internal static class ScriptCommands
             : Silos.RunAsync(parsed.GetValue(deployments), parsed.GetValue(memory), parsed.GetValue(seed), stop));
         command.Add(CreateOutages());
         command.Add(CreatePartitions());
+        command.Add(CreateRouted());
+        return command;
+    }
+
+    private static Command CreateRouted()
+    {
+        var last = new Option<string>("--last") { Description = "RoutedApplication with the last version's packages.", Required = true };
+        var next = new Option<string>("--next") { Description = "The same with this version's packages.", Required = true };
+        var seed = Seed();
+        var command = new Command("routed", "Upgrades storage and routing silos while each calls two stores.") { last, next, seed };
+        command.SetAction((parsed, stop) => RoutedUpgrade.RunAsync(
+            Path.GetFullPath(parsed.GetValue(last)!), Path.GetFullPath(parsed.GetValue(next)!), parsed.GetValue(seed), stop));
         return command;
     }
 
