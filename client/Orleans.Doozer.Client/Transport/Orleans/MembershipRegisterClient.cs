@@ -11,6 +11,9 @@ internal sealed record ClusterTable(
     string ClusterId, string ClusterName, IList<Uri> Gateways, IReadOnlyList<(string Node, string Address)> Members)
     : NodeInfo(ClusterId, ClusterName, "", null, Members), INodeLink
 {
+    /// <summary>Gets all rows of the membership table.</summary>
+    public IReadOnlyList<SiloRow> Silos { get; init; } = [];
+
     NodeInfo INodeLink.Node => this;
 
     bool INodeLink.IsOpen => false;
@@ -44,7 +47,23 @@ internal static class MembershipRegisterClient
     /// <param name="identity">The credentials, or null if the cluster needs none.</param>
     /// <param name="onHello">Called when the node has identified its cluster. Listing the members then needs a majority.</param>
     /// <exception cref="IOException">The node did not return the table.</exception>
-    public static async Task<ClusterTable> QueryAsync(NodeAddress node, ClusterIdentity? identity, Action onHello)
+    public static Task<ClusterTable> QueryAsync(NodeAddress node, ClusterIdentity? identity, Action onHello) =>
+        ConnectAsync(node, identity, (stream, token) => QueryAsync(stream, onHello, token));
+
+    /// <summary>Reads all rows of the membership table, with the heartbeats that this one node has received.</summary>
+    /// <exception cref="IOException">The node did not return the table.</exception>
+    public static Task<List<SiloRow>> ReadSilosAsync(NodeAddress node, ClusterIdentity? identity) =>
+        ConnectAsync(node, identity, async (stream, token) =>
+        {
+            var table = await QueryAsync(stream, () => { }, token).ConfigureAwait(false);
+            var answer = await ExchangeAsync(stream, new("heartbeat", Alive: []), token).ConfigureAwait(false);
+            var alive = answer?.Alive ?? throw new IOException(answer?.Reason ?? "its response has no heartbeats");
+            var ticks = alive.ToDictionary(heartbeat => heartbeat.Silo, heartbeat => heartbeat.Ticks);
+            return table.Silos.Select(row => row with { IAmAliveTicks = ticks.GetValueOrDefault(row.Silo) }).ToList();
+        });
+
+    private static async Task<T> ConnectAsync<T>(
+        NodeAddress node, ClusterIdentity? identity, Func<Stream, CancellationToken, Task<T>> query)
     {
         using var deadline = new CancellationTokenSource(QueryTimeout);
         try
@@ -55,7 +74,7 @@ internal static class MembershipRegisterClient
             using var stream = identity is null
                 ? client.GetStream()
                 : await Handshake.AsClientAsync(client.GetStream(), identity, host, deadline.Token).ConfigureAwait(false);
-            return await QueryAsync(stream, onHello, deadline.Token).ConfigureAwait(false);
+            return await query(stream, deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -90,7 +109,10 @@ internal static class MembershipRegisterClient
             hello.ClusterId,
             hello.ClusterName,
             [.. state.Rows.Where(row => row is { Status: Active, ProxyPort: not 0 }).Select(Gateway)],
-            [.. state.Acceptors.Select(peer => ("", peer.Address))]);
+            [.. state.Acceptors.Select(peer => ("", peer.Address))])
+        {
+            Silos = state.Rows,
+        };
     }
 
     private static async Task<RegisterAnswer?> ExchangeAsync(
@@ -121,13 +143,18 @@ internal sealed record RegisterFrame(string ClusterId, string To, RegisterQuesti
 
 internal sealed record RegisterQuestion(
     [property: JsonPropertyName("$type")] string Kind,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Node = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Node = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<HeartbeatRow>? Alive = null);
 
-internal sealed record RegisterAnswer(string? ClusterId, string? ClusterName, string? Reason, RegisterMembers? State);
+internal sealed record RegisterAnswer(
+    string? ClusterId, string? ClusterName, string? Reason, RegisterMembers? State, IReadOnlyList<HeartbeatRow>? Alive = null);
 
 internal sealed record RegisterMembers(IReadOnlyList<SiloRow> Rows, IReadOnlyList<AcceptorRow> Acceptors);
 
-internal sealed record SiloRow(string Silo, int Status, int ProxyPort);
+internal sealed record SiloRow(
+    string Silo, int Status, int ProxyPort, string? HostName = null, string? RoleName = null, long IAmAliveTicks = 0);
+
+internal sealed record HeartbeatRow(string Silo, long Ticks);
 
 internal sealed record AcceptorRow(string Address);
 
