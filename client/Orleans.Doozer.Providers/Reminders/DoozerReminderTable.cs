@@ -15,6 +15,10 @@ internal sealed partial class DoozerReminderTable(
     private volatile bool _hasReadRange;
     private long _nextReportMs;
 
+    public IDoozer Doozer => doozer;
+
+    public ReminderFiles Files => files;
+
     /// <summary>Gets whether the silo's start waits for the store.</summary>
     public bool WaitsAtStart { get; init; } = true;
 

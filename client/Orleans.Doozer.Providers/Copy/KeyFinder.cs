@@ -1,0 +1,161 @@
+namespace Orleans.Doozer;
+
+/// <summary>Lists the states of both sides, and reports each key that it cannot assign to exactly one state.</summary>
+internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken cancellationToken)
+{
+    private const string DeclareRemedy =
+        "Run the copy in the program that has the grain classes, or add the state to ExtraStates. If it is obsolete, delete it.";
+
+    public async Task<List<KeyList>> ListAsync(ProviderHost side)
+    {
+        log.Show($"Listing the keys of the {side.Role}");
+        var lists = scope.GroupByList(side).Select(storages => new KeyList(side, storages)).ToList();
+        foreach (var list in lists)
+        {
+            await CopyException.RequireAsync($"list the keys of {list}", () => FillAsync(list), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        return lists;
+    }
+
+    /// <summary>Returns the keys of both sides, so that a state that only the target has is found too.</summary>
+    public HashSet<StateKey> Combine(List<KeyList> lists)
+    {
+        var keys = lists.SelectMany(list => list.Keys).ToHashSet();
+        keys.UnionWith(scope.Copy.ExtraGrains.SelectMany(scope.Declared.Of).Where(key => scope.Storages.Contains(key.Storage)));
+        foreach (var list in lists.Where(list => list.ShortenedFiles.Count > 0))
+        {
+            var known = keys.Where(key => list.Storages.Contains(key.Storage))
+                .Select(key => (key.Storage, list.Side[key.Storage].Doozer!.Files.Of(key.Grain, key.Name)));
+            foreach (var (_, path) in list.ShortenedFiles.Except(known))
+            {
+                log.Problem(
+                    CopyProblemKind.UnknownKey,
+                    $"The grain of {path} in the {list.Side.Role} is unknown, because an earlier release stored only the start "
+                        + "of its name. Add the grain's ID to ExtraGrains.");
+            }
+        }
+
+        return keys;
+    }
+
+    private async Task<KeyList> FillAsync(KeyList list)
+    {
+        if (list.Functions is not { } functions)
+        {
+            await AddDoozerStatesAsync(list).ConfigureAwait(false);
+            return list;
+        }
+
+        list.Count = await list.CountAsync(cancellationToken).ConfigureAwait(false);
+        if (functions.ListGrains is { } listGrains)
+        {
+            await AddGrainsAsync(list, listGrains(cancellationToken)).ConfigureAwait(false);
+        }
+        else
+        {
+            await AddNamesAsync(list, functions.ListNames!(cancellationToken), functions.Format!).ConfigureAwait(false);
+        }
+
+        return list;
+    }
+
+    private async Task AddDoozerStatesAsync(KeyList list)
+    {
+        foreach (var storage in list.Storages)
+        {
+            await foreach (var state in list.Side[storage].Doozer!.ListAsync(cancellationToken).ConfigureAwait(false))
+            {
+                if (state is not { Grain: { } grain, Name: { } name })
+                {
+                    list.ShortenedFiles.Add((storage, state.Path));
+                }
+                else if (scope.Declared.Of(grain).Contains(new(storage, grain, name)))
+                {
+                    list.Keys.Add(new(storage, grain, name));
+                }
+                else if (!CopyMarker.IsMarker(grain, name))
+                {
+                    ReportUnknown(list, $"No grain class declares the {new StateKey(storage, grain, name)}", DeclareRemedy);
+                }
+            }
+        }
+    }
+
+    private async Task AddGrainsAsync(KeyList list, IAsyncEnumerable<GrainId> grains)
+    {
+        await foreach (var grain in grains.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            var states = scope.Declared.Of(grain).ToList();
+            list.Keys.UnionWith(states.Where(key => list.Storages.Contains(key.Storage)));
+            if (states.Count == 0 && grain != CopyMarker.Grain)
+            {
+                ReportUnknown(list, $"No grain class declares a state for the ID {grain}", DeclareRemedy);
+            }
+        }
+    }
+
+    private async Task AddNamesAsync(KeyList list, IAsyncEnumerable<string> names, RecordNames format)
+    {
+        // A scan of Redis may return a key twice.
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        await foreach (var name in names.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            if (seen.Add(name) && format.Parse(scope.Copy.ServiceId, name) is { } readings)
+            {
+                AddName(list, name, [.. readings]);
+            }
+        }
+
+        var mayChange = list.Side == scope.Source && !log.IsLast;
+        if (await list.FindOtherCountAsync(seen.Count, mayChange, cancellationToken).ConfigureAwait(false) is { } count)
+        {
+            log.Problem(
+                CopyProblemKind.KeyMismatch,
+                $"The list of {list} has {seen.Count} {format.Plural}, but the count is {count}. Make both functions cover all "
+                    + "records, and repeat the pass. While silos add and delete records, a small difference is possible.");
+        }
+    }
+
+    private void AddName(KeyList list, string name, List<(GrainId Grain, string State)> readings)
+    {
+        if (readings.Exists(reading => CopyMarker.IsMarker(reading.Grain, reading.State)))
+        {
+            return;
+        }
+
+        var declared = readings.SelectMany(reading => scope.Declared.Of(reading.Grain).Where(key => key.Name == reading.State))
+            .ToList();
+        var skipped = declared.FindAll(key => scope.Copy.SkippedStorages.Contains(key.Storage));
+        var listed = declared.FindAll(key => list.Storages.Contains(key.Storage));
+        if (listed.Count == 1)
+        {
+            list.Keys.Add(listed[0]);
+        }
+        else if (listed.Count > 1)
+        {
+            ReportUnknown(
+                list,
+                $"The key '{name}' is ambiguous: it names the {listed[0]}, and the {listed[1]}",
+                "List these storages with StateKeys.FromGrainIds.");
+        }
+        else if (declared.Count == 0)
+        {
+            ReportUnknown(list, $"No grain class declares the state with the key '{name}'", DeclareRemedy);
+        }
+        else if (skipped.Count == 0)
+        {
+            ReportUnknown(
+                list,
+                $"The key '{name}' belongs to the storage '{declared[0].Storage}'",
+                "Add that storage to both sides and give it the same list, or add its name to SkippedStorages.");
+        }
+    }
+
+    private void ReportUnknown(KeyList list, string failure, string remedy)
+    {
+        list.HasUnknownNames = true;
+        log.Problem(CopyProblemKind.UnknownKey, $"{failure}. It is in the list of {list}. {remedy}");
+    }
+}

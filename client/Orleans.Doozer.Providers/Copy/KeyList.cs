@@ -1,0 +1,55 @@
+namespace Orleans.Doozer;
+
+/// <summary>The states that one side lists for some of its storages.</summary>
+internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> storages)
+{
+    public ProviderHost Side => side;
+
+    /// <summary>Gets the caller's functions, or null for Doozer's storages.</summary>
+    public StateKeys? Functions => storages.Key;
+
+    public HashSet<string> Storages { get; } = [.. storages];
+
+    /// <summary>Gets the states. A list of grains also yields states that do not exist.</summary>
+    public HashSet<StateKey> Keys { get; } = [];
+
+    /// <summary>Gets the files whose names an earlier release of Doozer shortened, with their storages.</summary>
+    public HashSet<(string Storage, string Path)> ShortenedFiles { get; } = [];
+
+    /// <summary>Gets or sets the caller's count, which is taken before the list.</summary>
+    public long Count { get; set; }
+
+    /// <summary>Gets or sets whether the list has a name that belongs to no declared state.</summary>
+    public bool HasUnknownNames { get; set; }
+
+    public bool ListsGrains => Functions?.ListGrains is not null;
+
+    public bool HasRecords => ListsGrains ? Count > 0 : Keys.Count > 0 || ShortenedFiles.Count > 0 || HasUnknownNames;
+
+    public Task<long> CountAsync(CancellationToken cancellationToken) => CopyException.RequireAsync(
+        $"count the records of {this}", () => Functions!.CountAsync(cancellationToken), cancellationToken);
+
+    /// <summary>Determines whether a number of records matches the caller's count, which is taken again.</summary>
+    /// <param name="found">The number of records that the list has led to.</param>
+    /// <param name="mayChange">Whether silos may have added or removed records between the two counts.</param>
+    /// <param name="cancellationToken">Cancels the count.</param>
+    /// <returns>The count that differs, or null.</returns>
+    public async Task<long?> FindOtherCountAsync(long found, bool mayChange, CancellationToken cancellationToken)
+    {
+        var after = await CountAsync(cancellationToken).ConfigureAwait(false);
+        if (mayChange && found >= Math.Min(Count, after) && found <= Math.Max(Count, after))
+        {
+            return null;
+        }
+
+        if (found != after)
+        {
+            return after;
+        }
+
+        return found == Count ? null : Count;
+    }
+
+    public override string ToString() =>
+        $"the {side.Role}'s storage {string.Join(" and ", storages.Select(name => $"'{name}'"))}";
+}

@@ -1,0 +1,143 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Orleans.Doozer;
+
+/// <summary>A silo of the application, as its membership table describes it.</summary>
+/// <param name="Address">The address, with the generation.</param>
+/// <param name="Host">The machine.</param>
+/// <param name="Status">The status in its row.</param>
+/// <param name="Heartbeat">The time of its last known heartbeat, in UTC ticks.</param>
+/// <param name="MayRun">Whether its row is neither dead nor stale.</param>
+internal sealed record ApplicationSilo(string Address, string? Host, SiloStatus Status, long Heartbeat, bool MayRun)
+{
+    public override string ToString() => $"{Address} on {Host}";
+}
+
+/// <summary>Reads which application silos one side has. It never writes to the membership table.</summary>
+internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToken cancellationToken)
+{
+    // Orleans stores the name of a silo's program as its role.
+    private const string ServerRole = "doozerd";
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(10);
+
+    private readonly ClusterMembershipOptions _options =
+        side.Services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
+    private IMembershipTable? _table;
+
+    private TimeSpan StaleAfter => _options.IAmAliveTablePublishTimeout * _options.NumMissedTableIAmAliveLimit;
+
+    public Task<List<ApplicationSilo>> ReadAsync() => CopyException.RequireAsync<List<ApplicationSilo>>(
+        $"read the membership table of the {side.Role}",
+        side.Side.IsEmbedded ? ReadRegisterAsync : ReadTableAsync,
+        cancellationToken);
+
+    /// <summary>Waits until each silo is dead or stale, and returns them all. A heartbeat stops the pass.</summary>
+    public async Task<List<ApplicationSilo>> WaitUntilStoppedAsync()
+    {
+        var started = TimeProvider.System.GetTimestamp();
+        var heartbeats = new Dictionary<string, long>();
+        while (true)
+        {
+            var silos = await ReadAsync().ConfigureAwait(false);
+            if (!silos.Exists(silo => silo.MayRun))
+            {
+                return silos;
+            }
+
+            var isLate = TimeProvider.System.GetElapsedTime(started) > StaleAfter + ClockTolerance;
+            foreach (var silo in silos.Where(silo => silo.MayRun))
+            {
+                if (heartbeats.TryAdd(silo.Address, silo.Heartbeat))
+                {
+                    log.Show($"Waiting for the silo {silo} of the {side.Role} to stop. If it was killed, its row is stale within "
+                        + $"{StaleAfter.TotalSeconds:0} s.");
+                }
+
+                if (isLate || (silo.Status == SiloStatus.Active && silo.Heartbeat > heartbeats[silo.Address]))
+                {
+                    throw new CopyException(CopyProblemKind.SiloRunning, DescribeRunning(silo));
+                }
+            }
+
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reports each silo that has run since an earlier read.</summary>
+    public async Task CheckStillStoppedAsync(List<ApplicationSilo> earlier)
+    {
+        var known = earlier.Select(silo => silo.Address).ToHashSet();
+        var silos = await ReadAsync().ConfigureAwait(false);
+        foreach (var silo in silos.Where(silo => silo.MayRun || !known.Contains(silo.Address)))
+        {
+            log.Problem(
+                CopyProblemKind.SiloRunning,
+                $"The silo {silo} has run on the {side.Role} during the pass, and may have changed data. Stop it and anything "
+                    + "that restarts it, and repeat the pass.");
+        }
+    }
+
+    // The rows that describe Doozer's stores have no port.
+    private static bool IsApplication(SiloAddress silo, string? role) => silo.Endpoint.Port != 0 && role != ServerRole;
+
+    // Orleans' SQL, Azure and Redis providers throw these if no silo has created the cluster's table, which a pass must not do.
+    private static bool MeansNoTable(Exception exception) => exception is ArgumentOutOfRangeException or KeyNotFoundException
+        || exception.GetType().FullName == "Orleans.Clustering.Redis.RedisClusteringException";
+
+    private string DescribeRunning(ApplicationSilo silo) => side.Role == CopyPass.Source
+        ? $"Nothing was copied, because the silo {silo} still runs on the source. Stop it, and repeat the pass."
+        : $"Nothing was copied, because the silo {silo} runs on the target. If the application has moved there, there is nothing "
+            + "to do. Otherwise, stop the silo, and repeat the pass.";
+
+    // One register may lack a silo's heartbeats, so no row is stale here. The store's nodes declare a killed silo dead.
+    private async Task<List<ApplicationSilo>> ReadRegisterAsync()
+    {
+        // This waits for a cluster that is still starting, and explains a wrong address or secret.
+        var client = (DoozerClient)side.Services.GetRequiredService<IDoozer>();
+        await client.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var rows = await new ClusterInspector(client).ReadSilosAsync(cancellationToken).ConfigureAwait(false);
+        return [..
+            from row in rows
+            where IsApplication(SiloAddress.FromParsableString(row.Silo), row.RoleName)
+            let status = (SiloStatus)row.Status
+            select new ApplicationSilo(row.Silo, row.HostName, status, row.IAmAliveTicks, MayRun: status != SiloStatus.Dead)];
+    }
+
+    private async Task<List<ApplicationSilo>> ReadTableAsync()
+    {
+        _table ??= await side.OpenAsync("the membership table", OpenTableAsync, cancellationToken).ConfigureAwait(false);
+        MembershipTableData table;
+        try
+        {
+            table = await _table.ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (MeansNoTable(exception))
+        {
+            return [];
+        }
+
+        var staleBefore = (DateTime.UtcNow - StaleAfter).Ticks;
+        return [..
+            from row in table.Members.Select(member => member.Item1)
+            where IsApplication(row.SiloAddress, role: null)
+            let heartbeat = Math.Max(row.StartTime.Ticks, row.IAmAliveTime.Ticks)
+            let mayRun = row.Status != SiloStatus.Dead && heartbeat >= staleBefore
+            select new ApplicationSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)];
+    }
+
+    private async Task<IMembershipTable> OpenTableAsync(CancellationToken token)
+    {
+        var table = side.Services.GetRequiredService<IMembershipTable>();
+
+        // Doozer's table would only wait here, whereas its read explains why the cluster is unreachable.
+        if (table is not StoreMembershipTable)
+        {
+            await table.InitializeMembershipTableAsync(tryInitTableVersion: false, token).ConfigureAwait(false);
+        }
+
+        return table;
+    }
+}

@@ -1,0 +1,226 @@
+using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Orleans.Storage;
+
+namespace Orleans.Doozer;
+
+/// <summary>Makes the target's states equal to the source's. It keeps a digest of each state instead of its value.</summary>
+internal sealed class StateCopier(
+    CopyScope scope, CopyMarker marker, TargetStores stores, PassLog log, CancellationToken cancellationToken)
+{
+    private const string CollisionRemedy = "SQL ignores a grain's type and the case and leading zeros of a hexadecimal key, and "
+        + "Azure Table replaces / \\ # ? with _. Use a provider that keeps the IDs apart, or rename one of the states.";
+
+    private readonly ConcurrentDictionary<StateKey, SourceState> _inSource = [];
+    private readonly ConcurrentDictionary<StateKey, string?> _obsolete = [];
+
+    // The digest that the target must return for each key, or null if the state must be absent. A key with a problem is missing.
+    private readonly ConcurrentDictionary<StateKey, UInt128?> _expected = [];
+    private volatile bool _hasWritten;
+
+    private enum SourceState
+    {
+        Absent,
+        Cleared,
+        Present,
+    }
+
+    public bool HasFoundState => _inSource.Any(state => state.Value == SourceState.Present);
+
+    /// <summary>Writes the states that differ. Those that only the target has are removed in a later step.</summary>
+    public Task CopyAsync(HashSet<StateKey> keys) => log.ForEachAsync("Copying states", keys, CopyAsync, cancellationToken);
+
+    /// <summary>Compares a list of the source with the records that its storages have returned.</summary>
+    public async Task CheckSourceAsync(KeyList list)
+    {
+        if (list.ListsGrains)
+        {
+            await CheckSourceCountAsync(list).ConfigureAwait(false);
+        }
+        else if (list.Keys.Where(key => _inSource.TryGetValue(key, out var state) && state == SourceState.Absent).ToList()
+            is [var first, ..] missing)
+        {
+            ReportMissing(list, first, missing.Count);
+        }
+
+        foreach (var storage in list.Storages.Where(storage => CountPresent([storage]) == 0))
+        {
+            log.Warn($"The source has no state in the storage '{storage}'. If it should, check its connection and its keys.");
+        }
+    }
+
+    /// <summary>Clears the states that the source's storages in a list were found not to have.</summary>
+    public async Task RemoveAsync(KeyList list)
+    {
+        var obsolete = _obsolete.Keys.Where(key => list.Storages.Contains(key.Storage)).ToList();
+        if (obsolete.Count > 0 && CountPresent(list.Storages) == 0)
+        {
+            log.Problem(
+                CopyProblemKind.EmptySource,
+                $"The target keeps {obsolete.Count} states, because {list} has no state at all. Check its connection. If it is "
+                    + $"right, delete those states from the target, such as the {obsolete[0]}.");
+            return;
+        }
+
+        await log.ForEachAsync("Removing states", obsolete, RemoveAsync, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads all states back after all writes, because a write to SQL can replace the record of another key.</summary>
+    public async Task VerifyAsync(List<KeyList> targetLists)
+    {
+        if (_hasWritten)
+        {
+            await log.ForEachAsync("Verifying states", [.. _expected.Keys], VerifyAsync, cancellationToken).ConfigureAwait(false);
+        }
+
+        // After another problem, the counts differ anyway.
+        foreach (var list in targetLists.Where(list => list.ListsGrains && log.ProblemCount == 0))
+        {
+            await CheckTargetCountAsync(list).ConfigureAwait(false);
+        }
+    }
+
+    private static UInt128? Digest(byte[]? bytes) => bytes is null ? null : MemoryMarshal.Read<UInt128>(SHA256.HashData(bytes));
+
+    private int CountPresent(HashSet<string> storages) =>
+        _inSource.Count(state => state.Value == SourceState.Present && storages.Contains(state.Key.Storage));
+
+    private async Task CopyAsync(StateKey key)
+    {
+        var wanted = await scope.Source[key.Storage].ReadAsync(key, cancellationToken).ConfigureAwait(false);
+        _inSource[key] = wanted switch
+        {
+            { Bytes: not null } => SourceState.Present,
+            { ETag.Length: > 0 } => SourceState.Cleared,
+            _ => SourceState.Absent,
+        };
+        var found = await scope.Target[key.Storage].ReadWithEncodingAsync(key, cancellationToken).ConfigureAwait(false);
+        if (wanted.Bytes is { } bytes)
+        {
+            await WriteIfDifferentAsync(key, found, bytes).ConfigureAwait(false);
+        }
+        else if (found.Bytes is not null)
+        {
+            _obsolete[key] = found.ETag;
+        }
+        else
+        {
+            _expected[key] = null;
+        }
+    }
+
+    private async Task WriteIfDifferentAsync(StateKey key, RawRecord found, byte[] bytes)
+    {
+        if (!stores.CheckSize(key, bytes))
+        {
+            return;
+        }
+
+        if (found is { Bytes: { } stored, NeedsEncoding: false } && stored.AsSpan().SequenceEqual(bytes))
+        {
+            _expected[key] = Digest(bytes);
+            log.CountStates(key.Storage, new() { Unchanged = 1 });
+            return;
+        }
+
+        await marker.StoreAsync().ConfigureAwait(false);
+        _hasWritten = true;
+        try
+        {
+            await scope.Target[key.Storage].WriteAsync(key, found, bytes, cancellationToken).ConfigureAwait(false);
+            _expected[key] = Digest(bytes);
+            log.CountStates(key.Storage, new() { Written = 1 });
+        }
+        catch (OrleansException exception) when (TargetStores.LacksRoom(exception))
+        {
+            stores.AddRejected(key, bytes, exception);
+        }
+        catch (InconsistentStateException)
+        {
+            ReportDifference(key);
+        }
+    }
+
+    private async Task RemoveAsync(StateKey key)
+    {
+        await marker.StoreAsync().ConfigureAwait(false);
+        _hasWritten = true;
+        try
+        {
+            await scope.Target[key.Storage].ClearAsync(key, _obsolete[key], cancellationToken).ConfigureAwait(false);
+            _expected[key] = null;
+            log.CountStates(key.Storage, new() { Removed = 1 });
+        }
+        catch (InconsistentStateException)
+        {
+            ReportDifference(key);
+        }
+    }
+
+    private async Task VerifyAsync(StateKey key)
+    {
+        var found = await scope.Target[key.Storage].ReadAsync(key, cancellationToken).ConfigureAwait(false);
+        if (Digest(found.Bytes) != _expected[key])
+        {
+            ReportDifference(key);
+        }
+    }
+
+    private void ReportDifference(StateKey key) => log.Problem(
+        CopyProblemKind.VerificationFailed,
+        $"The {key} was replaced in the target during the pass. If a second pass was running, repeat this one. Otherwise, "
+            + $"another state shares its record. {CollisionRemedy}");
+
+    private void ReportMissing(KeyList list, StateKey first, int count)
+    {
+        var message = $"The list of {list} names {count} records that its provider does not find, such as the {first}. Unless a "
+            + "silo has just deleted them, make the list and the provider use the same database.";
+        if (log.IsLast)
+        {
+            log.Problem(CopyProblemKind.KeyMismatch, message);
+        }
+        else
+        {
+            log.Warn(message);
+        }
+    }
+
+    private async Task<int> CountRecordsAsync(KeyList list) =>
+        CountPresent(list.Storages) + await CopyMarker.CountAsync(scope, list, cancellationToken).ConfigureAwait(false);
+
+    private async Task CheckSourceCountAsync(KeyList list)
+    {
+        var found = await CountRecordsAsync(list).ConfigureAwait(false);
+        if (await list.FindOtherCountAsync(found, mayChange: !log.IsLast, cancellationToken).ConfigureAwait(false) is { } count)
+        {
+            var remedy = found < count
+                ? "Add the missing IDs, and do not count cleared records."
+                : "Count all records, and list no ID that shares its record with another one.";
+            log.Problem(
+                CopyProblemKind.KeyMismatch,
+                $"The IDs lead to {found} records in {list}, but the count is {count}. {remedy} While silos add and clear "
+                    + "records, a small difference is possible.");
+        }
+    }
+
+    private async Task CheckTargetCountAsync(KeyList list)
+    {
+        var copied = await CountRecordsAsync(list).ConfigureAwait(false);
+        var count = await list.CountAsync(cancellationToken).ConfigureAwait(false);
+        if (count > copied)
+        {
+            log.Problem(
+                CopyProblemKind.KeyMismatch,
+                $"The count of {list} is {count}, but only {copied} records belong there, so cleared state would return. Add the "
+                    + "missing IDs to its list, and do not count cleared records.");
+        }
+        else if (count < copied)
+        {
+            log.Problem(
+                CopyProblemKind.VerificationFailed,
+                $"The count of {list} is {count}, but {copied} records belong there. If the count is right, several states share "
+                    + $"one record. {CollisionRemedy}");
+        }
+    }
+}

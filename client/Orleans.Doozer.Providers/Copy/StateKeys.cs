@@ -1,0 +1,53 @@
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Lists the states in a grain storage that cannot list itself. Each pass calls the functions again, and the last pass calls them
+/// only after all silos have stopped. The count must come from the database and not from the list, so that it reveals a list that
+/// is incomplete.
+/// </summary>
+public sealed class StateKeys
+{
+    private StateKeys(Func<CancellationToken, Task<long>> count)
+    {
+        ArgumentNullException.ThrowIfNull(count);
+        CountAsync = count;
+    }
+
+    internal Func<CancellationToken, Task<long>> CountAsync { get; }
+
+    internal Func<CancellationToken, IAsyncEnumerable<GrainId>>? ListGrains { get; private init; }
+
+    internal Func<CancellationToken, IAsyncEnumerable<string>>? ListNames { get; private init; }
+
+    internal RecordNames? Format { get; private init; }
+
+    /// <summary>Takes the states from the keys of Orleans' Redis provider, unless it sets <c>GetStorageKey</c>.</summary>
+    /// <param name="list">Lists the keys that match <c>SERVICE/state/*</c>. Duplicates and other keys are ignored.</param>
+    /// <param name="count">Counts the keys that <paramref name="list"/> is meant to return.</param>
+    public static StateKeys FromRedis(
+        Func<CancellationToken, IAsyncEnumerable<string>> list, Func<CancellationToken, Task<long>> count)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        return new(count) { ListNames = list, Format = RecordNames.Redis };
+    }
+
+    /// <summary>Takes the states from the blob names of Orleans' Azure Blob provider.</summary>
+    /// <param name="list">Lists the names of the container's blobs.</param>
+    /// <param name="count">Counts the container's blobs.</param>
+    public static StateKeys FromAzureBlobs(
+        Func<CancellationToken, IAsyncEnumerable<string>> list, Func<CancellationToken, Task<long>> count)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        return new(count) { ListNames = list, Format = RecordNames.AzureBlobs };
+    }
+
+    /// <summary>Takes the states of the given grains, for SQL, Azure Table and other keys that lose the ID.</summary>
+    /// <param name="list">Lists the grains, including Orleans' <c>pubsubrendezvous</c> grains. A grain needs no state.</param>
+    /// <param name="count">Counts the service's records that have a value. Cleared records do not count.</param>
+    public static StateKeys FromGrainIds(
+        Func<CancellationToken, IAsyncEnumerable<GrainId>> list, Func<CancellationToken, Task<long>> count)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        return new(count) { ListGrains = list };
+    }
+}
