@@ -35,6 +35,9 @@ internal static class Programs
     /// <summary>The Orleans client of that sample.</summary>
     public static string EmbeddedSampleClient { get; } = Find("client/Samples/EmbeddedSilo.Client", "orders-client");
 
+    /// <summary>The sample application that moves from Redis to embedded silos.</summary>
+    public static string MigrationSample { get; } = Find("client/Samples/Migration", "carts");
+
     /// <summary>A silo that embeds the store with the individual calls.</summary>
     public static string Orders { get; } = Find("tests/OrdersSilo", "orders-silo");
 

@@ -1,0 +1,72 @@
+namespace Orleans.Doozer.Migration.Tests;
+
+[Collection(nameof(RedisFixture))]
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
+{
+    [Fact]
+    public Task Application_MovedToDoozerAndBack_KeepsEveryStateReminderAndSubscription() =>
+        RoundTrip.RunAsync(Redis, Servers.Doozer);
+
+    [Fact]
+    public async Task Passes_Both_ChangeNeitherTheSourceNorAMembershipTable()
+    {
+        await Redis.RunAsync(async shop =>
+        {
+            await shop.AdvanceAsync(1);
+            await shop.Listener("first").StartAsync();
+        });
+        var before = await Servers.DumpAsync(ServiceId);
+
+        var rehearsal = await Redis.CopyTo(Doozer).RehearseAsync().SucceedsAsync();
+        var last = await Redis.CopyTo(Doozer).FinishAsync().SucceedsAsync();
+
+        Assert.Equal(before, await Servers.DumpAsync(ServiceId));
+        Assert.Empty(await Servers.Doozer.Client.WalkAsync($"/orleans/{Doozer.ClusterId}/**").ToListAsync());
+        Assert.Contains("No silo runs on the source", Assert.Single(rehearsal.Warnings), StringComparison.Ordinal);
+        Assert.Equal(new CopyCounts(Written: 0, Unchanged: 9, Removed: 0), last.States["Default"]);
+        Assert.Matches(@"Store 'default': size [\d.]+ of [\d.]+ MiB \(\d+%\)", last.ToString());
+        Assert.True(last.Elapsed > TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task Pass_EncryptionTurnedOnAfterTheRehearsal_EncryptsUnchangedStates()
+    {
+        await FillRedisAsync("ann");
+        await Redis.CopyTo(Doozer).RehearseAsync().SucceedsAsync();
+        Assert.Contains("\"ann\"", await ReadDoozerAsync("ann"), StringComparison.Ordinal);
+        var keys = EncryptionKeys.Parse(EncryptionKeys.Generate());
+        var encrypting = Deployment.InDoozer(
+            Servers.Doozer, ServiceId, storage => (storage.Encrypt, storage.EncryptionKeys) = (true, keys));
+
+        await Redis.CopyTo(encrypting).FinishAsync().SucceedsAsync();
+
+        Assert.DoesNotContain("\"ann\"", await ReadDoozerAsync("ann"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Pass_SkippedStorage_LeavesItsStatesOut()
+    {
+        await Redis.RunAsync(shop => shop.AdvanceAsync(1));
+        var copy = Redis.CopyTo(Doozer);
+        copy.SkippedStorages.Add("named");
+
+        var report = await copy.FinishAsync().SucceedsAsync();
+
+        Assert.Equal(["Default", "PubSubStore"], report.States.Keys);
+        Assert.Empty(await Servers.Doozer.Client.WalkAsync($"/grain/{ServiceId}/named/**").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Pass_AllStoragesSkipped_CopiesOnlyReminders()
+    {
+        await Redis.RunAsync(shop => shop.Listener("first").StartAsync());
+        var copy = Redis.CopyTo(Doozer);
+        copy.SkippedStorages.UnionWith(Shop.Storages);
+
+        var report = await copy.FinishAsync().SucceedsAsync();
+
+        Assert.Equal(1, report.Reminders.Written);
+        Assert.Empty(report.States);
+    }
+}
