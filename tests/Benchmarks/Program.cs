@@ -21,6 +21,7 @@ root.Subcommands.Add(StoresCommand.Create());
 root.Subcommands.Add(ScaleCommand.Create());
 root.Subcommands.Add(GrowthCommand.Create());
 root.Subcommands.Add(QuotaCommand.Create());
+root.Subcommands.Add(MigrationCommand.Create());
 root.Subcommands.Add(MicroCommand.Create());
 root.Subcommands.Add(TestClusterCommand.Create());
 var parsed = root.Parse(args);
