@@ -26,6 +26,15 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
     }
 
     [Fact]
+    public async Task Pass_KeyWithAnUnderscoreInATable_FailsInsteadOfGuessingItsId()
+    {
+        var tables = servers.DeployOnTables(_serviceId);
+        await tables.RunAsync(shop => shop.Cart("john_doe").SetAsync("tea"));
+
+        await tables.CopyTo(Doozer).FinishAsync().FailsAsync(CopyProblemKind.ProviderFailed, "cart_john_doe");
+    }
+
+    [Fact]
     public async Task Pass_IdsCollideInATable_Fails()
     {
         await Doozer.RunAsync(shop => Task.WhenAll(shop.Cart("a/b").SetAsync("one"), shop.Cart("a#b").SetAsync("two")));

@@ -42,15 +42,55 @@ public sealed class KeyTests(RedisFixture servers) : RedisTest(servers)
     }
 
     [Fact]
-    public async Task Pass_OneListHasLostAllStates_KeepsThemInTheTarget()
+    public async Task Pass_OneStorageHasLostAllStates_KeepsThemUntilItIsNamedAsEmpty()
     {
         await Redis.RunAsync(
             shop => Task.WhenAll(shop.Cart("ann").SetAsync("ann"), shop.Grains.GetGrain<IOrder>(1).SetAsync("1")));
         await Redis.CopyTo(Doozer).RehearseAsync().SucceedsAsync();
         await Servers.Database.KeyDeleteAsync($"{ServiceId}/state/order/1/order");
-        var separate = Redis with { KeysOf = storage => storage == "named" ? ListOf() : Redis.KeysOf!(storage) };
+        var copy = Redis.CopyTo(Doozer);
+        copy.EmptyStorages.Clear();
 
-        await separate.CopyTo(Doozer).FinishAsync().FailsAsync(CopyProblemKind.EmptySource, "order/1");
+        await copy.FinishAsync().FailsAsync(CopyProblemKind.EmptySource, "order/1", "EmptyStorages");
+        copy.EmptyStorages.Add("named");
+
+        Assert.Equal(1, (await copy.FinishAsync().SucceedsAsync()).States["named"].Removed);
+    }
+
+    [Fact]
+    public async Task Pass_StorageOfAGrainClassHasNoKey_Fails()
+    {
+        await FillRedisAsync("ann");
+        var copy = Redis.CopyTo(Doozer);
+        copy.EmptyStorages.Clear();
+
+        await copy.RehearseAsync().FailsAsync(CopyProblemKind.EmptySource, "storage 'named', which");
+    }
+
+    [Fact]
+    public async Task Pass_SourceHasLostAllReminders_KeepsThemUntilThatIsAllowed()
+    {
+        await Redis.RunAsync(shop => Task.WhenAll(shop.Cart("ann").SetAsync("ann"), shop.Listener("first").StartAsync()));
+        await Redis.CopyTo(Doozer).RehearseAsync().SucceedsAsync();
+        Assert.True(await Servers.Database.KeyDeleteAsync($"{ServiceId}/reminders"));
+        var allowed = new ProviderCopy(ServiceId, Redis.CreateSide(), Doozer.CreateSide())
+        {
+            EmptyReminders = true,
+            EmptyStorages = { "named" },
+            Progress = TextWriter.Null,
+        };
+
+        await Redis.CopyTo(Doozer).FinishAsync().FailsAsync(CopyProblemKind.EmptySource, "EmptyReminders");
+
+        Assert.Equal(1, (await allowed.FinishAsync().SucceedsAsync()).Reminders.Removed);
+    }
+
+    [Fact]
+    public async Task WayBack_ListOfTheTargetIsFromAnotherDatabase_Fails()
+    {
+        await Doozer.RunAsync(shop => shop.Cart("ann").SetAsync("ann"));
+
+        await Doozer.CopyTo(Redis.WithKeys(ListOf())).FinishAsync().FailsAsync(CopyProblemKind.KeyMismatch, "same database");
     }
 
     [Fact]

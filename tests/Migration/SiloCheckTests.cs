@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 
 namespace Orleans.Doozer.Migration.Tests;
@@ -38,7 +39,7 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
         await Redis.RunAsync(async shop =>
         {
             await shop.Cart("ann").SetAsync("ann");
-            killedAt = await AddRowOfKilledSiloAsync(shop.Services.GetRequiredService<IMembershipTable>());
+            killedAt = (await AddRowAsync(shop.Services.GetRequiredService<IMembershipTable>(), DateTime.UtcNow)).IAmAliveTime;
         });
         var impatient = Redis with
         {
@@ -49,6 +50,24 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
         await impatient.CopyTo(Doozer).FinishAsync().SucceedsAsync();
 
         Assert.True(DateTime.UtcNow - killedAt >= staleAfter);
+    }
+
+    [Fact]
+    public async Task Finish_StaleSiloSendsALateHeartbeatDuringThePass_Fails()
+    {
+        await FillRedisAsync("ann");
+        var longAgo = DateTime.UtcNow.AddHours(-1);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo => Redis.AddProviders(
+            silo.Configure<ClusterOptions>(ids => (ids.ClusterId, ids.ServiceId) = (Redis.ClusterId, ServiceId))));
+        using var unstarted = builder.Build();
+        var table = unstarted.Services.GetRequiredService<IMembershipTable>();
+        await table.InitializeMembershipTableAsync(tryInitTableVersion: false, default);
+        var row = await AddRowAsync(table, longAgo);
+        row.IAmAliveTime = longAgo.AddMinutes(1);
+        using var hook = new ProgressHook("Verifying states", () => table.UpdateIAmAliveAsync(row, default).Wait());
+
+        await Redis.CopyTo(Doozer, progress: hook).FinishAsync().FailsAsync(CopyProblemKind.SiloRunning, "during the pass");
     }
 
     [Fact]
@@ -111,19 +130,18 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
         Assert.Empty(await Servers.DumpAsync(ServiceId + "x"));
     }
 
-    private static async Task<DateTime> AddRowOfKilledSiloAsync(IMembershipTable table)
+    private static async Task<MembershipEntry> AddRowAsync(IMembershipTable table, DateTime heartbeat)
     {
-        var now = DateTime.UtcNow;
         var row = new MembershipEntry
         {
             SiloAddress = SiloAddress.New(IPAddress.Loopback, TestPorts.Take(), 1),
             SiloName = "killed",
             HostName = "killed",
             Status = SiloStatus.Joining,
-            StartTime = now,
-            IAmAliveTime = now,
+            StartTime = heartbeat,
+            IAmAliveTime = heartbeat,
         };
         Assert.True(await table.InsertRowAsync(row, (await table.ReadAllAsync(default)).Version.Next(), default));
-        return now;
+        return row;
     }
 }

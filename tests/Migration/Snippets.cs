@@ -58,15 +58,27 @@ internal static class Snippets
         list: token => container.GetBlobsAsync(cancellationToken: token).Select(blob => blob.Name),
         count: token => container.GetBlobsAsync(cancellationToken: token).LongCountAsync(token).AsTask());
 
-    public static StateKeys ListRows(TableClient table, string serviceId)
+    public static StateKeys ListRows(TableClient table, string serviceId, params GrainId[] ambiguous)
     {
         return StateKeys.FromGrainIds(
-            list: token => Read(token).Select(row => GrainId.Parse(row.PartitionKey[(serviceId.Length + 1)..].Replace('_', '/'))),
+            list: token => Read(token).Select(row => ToGrainId(row.PartitionKey[(serviceId.Length + 1)..])),
             count: token => Read(token).LongCountAsync(token).AsTask());
 
         IAsyncEnumerable<TableEntity> Read(CancellationToken token) => table.QueryAsync<TableEntity>(cancellationToken: token)
             .Where(row => row.PartitionKey.StartsWith($"{serviceId}_", StringComparison.Ordinal))
             .Where(row => row.ContainsKey("Data") || row.ContainsKey("StringData"));
+
+        GrainId ToGrainId(string text)
+        {
+            var separators = text.StartsWith("pubsubrendezvous_", StringComparison.Ordinal) ? 3 : 1;
+            if (text.Count(character => character == '_') == separators)
+            {
+                return GrainId.Parse(text.Replace('_', '/'));
+            }
+
+            var matches = ambiguous.Where(id => string.Join('_', id.ToString().Split('/', '\\', '#', '?')) == text).ToList();
+            return matches is [var only] ? only : throw new InvalidOperationException($"Pass the ID of the row {text} to ListRows");
+        }
     }
 
     public static CopySide DescribeSeparateCluster(string uri)

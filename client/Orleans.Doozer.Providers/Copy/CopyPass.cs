@@ -58,7 +58,7 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
         }
     }
 
-    private async Task<List<ApplicationSilo>> CheckSourceSilosAsync()
+    private async Task<List<ListedSilo>> CheckSourceSilosAsync()
     {
         var reading = log.IsLast ? _sourceTable.WaitUntilStoppedAsync() : _sourceTable.ReadAsync();
         var silos = await reading.ConfigureAwait(false);
@@ -99,10 +99,21 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
         foreach (var list in sourceLists)
         {
             await states.CheckSourceAsync(list).ConfigureAwait(false);
-            await states.RemoveAsync(list).ConfigureAwait(false);
         }
 
-        if (reminders is not null)
+        foreach (var storage in scope.Storages)
+        {
+            await states.RemoveAsync(storage).ConfigureAwait(false);
+        }
+
+        if (reminders is { SourceHasReminders: false, TargetHasReminders: true } && !scope.Copy.EmptyReminders)
+        {
+            log.Problem(
+                CopyProblemKind.EmptySource,
+                "The source has no reminder, so the target keeps its reminders. Check the source's connection and store. If it "
+                    + "really has none, set EmptyReminders.");
+        }
+        else if (reminders is not null)
         {
             await reminders.CopyAsync(marker, stores).ConfigureAwait(false);
         }

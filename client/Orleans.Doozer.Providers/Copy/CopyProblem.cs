@@ -23,7 +23,8 @@ public enum CopyProblemKind
     /// <summary>The target may have an application's data, and <see cref="ProviderCopy.Overwrite"/> is not set.</summary>
     TargetInUse,
 
-    /// <summary>The source has no state, so the <c>ServiceId</c> or a connection is probably wrong.</summary>
+    /// <summary>The source, one of its storages or its reminder table is empty, so the <c>ServiceId</c> or a connection is
+    /// probably wrong.</summary>
     EmptySource,
 
     /// <summary>A list of keys does not match its count or the stored records.</summary>

@@ -29,8 +29,9 @@ public sealed class CopySide
     /// <summary>Describes the store of silos that call <c>UseEmbeddedDoozer</c>, with its default grain storage,
     /// <c>PubSubStore</c> and reminders. While the silos are stopped, <c>doozerd --settings</c> must serve it.</summary>
     /// <param name="cluster">The storage silos: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
-    /// <param name="configure">Adds further storages with <c>AddDoozerGrainStorage(name)</c>, and sets the storages' options. It
-    /// must turn on compression and encryption if the silos do, because their settings are not read.</param>
+    /// <param name="configure">Adds further storages with <c>AddDoozerGrainStorage(name)</c>, and sets the storages' options. The
+    /// silos' settings are not read, so it must repeat their compression and encryption, and the <c>Store</c> of each storage and
+    /// of the reminders.</param>
     public static CopySide Embedded(string cluster, Action<ISiloBuilder>? configure = null)
     {
         ClusterAddress.Require(cluster);

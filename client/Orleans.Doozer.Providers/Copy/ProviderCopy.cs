@@ -34,6 +34,14 @@ public sealed class ProviderCopy
     /// <summary>Gets whether reminders are not copied. Otherwise, both sides need a reminder provider.</summary>
     public bool SkipReminders { get; init; }
 
+    /// <summary>Gets the names of the storages that may really have no state in the source. For any other, that is taken for a
+    /// wrong connection: it is a problem if a grain class uses the storage, or if the target has states in it.</summary>
+    public ISet<string> EmptyStorages { get; } = new HashSet<string>(StringComparer.Ordinal);
+
+    /// <summary>Gets whether the source may really have no reminder, although the target has some. The pass then removes
+    /// those.</summary>
+    public bool EmptyReminders { get; init; }
+
     /// <summary>Gets the states that no grain class declares, such as those from <c>IPersistentStateFactory</c>.</summary>
     public ICollection<StateDeclaration> ExtraStates { get; } = [];
 

@@ -10,7 +10,7 @@ namespace Orleans.Doozer;
 /// <param name="Status">The status in its row.</param>
 /// <param name="Heartbeat">The time of its last known heartbeat, in UTC ticks.</param>
 /// <param name="MayRun">Whether its row is neither dead nor stale.</param>
-internal sealed record ApplicationSilo(string Address, string? Host, SiloStatus Status, long Heartbeat, bool MayRun)
+internal sealed record ListedSilo(string Address, string? Host, SiloStatus Status, long Heartbeat, bool MayRun)
 {
     public override string ToString() => $"{Address} on {Host}";
 }
@@ -29,13 +29,13 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
 
     private TimeSpan StaleAfter => _options.IAmAliveTablePublishTimeout * _options.NumMissedTableIAmAliveLimit;
 
-    public Task<List<ApplicationSilo>> ReadAsync() => CopyException.RequireAsync<List<ApplicationSilo>>(
+    public Task<List<ListedSilo>> ReadAsync() => CopyException.RequireAsync<List<ListedSilo>>(
         $"read the membership table of the {side.Role}",
         side.Side.IsEmbedded ? ReadRegisterAsync : ReadTableAsync,
         cancellationToken);
 
     /// <summary>Waits until each silo is dead or stale, and returns them all. A heartbeat stops the pass.</summary>
-    public async Task<List<ApplicationSilo>> WaitUntilStoppedAsync()
+    public async Task<List<ListedSilo>> WaitUntilStoppedAsync()
     {
         var started = TimeProvider.System.GetTimestamp();
         var heartbeats = new Dictionary<string, long>();
@@ -67,17 +67,28 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
     }
 
     /// <summary>Reports each silo that has run since an earlier read.</summary>
-    public async Task CheckStillStoppedAsync(List<ApplicationSilo> earlier)
+    public async Task CheckStillStoppedAsync(List<ListedSilo> earlier)
     {
-        var known = earlier.Select(silo => silo.Address).ToHashSet();
+        var known = earlier.ToDictionary(silo => silo.Address);
         var silos = await ReadAsync().ConfigureAwait(false);
-        foreach (var silo in silos.Where(silo => silo.MayRun || !known.Contains(silo.Address)))
+        foreach (var silo in silos.Where(silo => silo.MayRun || HasRun(known.GetValueOrDefault(silo.Address), silo)))
         {
             log.Problem(
                 CopyProblemKind.SiloRunning,
                 $"The silo {silo} has run on the {side.Role} during the pass, and may have changed data. Stop it and anything "
                     + "that restarts it, and repeat the pass.");
         }
+    }
+
+    // A silo whose row was stale may only have been paused, or its clock may be behind. Only a running silo changes a row.
+    private static bool HasRun(ListedSilo? before, ListedSilo now)
+    {
+        if (before is null)
+        {
+            return true;
+        }
+
+        return before.Status != SiloStatus.Dead && (before.Status != now.Status || before.Heartbeat != now.Heartbeat);
     }
 
     // The rows that describe Doozer's stores have no port.
@@ -87,13 +98,13 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
     private static bool MeansNoTable(Exception exception) => exception is ArgumentOutOfRangeException or KeyNotFoundException
         || exception.GetType().FullName == "Orleans.Clustering.Redis.RedisClusteringException";
 
-    private string DescribeRunning(ApplicationSilo silo) => side.Role == CopyPass.Source
+    private string DescribeRunning(ListedSilo silo) => side.Role == CopyPass.Source
         ? $"Nothing was copied, because the silo {silo} still runs on the source. Stop it, and repeat the pass."
         : $"Nothing was copied, because the silo {silo} runs on the target. If the application has moved there, there is nothing "
             + "to do. Otherwise, stop the silo, and repeat the pass.";
 
     // One register may lack a silo's heartbeats, so no row is stale here. The store's nodes declare a killed silo dead.
-    private async Task<List<ApplicationSilo>> ReadRegisterAsync()
+    private async Task<List<ListedSilo>> ReadRegisterAsync()
     {
         // This waits for a cluster that is still starting, and explains a wrong address or secret.
         var client = (DoozerClient)side.Services.GetRequiredService<IDoozer>();
@@ -103,10 +114,10 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             from row in rows
             where IsApplication(SiloAddress.FromParsableString(row.Silo), row.RoleName)
             let status = (SiloStatus)row.Status
-            select new ApplicationSilo(row.Silo, row.HostName, status, row.IAmAliveTicks, MayRun: status != SiloStatus.Dead)];
+            select new ListedSilo(row.Silo, row.HostName, status, row.IAmAliveTicks, MayRun: status != SiloStatus.Dead)];
     }
 
-    private async Task<List<ApplicationSilo>> ReadTableAsync()
+    private async Task<List<ListedSilo>> ReadTableAsync()
     {
         _table ??= await side.OpenAsync("the membership table", OpenTableAsync, cancellationToken).ConfigureAwait(false);
         MembershipTableData table;
@@ -125,7 +136,7 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             where IsApplication(row.SiloAddress, role: null)
             let heartbeat = Math.Max(row.StartTime.Ticks, row.IAmAliveTime.Ticks)
             let mayRun = row.Status != SiloStatus.Dead && heartbeat >= staleBefore
-            select new ApplicationSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)];
+            select new ListedSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)];
     }
 
     private async Task<IMembershipTable> OpenTableAsync(CancellationToken token)

@@ -43,23 +43,18 @@ internal sealed class StateCopier(
         {
             ReportMissing(list, first, missing.Count);
         }
-
-        foreach (var storage in list.Storages.Where(storage => CountPresent([storage]) == 0))
-        {
-            log.Warn($"The source has no state in the storage '{storage}'. If it should, check its connection and its keys.");
-        }
     }
 
-    /// <summary>Clears the states that the source's storages in a list were found not to have.</summary>
-    public async Task RemoveAsync(KeyList list)
+    /// <summary>Clears the states that a storage of the source was found not to have, unless it has no record at all.</summary>
+    public async Task RemoveAsync(string storage)
     {
-        var obsolete = _obsolete.Keys.Where(key => list.Storages.Contains(key.Storage)).ToList();
-        if (obsolete.Count > 0 && CountPresent(list.Storages) == 0)
+        var obsolete = _obsolete.Keys.Where(key => key.Storage == storage).ToList();
+
+        // Even a cleared state shows that the connection is right.
+        var hasRecord = _inSource.Any(state => state.Key.Storage == storage && state.Value != SourceState.Absent);
+        if (!hasRecord && !scope.Copy.EmptyStorages.Contains(storage))
         {
-            log.Problem(
-                CopyProblemKind.EmptySource,
-                $"The target keeps {obsolete.Count} states, because {list} has no state at all. Check its connection. If it is "
-                    + $"right, delete those states from the target, such as the {obsolete[0]}.");
+            ReportEmpty(storage, obsolete);
             return;
         }
 
@@ -75,7 +70,7 @@ internal sealed class StateCopier(
         }
 
         // After another problem, the counts differ anyway.
-        foreach (var list in targetLists.Where(list => list.ListsGrains && log.ProblemCount == 0))
+        foreach (var list in targetLists.Where(list => list.Functions is not null && log.ProblemCount == 0))
         {
             await CheckTargetCountAsync(list).ConfigureAwait(false);
         }
@@ -167,6 +162,26 @@ internal sealed class StateCopier(
         }
     }
 
+    private void ReportEmpty(string storage, List<StateKey> obsolete)
+    {
+        var finding = $"The source has no state in the storage '{storage}'";
+        const string Remedy = "Check its connection, its store and its keys. If it is really empty, add its name to EmptyStorages.";
+        if (obsolete.Count > 0)
+        {
+            log.Problem(
+                CopyProblemKind.EmptySource,
+                $"{finding}, so the target keeps {obsolete.Count} states, such as the {obsolete[0]}. {Remedy}");
+        }
+        else if (scope.Declared.FindStorages().FirstOrDefault(used => used.Storage == storage).User is { } user)
+        {
+            log.Problem(CopyProblemKind.EmptySource, $"{finding}, which {user} uses. {Remedy}");
+        }
+        else
+        {
+            log.Warn($"{finding}. If it should, check its connection and its keys.");
+        }
+    }
+
     private void ReportDifference(StateKey key) => log.Problem(
         CopyProblemKind.VerificationFailed,
         $"The {key} was replaced in the target during the pass. If a second pass was running, repeat this one. Otherwise, "
@@ -208,7 +223,18 @@ internal sealed class StateCopier(
     {
         var copied = await CountRecordsAsync(list).ConfigureAwait(false);
         var count = await list.CountAsync(cancellationToken).ConfigureAwait(false);
-        if (count > copied)
+        if (!list.ListsGrains)
+        {
+            // A list of names also has cleared records and those of other storages, so only a shortfall shows anything.
+            if (count < copied)
+            {
+                log.Problem(
+                    CopyProblemKind.KeyMismatch,
+                    $"The count of {list} is {count}, but {copied} records belong there, so cleared state could return. Make the "
+                        + "list and the provider use the same database.");
+            }
+        }
+        else if (count > copied)
         {
             log.Problem(
                 CopyProblemKind.KeyMismatch,

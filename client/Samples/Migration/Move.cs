@@ -43,7 +43,12 @@ internal static class Move
         var doozer = CopySide.Embedded(uri, silo => AddDoozerStorages(silo, settings));
 
         var (source, target) = command[0] == "in" ? (old, doozer) : (doozer, old);
-        var copy = new ProviderCopy(serviceId, source, target) { Overwrite = command is [.., "overwrite"] };
+        var copy = new ProviderCopy(serviceId, source, target)
+        {
+            Overwrite = command is [.., "overwrite"],
+            EmptyReminders = settings.GetValue<bool>("EmptyReminders"),
+        };
+        copy.EmptyStorages.UnionWith(settings["EmptyStorages"]?.Split(',') ?? []);
         var report = command[1] == "finish" ? await copy.FinishAsync() : await copy.RehearseAsync();
         Console.WriteLine(report);
         return report.Succeeded ? 0 : 1;
@@ -56,11 +61,19 @@ internal static class Move
             silo.AddDoozerGrainStorage(storage);
         }
 
-        silo.Services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
+        // The copy must write as the silos will. If they set one of these options in code, set it here too.
+        foreach (var storage in Storages)
         {
-            storage.Compress = settings.GetValue<bool>("Orleans:Doozer:CompressState");
-            storage.Encrypt = settings.GetValue<bool>("Orleans:Doozer:EncryptState");
-        });
+            var own = settings.GetSection($"Orleans:GrainStorage:{storage}");
+            silo.Services.Configure<DoozerGrainStorageOptions>(storage, options =>
+            {
+                options.Store = own["Store"];
+                options.Compress = own.GetValue("Compress", settings.GetValue<bool>("Orleans:Doozer:CompressState"));
+                options.Encrypt = own.GetValue("Encrypt", settings.GetValue<bool>("Orleans:Doozer:EncryptState"));
+            });
+        }
+
+        silo.Services.Configure<DoozerReminderOptions>(reminders => reminders.Store = settings["Orleans:Reminders:Store"]);
     }
 
     // This needs one primary. With Redis Cluster, join the lists of all primaries, and add up their counts.

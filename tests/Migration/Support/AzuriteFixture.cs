@@ -51,7 +51,8 @@ public sealed class AzuriteFixture : IAsyncLifetime
     {
         var deployment = Deploy(
             serviceId, (silo, storage) => silo.AddAzureTableGrainStorage(storage, table => table.TableServiceClient = Tables));
-        return deployment.WithKeys(Snippets.ListRows(Tables.GetTableClient("OrleansGrainState"), serviceId));
+        var table = Tables.GetTableClient("OrleansGrainState");
+        return deployment.WithKeys(Snippets.ListRows(table, serviceId, GrainId.Parse("cart/with/slash-and-dash")));
     }
 
     private Deployment Deploy(string serviceId, Action<ISiloBuilder, string> addStorage) => new(serviceId, serviceId, silo =>

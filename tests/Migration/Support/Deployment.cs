@@ -40,6 +40,9 @@ internal sealed record Deployment(string ServiceId, string ClusterId, Action<ISi
             Overwrite = overwrite,
             Progress = progress ?? TextWriter.Null,
             ExtraStates = { Shop.Draft },
+
+            // Most tests write only carts.
+            EmptyStorages = { "named" },
         };
 
     public CopySide CreateSide()
