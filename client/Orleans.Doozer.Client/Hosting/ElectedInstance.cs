@@ -17,6 +17,7 @@ internal sealed partial class ElectedInstance(IHostedService service, StopLimits
 {
     // A call needs some time to show that the work has ended, even if the application has a shutdown timeout of zero.
     private static readonly TimeSpan MinRepeatTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRepeatTimeout = TimeSpan.FromDays(1);
 
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
     private readonly List<Exception> _failures = [];
@@ -125,6 +126,8 @@ internal sealed partial class ElectedInstance(IHostedService service, StopLimits
 
             if (deadline.IsCancellationRequested)
             {
+                // A call that always drains for longer than the timeout must eventually end in time.
+                duration = TimeSpan.FromTicks(Math.Min(2 * duration.Ticks, MaxRepeatTimeout.Ticks));
                 continue;
             }
 

@@ -63,6 +63,21 @@ public sealed class ElectedInstanceTests : IDisposable
     }
 
     [Fact]
+    public async Task Stop_AlwaysDrainsForLongerThanTheTimeout_Completes()
+    {
+        using var service = new Service((_, token) => Task.Delay(1.5 * Limit, _time, token));
+        var stopping = StopAsync(service);
+
+        await _time.PassAsync(Limit, 1);
+        await _time.WaitForTimerAsync(1.5 * Limit, 2);
+        await _time.PassAsync(Limit, 2);
+        await _time.PassAsync(1.5 * Limit, 3);
+
+        await stopping.WaitAsync(TestTimes.Hang);
+        Assert.Equal((3, true), (service.Calls, service.IsDisposed));
+    }
+
+    [Fact]
     public async Task Stop_EndsInTime_IsCalledOnceAndKeepsTheLeadership()
     {
         using var service = new Service((_, _) => Task.CompletedTask);
@@ -139,7 +154,7 @@ public sealed class ElectedInstanceTests : IDisposable
         var stopping = StopAsync(service);
         await _time.PassAsync(Limit, 1);
         await _time.PassAsync(Limit, 2);
-        await _time.WaitForTimerAsync(Limit, 3);
+        await _time.WaitForTimerAsync(2 * Limit);
         Assert.False(stopping.IsCompleted || service is Service { IsDisposed: true });
         Assert.True(_hasResigned);
 
