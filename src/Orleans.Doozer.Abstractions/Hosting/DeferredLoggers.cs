@@ -1,111 +1,120 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer;
 
 /// <summary>
 /// Provides the application's loggers to the services that yield the node ID. A logger provider may read the silo's name, which
-/// is that ID, so these services must never wait for the logger factory. Their entries are queued until it exists.
+/// is that ID, so these services must not call it on their own thread. Until the host starts, another thread writes their entries.
 /// </summary>
-internal sealed class DeferredLoggers : ILoggerFactory
+internal sealed class DeferredLoggers(IServiceProvider silo) : ILoggerFactory, IHostedLifecycleService
 {
-    // A damaged silo can wait for days before it has an ID. Its oldest entries are then dropped.
+    // A damaged silo can wait for days before it has an ID. Its further entries are then dropped.
     private const int MaxQueued = 1000;
 
+    // The caller waits for its entry, because its next step may be an exception that ends the process. A provider that takes this
+    // long is waiting for the silo's name.
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
-    private readonly List<DeferredLogger> _waiting = [];
-    private readonly Queue<Action> _entries = [];
-    private volatile ILoggerFactory? _factory;
+    private Task _lastWrite = Task.CompletedTask;
+    private int _queued;
+    private volatile bool _hasName;
 
-    /// <summary>Starts resolving the factory. If that fails, the host fails too, and reports the error.</summary>
-    public DeferredLoggers(IServiceProvider silo) => Resolved = Task.Factory.StartNew(
-        () => Attach(silo.GetRequiredService<ILoggerFactory>()),
-        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    /// <summary>Gets a task that completes when the queued entries have been written.</summary>
-    public Task Resolved { get; }
-
-    public static void AddTo(IServiceCollection services) => services.TryAddSingleton(silo => new DeferredLoggers(silo));
-
-    public ILogger CreateLogger(string categoryName)
+    public static void AddTo(IServiceCollection services)
     {
-        lock (_lock)
-        {
-            if (_factory is { } factory)
-            {
-                return factory.CreateLogger(categoryName);
-            }
-
-            var logger = new DeferredLogger(this, categoryName);
-            _waiting.Add(logger);
-            return logger;
-        }
+        services.TryAddSingleton(silo => new DeferredLoggers(silo));
+        services.AddHostedService(silo => silo.GetRequiredService<DeferredLoggers>());
     }
 
+    public ILogger CreateLogger(string categoryName) =>
+        new DeferredLogger(this, () => silo.GetRequiredService<ILoggerFactory>().CreateLogger(categoryName));
+
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Add providers to the application.");
+
+    // The host has constructed all its hosted services by now, including the silo.
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _hasName = true;
+        return Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public void Dispose()
     {
         // The application owns its factory.
     }
 
-    private void Attach(ILoggerFactory factory)
+    private void WriteOnAnotherThread(Action write)
     {
+        Task written;
+        bool isFirst;
         lock (_lock)
         {
-            _waiting.ForEach(logger => logger.Inner = factory.CreateLogger(logger.Category));
-            _waiting.Clear();
-            while (_entries.TryDequeue(out var write))
+            if (Volatile.Read(ref _queued) == MaxQueued)
             {
-                write();
-            }
-
-            _factory = factory;
-        }
-    }
-
-    private void WriteOrQueue(Action write)
-    {
-        lock (_lock)
-        {
-            if (_factory is not null)
-            {
-                write();
                 return;
             }
 
-            _entries.Enqueue(write);
-            if (_entries.Count > MaxQueued)
-            {
-                _entries.Dequeue();
-            }
+            isFirst = Interlocked.Increment(ref _queued) == 1;
+            written = _lastWrite.ContinueWith(
+                _ => Dequeue(write), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+            _lastWrite = written;
+        }
+
+        if (isFirst)
+        {
+            written.Wait(WriteTimeout);
         }
     }
 
-    private sealed class DeferredLogger(DeferredLoggers owner, string category) : ILogger
+    private void Dequeue(Action write)
     {
-        public string Category => category;
+        try
+        {
+            write();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _queued);
+        }
+    }
 
-        public ILogger? Inner { get; set; }
+    private sealed class DeferredLogger(DeferredLoggers owner, Func<ILogger> create) : ILogger
+    {
+        private ILogger Inner => field ??= create();
 
         public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => Inner?.BeginScope(state);
+            where TState : notnull => owner._hasName ? Inner.BeginScope(state) : null;
 
-        public bool IsEnabled(LogLevel logLevel) => Inner?.IsEnabled(logLevel) ?? logLevel >= LogLevel.Information;
+        public bool IsEnabled(LogLevel logLevel) => owner._hasName ? Inner.IsEnabled(logLevel) : logLevel >= LogLevel.Information;
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (owner._factory is not null)
+            if (owner._hasName)
             {
-                Inner!.Log(logLevel, eventId, state, exception, formatter);
-                return;
+                Inner.Log(logLevel, eventId, state, exception, formatter);
             }
-
-            // The caller may reuse its state after this call.
-            var message = formatter(state, exception);
-            owner.WriteOrQueue(() => Inner!.Log(logLevel, eventId, message, exception, static (text, _) => text));
+            else
+            {
+                Defer(logLevel, eventId, state, exception, formatter);
+            }
         }
+
+        private void Defer<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            owner.WriteOnAnotherThread(() => Inner.Log(logLevel, eventId, state, exception, formatter));
     }
 }

@@ -141,6 +141,10 @@ public sealed class DoozerOptions
     /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();
 
+    /// <summary>Gets or sets the <see cref="Address"/> that the endpoints left, which shows whether the application has replaced
+    /// it since.</summary>
+    internal string? AddressOfEndpoints { get; set; }
+
     /// <summary>Returns the value of <see cref="Voters"/> that applies to a store.</summary>
     internal int VotersOf(string store) => StoresWithFixedVoters.Contains(store) ? 0 : Voters;
 

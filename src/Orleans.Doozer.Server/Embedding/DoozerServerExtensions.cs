@@ -34,7 +34,12 @@ public static class DoozerServerExtensions
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>>((store, endpoints) =>
         {
             store.NodeFiles[NodeFileNames.Embedded] = "";
-            store.Address = EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo: null) ?? store.Address;
+            if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo: null) is { } advertised)
+            {
+                store.Address = advertised;
+            }
+
+            store.AddressOfEndpoints = store.Address;
         });
         return builder;
     }
@@ -84,8 +89,13 @@ public static class DoozerServerExtensions
         var store = provider.GetRequiredService<IOptions<DoozerOptions>>().Value;
         var silo = provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
+        var isReplaced = store.Address != store.AddressOfEndpoints && store.Address != store.SiloEndpoint;
         store.SiloEndpoint ??= silo.ToString();
-        store.Address = EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) ?? store.Address;
+        if (!isReplaced && EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) is { } published)
+        {
+            store.Address = published;
+        }
+
         return EmbeddedSettings.Read(endpoints, store, provider.GetService<RegisterNode>()?.Identity, PortProtection.Of(provider));
     }
 }

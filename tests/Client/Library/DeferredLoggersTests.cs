@@ -6,6 +6,7 @@ namespace Orleans.Doozer.Client.Tests;
 public sealed class DeferredLoggersTests
 {
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Entry_WrittenWhileTheFactoryIsBeingCreated_ArrivesAfterwardsInOrder()
     {
         using var log = new LogLines();
@@ -21,8 +22,8 @@ public sealed class DeferredLoggersTests
         await using var provider = services.BuildServiceProvider();
 
         provider.GetRequiredService<ILoggerFactory>();
-        await provider.GetRequiredService<DeferredLoggers>().Resolved.WaitAsync(TestTimes.Hang);
         Write("late");
+        await log.UntilAsync("late");
 
         Assert.Equal(["early", "late"], log.Of("journal"));
 

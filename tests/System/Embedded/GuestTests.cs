@@ -41,6 +41,36 @@ public sealed class GuestTests : IDisposable
         await host.StopAsync();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Logger_ReadsTheSilosNameForEachEntryOrCategory_ReceivesTheNodeId(bool forEachCategory)
+    {
+        using var host = await StartAsync(replacesDamaged: true, _ => { }, services => services.AddSingleton<ILoggerProvider>(silo =>
+        {
+            var options = silo.GetRequiredService<IOptions<SiloOptions>>();
+            return new NamingLogger(() => _loggedName = options.Value.SiloName, forEachCategory);
+        }));
+
+        Assert.Equal(host.Services.GetRequiredService<NodeIdentity>().Self.Value, _loggedName);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Address_SetByTheApplicationAfterTheEndpoints_IsPublished()
+    {
+        var ports = TestPorts.Take(2);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.UseOrleans(silo => silo.UseLocalhostClustering(ports[0], gatewayPort: 0).AddDoozer(store => store.InMemory = true)
+            .AddDoozerEndpoints(endpoints => endpoints.Listen = $"127.0.0.1:{ports[1]}"));
+        builder.Services.PostConfigure<DoozerOptions>(store => store.Address = $"localhost:{ports[1]}");
+
+        using var host = await StartAsync(builder);
+
+        Assert.Equal($"localhost:{ports[1]}", host.Services.GetRequiredService<IStoreNodes>().Get("default").Status.Address);
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Logger_ReadsTheSilosNameWithTheIndividualCalls_LetsTheSiloPublishItsAddress()
     {
@@ -95,6 +125,33 @@ public sealed class GuestTests : IDisposable
         _loggedName = silo.GetRequiredService<IOptions<SiloOptions>>().Value.SiloName;
         return new LogLines();
     });
+
+    private sealed class NamingLogger(Action readName, bool forEachCategory) : ILoggerProvider, ILogger
+    {
+        public ILogger CreateLogger(string categoryName)
+        {
+            if (forEachCategory)
+            {
+                readName();
+            }
+
+            return this;
+        }
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            readName();
+
+        public void Dispose()
+        {
+            // This logger holds nothing.
+        }
+    }
 
     private sealed class Decorator(IHostLifetime inner, Action onStart) : IHostLifetime
     {
