@@ -19,6 +19,11 @@ internal sealed class DeferredLoggers(IServiceProvider silo) : ILoggerFactory, I
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
+
+    // The container resolves nothing while it is being disposed, which is when a failed start logs last.
+    private readonly Lazy<ILoggerFactory> _factory =
+        new(silo.GetRequiredService<ILoggerFactory>, LazyThreadSafetyMode.PublicationOnly);
+
     private Task _lastWrite = Task.CompletedTask;
     private int _queued;
     private volatile bool _hasName;
@@ -29,14 +34,14 @@ internal sealed class DeferredLoggers(IServiceProvider silo) : ILoggerFactory, I
         services.AddHostedService(silo => silo.GetRequiredService<DeferredLoggers>());
     }
 
-    public ILogger CreateLogger(string categoryName) =>
-        new DeferredLogger(this, () => silo.GetRequiredService<ILoggerFactory>().CreateLogger(categoryName));
+    public ILogger CreateLogger(string categoryName) => new DeferredLogger(this, () => _factory.Value.CreateLogger(categoryName));
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Add providers to the application.");
 
     // The host has constructed all its hosted services by now, including the silo.
     public Task StartingAsync(CancellationToken cancellationToken)
     {
+        _ = _factory.Value;
         _hasName = true;
         return Task.CompletedTask;
     }

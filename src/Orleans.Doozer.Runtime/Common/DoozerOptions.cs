@@ -46,7 +46,11 @@ public sealed class DoozerOptions
     public string Address
     {
         get => _address ?? SiloEndpoint ?? "127.0.0.1:8046";
-        set => _address = value;
+        set
+        {
+            _address = value;
+            EndpointsChooseAddress = false;
+        }
     }
 
     /// <summary>Gets or sets the silo's endpoint, which is null until the silo has been created.</summary>
@@ -141,9 +145,8 @@ public sealed class DoozerOptions
     /// nodes.</summary>
     public ConsensusTimes Times { get; set; } = new();
 
-    /// <summary>Gets or sets the <see cref="Address"/> that the endpoints left, which shows whether the application has replaced
-    /// it since.</summary>
-    internal string? AddressOfEndpoints { get; set; }
+    /// <summary>Gets or sets whether the endpoints may still set <see cref="Address"/>. Any later assignment ends that.</summary>
+    internal bool EndpointsChooseAddress { get; set; }
 
     /// <summary>Returns the value of <see cref="Voters"/> that applies to a store.</summary>
     internal int VotersOf(string store) => StoresWithFixedVoters.Contains(store) ? 0 : Voters;

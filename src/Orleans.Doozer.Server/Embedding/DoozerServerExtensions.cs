@@ -34,12 +34,12 @@ public static class DoozerServerExtensions
         services.AddOptions<DoozerOptions>().PostConfigure<IOptions<DoozerEndpointOptions>>((store, endpoints) =>
         {
             store.NodeFiles[NodeFileNames.Embedded] = "";
-            if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo: null) is { } advertised)
+            if (EmbeddedSettings.FindPublishedAddress(endpoints.Value, silo: null) is { } known)
             {
-                store.Address = advertised;
+                store.Address = known;
             }
 
-            store.AddressOfEndpoints = store.Address;
+            store.EndpointsChooseAddress = true;
         });
         return builder;
     }
@@ -89,9 +89,8 @@ public static class DoozerServerExtensions
         var store = provider.GetRequiredService<IOptions<DoozerOptions>>().Value;
         var silo = provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
-        var isReplaced = store.Address != store.AddressOfEndpoints && store.Address != store.SiloEndpoint;
         store.SiloEndpoint ??= silo.ToString();
-        if (!isReplaced && EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) is { } published)
+        if (store.EndpointsChooseAddress && EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) is { } published)
         {
             store.Address = published;
         }

@@ -50,7 +50,7 @@ internal static class EmbeddedSettings
     /// <remarks>
     /// Silos on different machines may all listen on the same loopback address. They must not publish it, because a node takes
     /// over the vote of an unresponsive node that has its address.
-    /// Until the silo's own address is known, only an advertised address is returned.
+    /// Until the silo's own address is known, only an address that does not depend on it is returned.
     /// </remarks>
     public static string? FindPublishedAddress(DoozerEndpointOptions options, IPAddress? silo)
     {
@@ -64,12 +64,17 @@ internal static class EmbeddedSettings
             return Parse(nameof(options.Advertise), advertise, listen.Port).ToString();
         }
 
+        var isWildcard = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
+        if (!isWildcard && !IPAddress.IsLoopback(listen.Address))
+        {
+            return new ServerAddress($"{listen.Address}", listen.Port).ToString();
+        }
+
         if (silo is null || (IPAddress.IsLoopback(listen.Address) && !IPAddress.IsLoopback(silo)))
         {
             return null;
         }
 
-        var isWildcard = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
         return new ServerAddress($"{(isWildcard ? silo : listen.Address)}", listen.Port).ToString();
     }
 
