@@ -81,14 +81,15 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
     }
 
     // A silo whose row was stale may only have been paused, or its clock may be behind. Only a running silo changes a row.
-    private static bool HasRun(ListedSilo? before, ListedSilo now)
+    private bool HasRun(ListedSilo? before, ListedSilo now)
     {
         if (before is null)
         {
             return true;
         }
 
-        return before.Status != SiloStatus.Dead && (before.Status != now.Status || before.Heartbeat != now.Heartbeat);
+        // Each register has received other heartbeats, and its store rejects a dead silo.
+        return !side.Side.IsEmbedded && (before.Status != now.Status || before.Heartbeat != now.Heartbeat);
     }
 
     // The rows that describe Doozer's stores have no port.

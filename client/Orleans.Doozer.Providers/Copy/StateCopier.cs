@@ -58,6 +58,12 @@ internal sealed class StateCopier(
             return;
         }
 
+        if (!log.IsLast && CountPresent([storage]) == 0 && !scope.Copy.EmptyStorages.Contains(storage))
+        {
+            log.Warn($"The source has only cleared states in the storage '{storage}'. Add its name to EmptyStorages, or the last "
+                + "pass may fail once they are gone.");
+        }
+
         await log.ForEachAsync("Removing states", obsolete, RemoveAsync, cancellationToken).ConfigureAwait(false);
     }
 

@@ -64,7 +64,7 @@ internal static class Move
         // The copy must write as the silos will. If they set one of these options in code, set it here too.
         foreach (var storage in Storages)
         {
-            var own = settings.GetSection($"Orleans:GrainStorage:{storage}");
+            var own = ProviderSettings(settings, $"Orleans:GrainStorage:{storage}");
             silo.Services.Configure<DoozerGrainStorageOptions>(storage, options =>
             {
                 options.Store = own["Store"];
@@ -73,8 +73,13 @@ internal static class Move
             });
         }
 
-        silo.Services.Configure<DoozerReminderOptions>(reminders => reminders.Store = settings["Orleans:Reminders:Store"]);
+        var reminderStore = ProviderSettings(settings, "Orleans:Reminders")["Store"];
+        silo.Services.Configure<DoozerReminderOptions>(reminders => reminders.Store = reminderStore);
     }
+
+    // A silo reads a provider's section only if it has this ProviderType.
+    private static IConfiguration ProviderSettings(IConfiguration settings, string section) =>
+        settings[$"{section}:ProviderType"] == "Doozer" ? settings.GetSection(section) : new ConfigurationBuilder().Build();
 
     // This needs one primary. With Redis Cluster, join the lists of all primaries, and add up their counts.
     private static StateKeys ListRedisKeys(ConnectionMultiplexer redis, string serviceId)
