@@ -22,7 +22,8 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
         _patterns.Where(pattern => !paths.Any(path => IsMatch(pattern, path))).Select(pattern => pattern.Setting.Text);
 
     /// <summary>Determines whether a file must be encrypted, and its values must not be printed.</summary>
-    internal bool IsSecret(string path, ByteString? old) => IsEncrypted(old) || _patterns.Exists(pattern => IsMatch(pattern, path));
+    internal bool IsSecret(string path, ByteString? old) =>
+        IsEncrypted(old) || _patterns.Exists(pattern => IsMatch(pattern, path));
 
     /// <summary>Determines whether a pattern names a setting, which may then be a secret even if the pattern misses it.</summary>
     internal bool IsNamed(string path) => _patterns.Exists(pattern => pattern.Setting.Names(path));

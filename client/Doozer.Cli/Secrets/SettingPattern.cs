@@ -32,7 +32,7 @@ internal sealed class SettingPattern
 
     internal string Text { get; }
 
-    /// <summary>Determines whether the glob matches a setting's key, whether either separates sections by slashes or colons.</summary>
+    /// <summary>Determines whether the glob matches a setting's key. In both, a colon counts as a slash.</summary>
     internal bool MatchesKeyOf(string path) => _canonical?.IsMatch(Canonicalize(path)) == true;
 
     /// <summary>

@@ -159,7 +159,8 @@ internal sealed class ImportCommand : Verb
         }
 
         string glob = DoozerPath.Combine(scope, "**");
-        await new SecretWarnings(context, session).CheckKeysAsync(EncodableFiles.FindApplication(glob), glob, keys, cancellationToken);
+        string? application = EncodableFiles.FindApplication(glob);
+        await new SecretWarnings(context, session).CheckKeysAsync(application, glob, keys, cancellationToken);
         if (secrets.Patterns is { Count: > 0 } patterns)
         {
             var check = new PlaintextCheck(patterns, context.Console);

@@ -72,7 +72,9 @@ internal sealed partial class EndpointAnnouncer(
             return;
         }
 
-        var listening = announcement.Address is null ? ServiceAddress.GetListenAddresses(ServiceAddress.FindServer(services)!) : [];
+        var listening = announcement.Address is null
+            ? ServiceAddress.GetListenAddresses(ServiceAddress.FindServer(services)!)
+            : [];
         var addresses = announcement.Address is { } given
             ? [given]
             : ServiceAddress.ToReachable(listening, ServiceAddress.FindOwnHost);

@@ -10,7 +10,7 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
     private volatile LeaseGroup? _last;
 
-    /// <summary>Clears the state at a path if its file is at the expected revision. A name record lasts as long as the tombstone.</summary>
+    /// <summary>Clears a state if its file is at the expected revision. A name record expires with the tombstone.</summary>
     public async Task<TransactionResult> ClearAsync(
         string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
     {

@@ -175,7 +175,8 @@ internal sealed class WriteRoutes(ViewerNode node)
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
     }
 
-    private static bool IsCleared(DoozerEntry? file) => file is not null && OrleansFiles.IsLeftByClear(file.Path, file.Value.Span);
+    private static bool IsCleared(DoozerEntry? file) =>
+        file is not null && OrleansFiles.IsLeftByClear(file.Path, file.Value.Span);
 
     private static async Task WriteAllAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {
