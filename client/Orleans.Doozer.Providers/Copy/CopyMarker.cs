@@ -69,8 +69,8 @@ internal sealed class CopyMarker
         {
             throw new CopyException(
                 CopyProblemKind.TargetInUse,
-                $"Nothing was copied, because {use}. If the application has moved to the target, there is nothing to do. To "
-                    + "replace the target's data with the source's, as in a move back, set Overwrite for one pass.");
+                $"Nothing was copied, because {use}. If the application has moved to the target, there is nothing to do. Only "
+                    + "if the source has the newer data, set Overwrite for one pass, which discards what differs in the target.");
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class CopyMarker
     {
         if (marker is null)
         {
-            return hasRecords ? "the target has data that no copy wrote" : null;
+            return hasRecords ? "the target has data that no copy wrote, or SkippedStorages has changed" : null;
         }
 
         if (marker.IsSealed)

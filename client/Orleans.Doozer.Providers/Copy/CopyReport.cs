@@ -40,12 +40,18 @@ public sealed class CopyReport
     {
         var text = new StringBuilder();
         var culture = CultureInfo.InvariantCulture;
-        foreach (var (storage, counts) in States)
+
+        // The zeros of a pass that stopped before it copied would suggest an empty source.
+        if (Succeeded || States.Values.Append(Reminders).Any(counts => counts != default))
         {
-            text.AppendLine(culture, $"States in {storage}: {Describe(counts)}");
+            foreach (var (storage, counts) in States)
+            {
+                text.AppendLine(culture, $"States in {storage}: {Describe(counts)}");
+            }
+
+            text.AppendLine(culture, $"Reminders: {Describe(Reminders)}");
         }
 
-        text.AppendLine(culture, $"Reminders: {Describe(Reminders)}");
         var findings = Warnings.Select(warning => $"Warning: {warning}")
             .Concat(Problems.Select(problem => $"Problem ({problem.Kind}): {problem.Message}"));
         foreach (var line in Notes.Concat(findings))

@@ -52,8 +52,8 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             {
                 if (heartbeats.TryAdd(silo.Address, silo.Heartbeat))
                 {
-                    log.Show($"Waiting for the silo {silo} of the {side.Role} to stop. If it was killed, its row is stale within "
-                        + $"{StaleAfter.TotalSeconds:0} s.");
+                    log.Show($"Checking whether the silo {silo} of the {side.Role} still runs. If it was killed, its row is stale "
+                        + $"within {StaleAfter.TotalSeconds:0} s.");
                 }
 
                 if (isLate || (silo.Status == SiloStatus.Active && silo.Heartbeat > heartbeats[silo.Address]))
