@@ -123,7 +123,10 @@ public sealed class HealthTests
     private static async Task RequireOneNodeOverMemoryLimitAsync(Site site, DoozerTestNode small)
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
-        Assert.Equal(("warning", "The cluster can write, and one more node may fail."), (cluster.GetProperty("standing").GetString(), cluster.GetProperty("sentence").GetString()));
+        Assert.Equal("warning", cluster.GetProperty("standing").GetString());
+        Assert.Matches(
+            "^The cluster can write, but no other node may fail now: not every voter has memory enough for the store; restart ",
+            cluster.GetProperty("sentence").GetString());
         Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
         Assert.False(site.Shown.State.Serving!.Health.AreWritesUnavailable);
 
