@@ -9,8 +9,7 @@ namespace Doozer.Cli.Importing;
 /// <summary>Decides which values of an import are secret, and encrypts and decrypts them.</summary>
 internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable<string> patterns)
 {
-    private readonly List<(Glob Glob, SettingPattern Setting)> _patterns =
-        [.. patterns.Distinct().Select(pattern => Parse(prefix, pattern))];
+    private readonly List<Pattern> _patterns = [.. patterns.Distinct().Select(pattern => Parse(prefix, pattern))];
 
     /// <summary>Gets whether the input has .NET settings. The keys of other formats are settings only within /config.</summary>
     internal bool HoldsSettings { get; init; }
@@ -70,7 +69,7 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
         return UnsafeByteOperations.UnsafeWrap(codec.Encrypt(path, value.Memory));
     }
 
-    private static (Glob, SettingPattern) Parse(string prefix, string pattern)
+    private static Pattern Parse(string prefix, string pattern)
     {
         string absolute = pattern.StartsWith('/') ? pattern : $"{prefix.TrimEnd('/')}/{pattern}";
         if (!Glob.TryParse(absolute.ToUpperInvariant(), out Glob? glob))
@@ -80,11 +79,11 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
                 "import");
         }
 
-        return (glob, new(pattern, prefix, absolute));
+        return new(glob, new(pattern, prefix, absolute));
     }
 
     // The keys of settings are case-insensitive, and a stored file keeps its spelling.
-    private bool IsMatch((Glob Glob, SettingPattern Setting) pattern, string path)
+    private bool IsMatch(Pattern pattern, string path)
     {
         if (pattern.Glob.IsMatch(path.ToUpperInvariant()))
         {
@@ -94,4 +93,6 @@ internal sealed class ImportSecrets(ValueCodec codec, string prefix, IEnumerable
         bool isSetting = HoldsSettings || EncodableFiles.IsSetting(path);
         return isSetting && pattern.Setting.MatchesKeyOf(path);
     }
+
+    private sealed record Pattern(Glob Glob, SettingPattern Setting);
 }
