@@ -111,7 +111,7 @@ internal sealed class DoozerGrainStorage(
         catch (DoozerException exception)
             when (names is not null && (exception.LacksRoom || exception.Code == DoozerErrorCode.AccessDenied))
         {
-            // The state may fit only by itself, or an access token may cover only its path. A listing reports the missing record.
+            // The state may fit only without the record, or an access token may cover only its path. A listing reports the gap.
             return await commit(null).ConfigureAwait(false);
         }
     }
