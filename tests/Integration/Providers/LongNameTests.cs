@@ -37,6 +37,22 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
     }
 
     [Fact]
+    public async Task Write_ShortId_UsesTheDocumentedPathsWithoutARecord()
+    {
+        var grain = GrainId.Parse("cart/k7");
+        var service = shared.NewName();
+        await using var reminders = shared.Reminders(service);
+
+        await Storage().WriteStateAsync("state", grain, new GrainState<Cart>(new()));
+        await reminders.UpsertRow(
+            new() { GrainId = grain, ReminderName = "expire", StartAt = DateTime.UnixEpoch, Period = TimeSpan.FromDays(1) });
+
+        var state = await shared.Client.WalkAsync($"{_files.Root}/**").SingleAsync();
+        Assert.Matches("^/grain/[^/]+/carts/cart%2Fk7/state$", state.Path);
+        Assert.Single(await shared.Client.WalkAsync($"/reminder/{service}/*-cart%2Fk7/expire").ToListAsync());
+    }
+
+    [Fact]
     public async Task Clear_LongId_RemovesTheRecordWithTheTombstone()
     {
         var storage = Storage();
