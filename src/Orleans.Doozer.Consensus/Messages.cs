@@ -134,7 +134,12 @@ public sealed record HeartbeatReply(
     [property: Id(0)] Ballot Ballot,
     [property: Id(1)] Slot Applied,
     [property: Id(2)] Slot HighestAccepted,
-    [property: Id(3)] long Round) : Message;
+    [property: Id(3)] long Round) : Message
+{
+    /// <summary>Gets whether clients watch this follower, which then asks for reports (<see cref="Heartbeat.VotedTo"/>).</summary>
+    [Id(4)]
+    public bool HasWatches { get; init; }
+}
 
 /// <summary>
 /// Asks a replica for its applied slot. The leader sends it to every voter of an upcoming configuration, including itself, and

@@ -12,10 +12,10 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
     private List<NodeId> _followers = [];
     private Ballot _resigned;
     private Slot _announced;
+    private Slot _partlyAnnounced;  // the followers without a report of this slot have its announcement
     private Slot _decided;
     private long _decidedMs;        // when the latest decision was observed
     private long? _unannouncedMs;   // since when a decision has been unannounced
-    private bool _isBusy;           // the last proposal followed a decision soon enough to announce it
     private long _sentMs;
     private long _proposedMs;
     private long _refreshedMs;
@@ -27,6 +27,9 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
 
     /// <summary>Gets the announced idle heartbeat interval, or 0 for the normal interval.</summary>
     public long IdleHeartbeatMs { get; private set; }
+
+    /// <summary>Gets whether the last proposal followed a decision soon enough to announce it.</summary>
+    public bool IsBusy { get; private set; }
 
     /// <summary>
     /// Records the leader. Returns false if its ballot is older than the current one, or its leader has resigned.
@@ -68,9 +71,10 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
         IdleHeartbeatMs = 0;
         _refreshedMs = nowMs;
         _announced = Slot.Zero;
+        _partlyAnnounced = Slot.Zero;
         _decided = Slot.Zero;
         _unannouncedMs = null;
-        _isBusy = false;
+        IsBusy = false;
     }
 
     /// <summary>Records that a majority has voted for a proposal of this leader.</summary>
@@ -130,7 +134,7 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
     public void OnProposed(Slot decidedTo, VotingConfiguration voters, long nowMs)
     {
         (_proposedMs, IdleHeartbeatMs) = (nowMs, 0);
-        _isBusy = nowMs - _decidedMs < AnnounceMs;
+        IsBusy = nowMs - _decidedMs < AnnounceMs;
         if (_followers.TrueForAll(voters.Contains))
         {
             OnAnnounced(decidedTo);
@@ -155,7 +159,7 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
         }
 
         _unannouncedMs ??= nowMs;
-        return (idle && !_isBusy) || nowMs >= AnnouncementDueMs;
+        return (idle && !IsBusy) || nowMs >= AnnouncementDueMs;
     }
 
     /// <summary>
@@ -178,6 +182,42 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
                 RestMs = IdleHeartbeatMs,
                 OffersLeadership = follower == successor,
             }));
+        }
+    }
+
+    /// <summary>
+    /// Announces a decision to the followers that cannot make it themselves. An informed follower has the leader's vote and needs
+    /// only its own, so it gets the announcement only if that vote is late. This does not count as the periodic heartbeat.
+    /// </summary>
+    public void AnnounceToUninformed(
+        Heartbeat heartbeat, IReadOnlyList<NodeId> informed, Proposer proposer, long nowMs, List<Outgoing> outbox)
+    {
+        var slot = heartbeat.DecidedTo;
+        var isLate = nowMs >= AnnouncementDueMs;
+        var awaitsVote = false;
+        foreach (var follower in _followers)
+        {
+            var confirmed = proposer.ConfirmedBy(follower);
+            var isInformed = informed.Contains(follower);
+            var isCovered = isInformed ? confirmed >= slot : _partlyAnnounced == slot;
+            if (isCovered)
+            {
+                continue;
+            }
+
+            if (isInformed && !isLate)
+            {
+                awaitsVote = true;
+                continue;
+            }
+
+            outbox.Add(new(follower, heartbeat with { Confirmed = confirmed, RestMs = IdleHeartbeatMs }));
+        }
+
+        _partlyAnnounced = slot;
+        if (!awaitsVote)
+        {
+            OnAnnounced(slot);
         }
     }
 

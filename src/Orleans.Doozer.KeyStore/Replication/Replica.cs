@@ -149,6 +149,9 @@ public sealed partial class Replica
     /// </summary>
     public bool MayLead { get; set; } = true;
 
+    /// <summary>Gets or sets whether clients watch this node. The host sets it before each step.</summary>
+    public bool HasWatches { get; set; }
+
     /// <summary>Gets the state of the disk, which the host keeps up to date.</summary>
     public DiskHealth Disk { get; }
 
@@ -321,7 +324,9 @@ public sealed partial class Replica
         var (voters, first) = (_schedule!.For(_proposer.Next), effects.Messages.Count);
         _leadership.OnProposed(Applied, voters, nowMs);
         _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
-        _reporter.OnProposed(CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0);
+        _reporter.OnProposed(
+            CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0,
+            isAlone: _proposer.InFlight == 1 && !_leadership.IsBusy);
     }
 
     private void Announce(long nowMs, Effects effects)
@@ -333,11 +338,18 @@ public sealed partial class Replica
 
         var isIdle = _proposer.InFlight == 0;
         var offers = isIdle && _transfer.TryOffer();
-        if (_leadership.IsAnnouncementDue(Applied, isIdle, nowMs) || offers)
+        var isDue = _leadership.IsAnnouncementDue(Applied, isIdle, nowMs);
+        var informed = _reporter.FindInformed(Applied);
+        if (offers || (isDue && informed.Count == 0))
         {
             SendHeartbeat(nowMs, effects);
         }
-        else if (_leadership.AnnouncementDueMs is { } dueMs)
+        else if (isDue)
+        {
+            _leadership.AnnounceToUninformed(CreateHeartbeat(), informed, _proposer, nowMs, effects.Messages);
+        }
+
+        if (_leadership.AnnouncementDueMs is { } dueMs)
         {
             effects.WakeBy(dueMs);
         }

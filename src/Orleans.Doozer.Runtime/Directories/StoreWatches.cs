@@ -14,6 +14,7 @@ internal sealed class StoreWatches : IDisposable
         Observers = new(host, Directories, services);
         Streams = new(host, Directories, services);
         Polls = new(host, Directories, services.Time);
+        host.HasWatches = () => Directories.Count > 0;
         host.StateChanged += Directories.RouteAppliedChanges;
         host.Failed += Directories.WakeAll;
         Directories.RouteAppliedChanges();

@@ -126,6 +126,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     private void Step()
     {
         _replica.WallMs = _services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        _replica.HasWatches = _host.HasWatches();
         for (var taken = 0; taken < InputsPerStep && _host.Failure is null && _stepper.TryTake(out var input); taken++)
         {
             Take(input, _clock.NowMs, _driver.Effects);

@@ -77,6 +77,9 @@ internal sealed class StoreHost : IAsyncDisposable
     /// <summary>Gets or sets the work that must complete before a snapshot of the given cluster is copied further.</summary>
     public Func<string, CancellationToken, Task>? CopyStarted { get; set; }
 
+    /// <summary>Gets or sets the function that returns whether clients watch this node. It must not block.</summary>
+    public Func<bool> HasWatches { get; set; } = static () => false;
+
     /// <summary>Gets or sets the limit that the other voters' disks set while this node leads.</summary>
     public DiskLimit MajorityDisk { get; set; } = DiskLimit.None;
 

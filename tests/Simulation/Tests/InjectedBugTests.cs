@@ -77,6 +77,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), "decided", 50)]
     [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), "decided", 50)]
     [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), "lease reply", 200)]
+    [InlineData(nameof(InjectedBug.LeaderReadPrecedesReportedSlots), "linearizable read", 100)]
     [InlineData(nameof(InjectedBug.MemoryNodeLooksDurable), "durable votes", 100)]
     [InlineData(nameof(InjectedBug.ZeroTimeoutHandsOver), "fixed votes", 150)]
     public void Checkers_InjectedBug_CaughtWithinSeeds(string name, string check, int seeds, int firstSeed = 1)

@@ -99,16 +99,18 @@ internal sealed class OneNode
     public void Tick(long nowMs, bool ownVotes = true) => Run(effects => Replica.Tick(nowMs, effects), nowMs, ownVotes);
 
     /// <summary>
-    /// Wins the election held one second after the last leader contact, with the vote of <see cref="A"/>, which has accepted
-    /// nothing.
+    /// Wins the election held one second after the last leader contact, with the votes of <paramref name="supporters"/> or
+    /// <see cref="A"/>, which have accepted nothing.
     /// </summary>
-    public void Lead(long nowMs)
+    public void Lead(long nowMs, NodeId[]? supporters = null)
     {
+        supporters ??= [A];
         Tick(nowMs - 1_000);
         Tick(nowMs);
-        Receive(A, new PreVoteReply(SentTo<PreVote>(A).Last().Round, true, Ballot.Zero), nowMs);
+        var round = SentTo<PreVote>(A).Last().Round;
+        Array.ForEach(supporters, voter => Receive(voter, new PreVoteReply(round, true, Ballot.Zero), nowMs));
         var prepare = SentTo<Prepare>(A).Last();
-        Receive(A, new Promise(prepare.Ballot, prepare.From, [], Slot.Zero, false), nowMs);
+        Array.ForEach(supporters, voter => Receive(voter, new Promise(prepare.Ballot, prepare.From, [], Slot.Zero, false), nowMs));
         Assert.True(Replica.IsLeading);
         Sent.Clear();
     }

@@ -202,6 +202,9 @@ internal enum InjectedBug
     /// <summary>A leader answers a lease request from its state, although a follower has applied later slots.</summary>
     LeaseReplyPrecedesReportedSlots,
 
+    /// <summary>A leader answers a read from its state, although a follower's watches have seen later slots.</summary>
+    LeaderReadPrecedesReportedSlots,
+
     /// <summary>A joining node does not publish that it has no disk, so the leader treats it like any other.</summary>
     MemoryNodeLooksDurable,
 

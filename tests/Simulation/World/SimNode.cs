@@ -37,6 +37,7 @@ internal sealed partial class SimNode
         Transfers = new SnapshotHost(world, this, random.Fork());
         _mangler = new(world, this);
         _leaps = new DeterministicRandom(world.Seed + ((ulong)index << 32));
+        _watchRandom = new DeterministicRandom(~world.Seed + ((ulong)index << 32));
         Format = world.Options.Upgrades ? StoreFormat.First : StoreFormat.Newest;
         _clockBaseMs = random.Between(0, 1_000_000);
         _clockPermille = random.Between(world.Options.SlowestClockPermille, world.Options.FastestClockPermille);
@@ -115,6 +116,7 @@ internal sealed partial class SimNode
             return;
         }
 
+        StartWatches();
         _wallAtStartMs = WallMs;
         (_driver, _isStepOpen) = (new ReplicaDriver(Id, Replica, this), false);
         _world.Trace.Add("start", Index, detail: Replica.Applied.Value);
@@ -223,6 +225,12 @@ internal sealed partial class SimNode
 
     public long Read(Action<StoreView> completed)
     {
+        if (ReadsBehindFollower())
+        {
+            completed(Replica!.Machine!.Current);
+            return 0;
+        }
+
         _reads.Add(++_tokens, completed);
         Replica!.Read(_tokens);
         FinishLater();
@@ -287,6 +295,7 @@ internal sealed partial class SimNode
     public void Receive(SimNode from, Caller caller, Message message)
     {
         _world.Trace.Add("recv", from.Index, Index, message);
+        message = WithoutUnknownFields(message);
         if (message is not PeerRequest && caller.Request is { } request)
         {
             Replica!.Flow.OnReply(request, message is Refused ? null : message, NowMs);
@@ -432,6 +441,7 @@ internal sealed partial class SimNode
                 _driver!.Finish(NowMs);
                 _shown.Clear();
                 CompleteForwarded();
+                DeliverToWatches();
             }
             catch (NewerStoreException problem)
             {
@@ -490,6 +500,7 @@ internal sealed partial class SimNode
 
     private void Tick()
     {
+        ChangeWatches();
         Replica!.MayLead = MayLead;
         Replica.Memory = VersionChecker.MemoryOf(this, _world);
         if (!_world.Options.HasLimitedResources)
