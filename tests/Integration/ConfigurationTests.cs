@@ -44,6 +44,22 @@ public abstract class ConfigurationTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
+    public async Task Load_ClusterAnswersInTime_NotifiesNoListenerUntilASettingChanges()
+    {
+        await shared.Client.CreateAsync($"{_directory}/Open", "yes");
+        var builder = new ConfigurationBuilder().AddDoozer(shared.Client, _directory, source => source.Timeout = TestTimes.Hang);
+        using var provider = (DoozerConfigurationProvider)builder.Sources[0].Build(builder);
+        var changed = provider.GetReloadToken();
+
+        provider.Load();
+        await shared.Cluster.UntilAsync(() => !provider.IsReloading, "the initial load did not complete");
+
+        Assert.False(changed.HasChanged);
+        await shared.Client.SetAsync($"{_directory}/Open", "no", Revision.Clobber);
+        await shared.Cluster.UntilAsync(() => changed.HasChanged, "the change was not reported");
+    }
+
+    [Fact]
     public async Task Settings_TransactionSpansSeveralPagesOfTheWatch_ChangeTogether()
     {
         string[] keys = ["A", "B", "C", "D", "E"];

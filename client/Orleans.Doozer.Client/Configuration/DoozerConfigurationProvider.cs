@@ -358,14 +358,21 @@ internal sealed class DoozerConfigurationProvider(
 
     private void Publish(Dictionary<string, string?> settings, string? problem)
     {
+        bool isInitialLoad;
         lock (_lock)
         {
             Data = settings;
             _problem = problem;
-            _initialLoad.TrySetResult();
+            isInitialLoad = _initialLoad.TrySetResult();
         }
 
-        NotifyListeners();
+        // Load returns with these settings, so they are no change. A notification would also race with the listeners that
+        // subscribe right after it, and ChangeToken.OnChange can throw in that race.
+        if (!isInitialLoad)
+        {
+            NotifyListeners();
+        }
+
         _isReloading = false;
     }
 
