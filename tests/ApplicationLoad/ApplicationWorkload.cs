@@ -45,16 +45,17 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
             await Task.WhenAll(Enumerable.Range(0, Settings).Select(key => _instances[0].PutAsync($"/settings/{key}", Value)));
         }
 
+        var watchers = await FanOutAsync("/flags/a", instance => instance.StartWatchingAsync("/flags/a"));
+        var settings = await FanOutAsync("/settings/0", instance => instance.StartFollowingSettingsAsync("/settings"));
         var results = new Dictionary<string, double>
         {
             ["Additions/s to one counter, 64 callers"] = counter.Rate,
             ["Longest such addition (ms)"] = counter.LongestMs,
             ["Locks/s, 64 callers with their own locks"] = ownLocks.Rate,
             ["Locks/s, 16 instances with one lock"] = oneLock.Rate,
-            ["A change reaches 100 watchers, p50 (ms)"] =
-                await FanOutAsync("/flags/a", instance => instance.StartWatchingAsync("/flags/a")),
-            ["One of 1,000 settings reaches 100 instances, p50 (ms)"] =
-                await FanOutAsync("/settings/0", instance => instance.StartFollowingSettingsAsync("/settings")),
+            ["A change reaches 100 watchers, p50 (ms)"] = watchers.DeliveryMs,
+            ["The write of that change, p50 (ms)"] = watchers.WriteMs,
+            ["One of 1,000 settings reaches 100 instances, p50 (ms)"] = settings.DeliveryMs,
         };
         if (_instances[0] is ISemaphoreInstance)
         {
@@ -88,8 +89,8 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
         return (latencies.Sum(own => own.Count) / clock.Elapsed.TotalSeconds, latencies.Max(own => own.Max()));
     }
 
-    /// <summary>Returns the median time from sending a write until the last instance has received it.</summary>
-    private async Task<double> FanOutAsync(string key, Func<IInstance, Task> subscribe)
+    /// <summary>Returns the median times from sending a write until the last instance has received it, and until its reply.</summary>
+    private async Task<(double DeliveryMs, double WriteMs)> FanOutAsync(string key, Func<IInstance, Task> subscribe)
     {
         if (_watched.Add(key))
         {
@@ -103,17 +104,24 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
             await ReceiveAsync(changes.CurrentCount);
         }
 
-        List<double> latencies = [];
+        List<double> deliveries = [];
+        List<double> writes = [];
         for (var change = 0; change < Changes; change++)
         {
             var started = Stopwatch.GetTimestamp();
-            var write = _instances[change % 3].PutAsync(key, Value + change);
+            var write = WriteAsync(change, started);
             await ReceiveAsync(Watchers);
-            latencies.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+            deliveries.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
             await Task.WhenAll(write, Task.Delay(ChangeInterval));
         }
 
-        return latencies.Order().ElementAt(Changes / 2);
+        return (deliveries.Order().ElementAt(Changes / 2), writes.Order().ElementAt(Changes / 2));
+
+        async Task WriteAsync(int change, long started)
+        {
+            await _instances[change % 3].PutAsync(key, Value + change);
+            writes.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+        }
     }
 
     private async Task ReceiveAsync(int count)

@@ -27,13 +27,8 @@ internal sealed class WatchRun(
         var last = new Recorder(sessions.ClassifyError);
         var isCounted = false;
         var from = await sessions[0].RevisionAsync() + 1;
-        await using var watchers = new Watchers(sessions, watches.Watches, _ => _keys[0], from, () =>
-        {
-            if (Volatile.Read(ref isCounted))
-            {
-                each.RecordSuccess(Volatile.Read(ref began));
-            }
-        });
+        var firstSession = watches.SeparateWriter ? 1 : 0;
+        await using var watchers = new Watchers(sessions, watches.Watches, _ => _keys[0], from, RecordChange, firstSession);
 
         // The first write confirms that all watches are established, and serves as the warm-up.
         await sessions[0].PutAsync(_keys[0], _value);
@@ -48,6 +43,14 @@ internal sealed class WatchRun(
             LastWatcher = last.Latency,
             Events = watchers.Received - watches.Watches,
         };
+
+        void RecordChange()
+        {
+            if (Volatile.Read(ref isCounted))
+            {
+                each.RecordSuccess(Volatile.Read(ref began));
+            }
+        }
 
         async Task<TimeSpan> WriteAsync()
         {

@@ -18,5 +18,8 @@ internal sealed record WatchSettings
     /// <summary>Writes per second; 0 is no limit.</summary>
     public double PutRate { get; init; } = 100;
 
+    /// <summary>Whether the first connection, which writes, has no watches.</summary>
+    public bool SeparateWriter { get; init; }
+
     public int Watches => Streams * WatchesPerStream;
 }

@@ -14,12 +14,13 @@ internal sealed class Watchers : IAsyncDisposable
     private long _target = long.MaxValue;
 
     /// <summary>Opens the watches at the given revision. <paramref name="pathOf"/> returns the file of the n-th watch.</summary>
-    public Watchers(SessionPool sessions, int count, Func<int, string> pathOf, long from, Action? onChange = null)
+    public Watchers(
+        SessionPool sessions, int count, Func<int, string> pathOf, long from, Action? onChange = null, int firstSession = 0)
     {
         _watches = new Task[count];
         for (var i = 0; i < count; i++)
         {
-            var session = sessions[i];
+            var session = sessions[firstSession + (i % (sessions.Count - firstSession))];
             var path = pathOf(i);
             _watches[i] = Task.Run(() => WatchAsync(session, path, from, onChange));
         }

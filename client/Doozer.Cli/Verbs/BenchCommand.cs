@@ -42,6 +42,8 @@ internal sealed class BenchCommand : Verb
           --sequential-keys    use the files in order instead of at random
           --streams, --watch-per-stream, --watched-key-total, --put-total, --put-rate
                                options of the watch workloads, as in etcd's tool
+          --separate-writer    watch-latency: the first connection only writes, so the
+                               watches can use another node
           --json               print the result as JSON
 
         The files are written below /bench/ and are not deleted afterward.

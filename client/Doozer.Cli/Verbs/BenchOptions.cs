@@ -26,16 +26,22 @@ internal static class BenchOptions
     private static readonly VerbOption<long?> PutTotal = VerbOption.Integer("--put-total", 1);
     private static readonly VerbOption<long?> PutRate = VerbOption.Integer("--put-rate", 0);
     private static readonly VerbOption<bool> SequentialKeys = VerbOption.Flag("--sequential-keys");
+    private static readonly VerbOption<bool> SeparateWriter = VerbOption.Flag("--separate-writer");
 
     internal static IEnumerable<VerbOption> All =>
     [
         Clients, Connections, Total, Duration, WarmUp, KeySize, ValueSize, Rate, KeySpaceSize,
-        Streams, WatchesPerStream, WatchedKeyTotal, PutTotal, PutRate, SequentialKeys,
+        Streams, WatchesPerStream, WatchedKeyTotal, PutTotal, PutRate, SequentialKeys, SeparateWriter,
     ];
 
     /// <summary>Reads the options that all workloads share.</summary>
     internal static LoadSettings ReadLoad(VerbContext context)
     {
+        if (context.Get(SeparateWriter) && context.Get(Connections) is null or 1)
+        {
+            throw new UsageException("bench: --separate-writer leaves no connection for the watches; add --conns 2", "bench");
+        }
+
         var defaults = new LoadSettings();
         return new LoadSettings
         {
@@ -61,5 +67,6 @@ internal static class BenchOptions
         WatchedKeyTotal = (int?)context.Get(WatchedKeyTotal) ?? defaults.WatchedKeyTotal,
         PutTotal = (int?)context.Get(PutTotal) ?? defaults.PutTotal,
         PutRate = context.Get(PutRate) ?? defaults.PutRate,
+        SeparateWriter = context.Get(SeparateWriter),
     };
 }

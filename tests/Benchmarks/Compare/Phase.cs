@@ -5,6 +5,9 @@ namespace Orleans.Doozer.Benchmarks.Compare;
 /// <param name="RunAsync">Measures and records the rows.</param>
 internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
 {
+    // Idle threads and processors wake slowly, so a watch is comparable only with writes at the same rate.
+    private const int WatchRate = 100;
+
     /// <summary>Gets all phases in running order. Throughput precedes latency, because it also warms up servers with a JIT. The
     /// light phases let the servers settle before <c>idle</c>. Phases that damage the cluster come last.</summary>
     public static IReadOnlyList<Phase> All { get; } =
@@ -24,7 +27,10 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         Load("orleans-write", new("Write over Orleans, 1 client", Workload.OrleansWrite, 1) { WarmUp = 1 }),
         Load("read", new("Linearizable read, 1 client", Workload.Read, 1)),
         Optional("paced-reads", new("Linearizable reads, 8 clients, 60/s", Workload.Read, 8) { Options = ["--rate", 60] }),
-        new("watch", round => round.MeasureWatchesAsync("Watch latency, 1 watch", watches: 1, writesPerSecond: 100)),
+        Load("paced-write", new("Write, 1 client, 100/s", Workload.Write, 1) { Options = ["--rate", WatchRate] }),
+        new("watch", round => round.MeasureWatchesAsync("Watch latency, 1 watch", watches: 1, WatchRate)),
+        new("follower-watch", round => round.MeasureWatchesAsync(
+            "Watch latency, 1 watch at a follower", watches: 1, WatchRate, isApart: true)),
         new("fan-out", round => round.MeasureWatchesAsync("Watch latency, 1,000 watches", watches: 1000, writesPerSecond: 10))
         {
             IsOptional = true,

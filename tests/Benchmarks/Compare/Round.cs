@@ -99,10 +99,16 @@ internal sealed class Round(
     }
 
     /// <summary>Measures the time from sending a write until each watch receives it.</summary>
-    public async Task MeasureWatchesAsync(string title, int watches, int writesPerSecond)
+    /// <param name="title">The title of the rows.</param>
+    /// <param name="watches">The number of watches.</param>
+    /// <param name="writesPerSecond">The rate of the writes, which go to the leader.</param>
+    /// <param name="isApart">True if the watches begin at a follower, and not on the writer's connection.</param>
+    public async Task MeasureWatchesAsync(string title, int watches, int writesPerSecond, bool isApart = false)
     {
+        var connections = Math.Min(watches, MaxConnections);
         var result = await cluster.GetLoadProgram(Workload.WatchLatency, await ChooseNodesAsync(Target.All))!
-            .With("--conns", Math.Min(watches, MaxConnections), "--streams", 1, "--watch-per-stream", watches)
+            .With(isApart ? ["--conns", connections + 1, "--separate-writer"] : ["--conns", connections])
+            .With("--streams", 1, "--watch-per-stream", watches)
             .With("--put-rate", writesPerSecond, "--put-total", Math.Max(1, (int)(unit.TotalSeconds * writesPerSecond)))
             .With("--val-size", Comparison.ValueSize)
             .MeasureAsync(cancellationToken);

@@ -86,8 +86,12 @@ func runPhase(o options, duration time.Duration, run operation) *recorder {
 func watchLatency(o options, clients []client) {
 	watches := o.streams * o.watchesPerStream
 	arrivals := make(chan time.Time, watches)
+	watchers := clients
+	if o.separateWriter {
+		watchers = clients[1:]
+	}
 	inParallel(watches, func(i int) {
-		check(clients[i%len(clients)].watch(key(0), func(arrived time.Time) { arrivals <- arrived }))
+		check(watchers[i%len(watchers)].watch(key(0), func(arrived time.Time) { arrivals <- arrived }))
 	})
 	value := strings.Repeat("x", o.valueSize)
 	write := func(results *recorder) {

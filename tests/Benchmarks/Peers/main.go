@@ -38,7 +38,7 @@ type options struct {
 	streams, watchesPerStream, puts       int
 	rate, putRate                         float64
 	duration, warmUp                      time.Duration
-	hot                                   bool
+	hot, separateWriter                   bool
 }
 
 var systems = map[string]func(endpoint string) (client, error){"etcd": dialEtcd, "zookeeper": dialZooKeeper}
@@ -84,6 +84,7 @@ func parseOptions(arguments []string) options {
 	flags.IntVar(&o.watchesPerStream, "watch-per-stream", 1, "watch-latency: watches in each group")
 	flags.IntVar(&o.puts, "put-total", 100, "watch-latency: writes")
 	flags.Float64Var(&o.putRate, "put-rate", 10, "watch-latency: writes per second")
+	flags.BoolVar(&o.separateWriter, "separate-writer", false, "watch-latency: the first connection only writes")
 	flags.Bool("json", true, "ignored; the result is always JSON")
 	check(flags.Parse(arguments))
 	o.endpoints = strings.Split(*endpoints, ",")
