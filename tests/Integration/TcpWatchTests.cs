@@ -1,5 +1,8 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -17,21 +20,68 @@ public sealed class TcpWatchTests
         using var channel = new TcpChannel(wire, new() { FrameBytes = 1000, SupportsCredit = supportsCredit }, null);
         var stream = Guid.NewGuid();
         await channel.Change(new(stream, 1, [new("/f", new(host.Store.Set("/f", "1")))], []));
+        List<WatchStreamReply> pushed = [];
 
-        var page = await channel.FollowWithCredit(new(stream, TestTimes.Hang, 10)).WaitAsync(TestTimes.Hang);
+        var last = await channel.FollowWithCredit(new(stream, TimeSpan.Zero, 10), pushed.Add).WaitAsync(TestTimes.Hang);
 
-        Assert.Single(page.Reply.Events);
-        Assert.Equal(supportsCredit, page.ReadPushed is not null);
+        Assert.Equal(supportsCredit ? (1, 0) : (0, 1), (pushed.Sum(page => page.Events.Length), last.Events.Length));
+    }
+
+    [Fact]
+    public async Task Follow_HandlerOfAPushedPageThrows_FailsOnlyThatRequestAndDropsItsLaterPages()
+    {
+        await using var host = await GatewayHost.StartAsync();
+        var wire = await WireConnection.OpenAsync(new ServerAddress("127.0.0.1", host.Address.Port), CancellationToken.None);
+        using var channel = new TcpChannel(wire, new() { FrameBytes = 1000, SupportsCredit = true }, null);
+        var stream = Guid.NewGuid();
+        var first = host.Store.Set("/f", "1");
+        host.Store.Set("/f", "2");
+        await channel.Change(new(stream, 1, [new("/f", new(first))], []));
+        var pages = 0;
+
+        await Assert.ThrowsAsync<FormatException>(() => channel.FollowWithCredit(new(stream, TimeSpan.Zero, 1), _ =>
+        {
+            pages++;
+            throw new FormatException();
+        }));
+
+        Assert.Equal(DoozerErrorCode.None, (await channel.Position(DoozerRead.Local, CancellationToken.None)).Error);
+        Assert.Equal(1, pages);
+    }
+
+    [Fact]
+    public async Task Watch_AnotherConnectionNeverReads_ReceivesEveryChange()
+    {
+        await using var host = await GatewayHost.StartAsync();
+        var from = host.Store.Nop();
+        await using var stalled = await RawClient.ConnectAsync(host.Address, socket => socket.ReceiveBufferSize = 1024);
+        var name = ByteString.CopyFrom(new byte[16]);
+        var watch = new WatchCall { Stream = name, Number = 1, Added = { new WatchedPattern { Glob = "/f", From = from } } };
+        await stalled.CallAsync(new() { Verb = DoozerVerb.Watch, Tag = 0, Value = watch.ToByteString() });
+        var follow = new FollowCall { Stream = name, WaitMs = 5000, Limit = 1, Credit = 64 }.ToByteString();
+        await using var client = Connect(host);
+        await using var changes = client.WatchAsync("/f", new Revision(from)).GetAsyncEnumerator();
+
+        // The stalled connection keeps granting credit, until its unread pages exceed the socket's buffers.
+        for (var i = 0; i < 3000; i++)
+        {
+            if (i % 65 == 0)
+            {
+                await stalled.SendAsync(new Protocol.Request { Verb = DoozerVerb.Follow, Tag = i + 1, Value = follow });
+            }
+
+            var revision = host.Store.Set("/f", new string('x', 1900));
+
+            Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
+            Assert.Equal(revision, changes.Current.Revision.Value);
+        }
     }
 
     [Fact]
     public async Task Watch_SmallAndLargeChangesBeyondTheCredit_DeliversEachOnceAndInOrder()
     {
         await using var host = await GatewayHost.StartAsync();
-        await using var client = DoozerClient.Connect(
-            $"doozer:?ca={host.Address}",
-            new() { SinglePort = true, Identity = new(), RequestTimeout = TestTimes.Hang },
-            NullLoggerFactory.Instance);
+        await using var client = Connect(host);
         await using var changes = client.WatchAsync("/f", new Revision(host.Store.Nop())).GetAsyncEnumerator();
 
         for (var i = 1; i <= 120; i++)
@@ -42,4 +92,9 @@ public sealed class TcpWatchTests
             Assert.Equal(revision, changes.Current.Revision.Value);
         }
     }
+
+    private static DoozerClient Connect(GatewayHost host) => DoozerClient.Connect(
+        $"doozer:?ca={host.Address}",
+        new() { SinglePort = true, Identity = new(), RequestTimeout = TestTimes.Hang },
+        NullLoggerFactory.Instance);
 }

@@ -48,38 +48,6 @@ internal sealed class RetryPolicy(DoozerClientOptions options, ClusterConnection
         }
     }
 
-    /// <summary>
-    /// Waits for a long poll. A long poll without results looks the same as a paused or partitioned node, so the node is probed
-    /// after each period of silence.
-    /// </summary>
-    /// <param name="call">The long poll.</param>
-    /// <param name="isAlive">Probes the node over the same route as the call.</param>
-    /// <param name="silence">The period of silence before each probe.</param>
-    /// <param name="timeout">The timeout of the call.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="TimeoutException">A probe failed, or the response did not arrive in time.</exception>
-    public async Task<T> WaitAsync<T>(
-        Task<T> call, Func<CancellationToken, Task<bool>> isAlive, TimeSpan silence, TimeSpan timeout,
-        CancellationToken cancellationToken)
-    {
-        for (var left = timeout; ; left -= silence)
-        {
-            try
-            {
-                return await WaitAsync(call, left < silence ? left : silence, cancellationToken).ConfigureAwait(false);
-            }
-            catch (TimeoutException) when (!call.IsFaulted && left > silence)
-            {
-                var probe = isAlive(cancellationToken);
-                if (await Task.WhenAny(call, probe).ConfigureAwait(false) == probe && !await probe.ConfigureAwait(false))
-                {
-                    call.Abandon();
-                    throw new TimeoutException("the node is unresponsive");
-                }
-            }
-        }
-    }
-
     /// <summary>Backs off after the zero-based <paramref name="attempt"/>, for at most <paramref name="maxDelay"/>.</summary>
     public Task BackOffAsync(int attempt, CancellationToken cancellationToken, TimeSpan? maxDelay = null) =>
         connection.Retry.PauseAsync(attempt, maxDelay, time, cancellationToken);

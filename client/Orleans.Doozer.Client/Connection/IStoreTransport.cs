@@ -103,15 +103,14 @@ internal interface IWatchChannel
 
     Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Requests a stream's next page, and lets the node push further ones if it and the transport support that.</summary>
-    async Task<StreamPage> FollowWithCredit(WatchStreamRequest request) =>
-        new(await Follow(request, CancellationToken.None).ConfigureAwait(false), ReadPushed: null);
+    /// <summary>
+    /// Requests a stream's next page. If the node and the transport support it, earlier pages are pushed to a handler in order.
+    /// </summary>
+    /// <param name="request">The request.</param>
+    /// <param name="onPushed">Runs on the connection's reader, so it must neither block nor call application code.</param>
+    Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed) =>
+        Follow(request, CancellationToken.None);
 }
-
-/// <summary>A page of a watch stream.</summary>
-/// <param name="Reply">The changes.</param>
-/// <param name="ReadPushed">Waits for the page that the node sends next without a request. If it is null, the node sends none.</param>
-internal sealed record StreamPage(WatchStreamReply Reply, Func<Task<StreamPage>>? ReadPushed);
 
 /// <summary>The request never left this process, so it has certainly not been applied.</summary>
 internal sealed class NotSentException(string reason, Exception? cause = null) : IOException(reason, cause);

@@ -12,21 +12,33 @@ internal sealed class WatchConnection
     private readonly Guid _stream = Guid.NewGuid();
     private readonly Lock _lock = new();
     private readonly Action<WatchConnection, long, RefusedGlob> _onRefused;
+    private readonly Action<WatchConnection> _onPages;
     private readonly PendingWatchUpdates _changes;
+
+    // Pages stay here only while they wait for an acknowledgment, and the next request waits too, so the credit bounds them.
+    private readonly Queue<WatchStreamReply> _pages = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Func<Task<StreamPage>>? _readPushed;
+    private volatile bool _hasServed;
     private bool _isSending;
     private (long Number, TaskCompletionSource Answered)? _sent;
 
-    public WatchConnection(WatchNode node, Action<WatchConnection, long, RefusedGlob> onRefused)
+    /// <param name="node">The node that serves the stream.</param>
+    /// <param name="onPages">Called when <see cref="TakePage"/> may have a result, possibly on the connection's reader.</param>
+    /// <param name="onRefused">Called for each pattern that the node rejects, with the number of its update.</param>
+    public WatchConnection(WatchNode node, Action<WatchConnection> onPages, Action<WatchConnection, long, RefusedGlob> onRefused)
     {
-        (Node, _onRefused) = (node, onRefused);
+        Node = node;
+        _onPages = onPages;
+        _onRefused = onRefused;
         _changes = new(_stream);
     }
 
     /// <summary>Gets the node that serves the stream.</summary>
     public WatchNode Node { get; }
+
+    /// <summary>Gets whether at least one page has been taken.</summary>
+    public bool HasServed => _hasServed;
 
     /// <summary>Starts watching a pattern from a revision.</summary>
     /// <returns>The number of the update that will contain the pattern.</returns>
@@ -49,55 +61,91 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Reads the next page once the first update is applied. Returns null if the stream is lost.</summary>
-    public async Task<WatchStreamReply?> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
+    /// <summary>Receives the pages of one request, once the first update is applied. Returns false if the stream is lost.</summary>
+    public async Task<bool> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
     {
         try
         {
             await Task.WhenAny(_opened.Task, _failed.Task).ConfigureAwait(false);
             if (_failed.Task.IsCompleted)
             {
-                return null;
+                return false;
             }
 
-            var poll = _readPushed?.Invoke() ?? Node.Measure(Node.Watches.FollowWithCredit(new(_stream, wait, limit)));
-            var call = Node.WaitAsync(poll, timeout, CancellationToken.None);
+            var sent = Node.Time.GetTimestamp();
+            var pushed = new PageClock(Node.Time);
+            var poll = Node.Watches.FollowWithCredit(new(_stream, wait, limit), page =>
+            {
+                pushed.Record();
+                Receive(page, sent);
+            });
+            var call = Node.WaitAsync(poll, timeout, pushed, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
                 call.Abandon();
-                return null;
+                return false;
             }
 
-            var page = await call.ConfigureAwait(false);
-            _readPushed = page.ReadPushed;
-            var reply = page.Reply;
-            Node.RecordPage(reply.Events);
-            RecordStatus(reply.Status);
-            var isUsable = reply.Status.Error == DoozerErrorCode.None
-                && await WaitForAcknowledgmentAsync(reply.Changes).ConfigureAwait(false);
-            return isUsable ? reply : null;
+            var last = await call.ConfigureAwait(false);
+            RecordStatus(last.Status);
+            if (last.Status.Error != DoozerErrorCode.None)
+            {
+                return false;
+            }
+
+            Receive(last, sent);
+            return await WaitForAcknowledgmentAsync(last.Changes).ConfigureAwait(false);
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, CancellationToken.None))
         {
             Node.RecordFailure(exception);
-            return null;
+            return false;
         }
     }
 
+    /// <summary>Returns the next page, or null if there is none or it must wait for an acknowledgment.</summary>
+    public WatchStreamReply? TakePage()
+    {
+        lock (_lock)
+        {
+            if (!_pages.TryPeek(out var page) || FindAcknowledgment(page.Changes) is not null)
+            {
+                return null;
+            }
+
+            _hasServed = true;
+            return _pages.Dequeue();
+        }
+    }
+
+    private void Receive(WatchStreamReply page, long sent)
+    {
+        Node.RecordRoundTrip(sent);
+        Node.RecordPage(page.Events);
+        lock (_lock)
+        {
+            _pages.Enqueue(page);
+        }
+
+        _onPages(this);
+    }
+
     /// <summary>
-    /// Waits for the acknowledgment of an update that a reply already reflects. The reply can overtake the acknowledgment, which
-    /// may reject watches.
+    /// Returns the outstanding acknowledgment of an update that a page already reflects, if any. The page can overtake the
+    /// acknowledgment, which may reject watches. The caller holds the lock.
     /// </summary>
+    private Task? FindAcknowledgment(long change) => _sent is { } sent && sent.Number <= change ? sent.Answered.Task : null;
+
     /// <returns>False if the acknowledgment is lost.</returns>
     private async ValueTask<bool> WaitForAcknowledgmentAsync(long change)
     {
-        Task answered;
+        Task? answered;
         lock (_lock)
         {
-            answered = _sent is { } sent && sent.Number <= change ? sent.Answered.Task : Task.CompletedTask;
+            answered = FindAcknowledgment(change);
         }
 
-        return answered.IsCompleted || await Task.WhenAny(answered, _failed.Task).ConfigureAwait(false) == answered;
+        return answered is null || await Task.WhenAny(answered, _failed.Task).ConfigureAwait(false) == answered;
     }
 
     /// <summary>Records a node that cannot serve. A limit or a compacted history says nothing about its health.</summary>
@@ -148,24 +196,27 @@ internal sealed class WatchConnection
         }
     }
 
+    /// <summary>Takes the next update. The previous one has been acknowledged, which releases the pages that reflect it.</summary>
     private WatchStreamChange? Take()
     {
+        WatchStreamChange? change;
         lock (_lock)
         {
-            // The next update is taken only after the previous one was acknowledged.
-            var change = _changes.Take();
+            change = _changes.Take();
             _sent?.Answered.SetResult();
             _sent = change is null ? null : (change.Number, new(TaskCreationOptions.RunContinuationsAsynchronously));
             _isSending = change is not null;
-            return change;
         }
+
+        _onPages(this);
+        return change;
     }
 
     /// <returns>Whether the stream is still usable.</returns>
     private async Task<bool> SendAsync(WatchStreamChange change)
     {
-        var reply = await Node.WaitAsync(Node.Measure(Node.Watches.Change(change)), UpdateTimeout, CancellationToken.None)
-            .ConfigureAwait(false);
+        var call = Node.Measure(Node.Watches.Change(change));
+        var reply = await Node.WaitAsync(call, UpdateTimeout, pushed: null, CancellationToken.None).ConfigureAwait(false);
         RecordStatus(reply.Status);
         var refused = reply.Status.Error == DoozerErrorCode.LimitExceeded
             ? change.Added.Select(added => new RefusedGlob(added.Glob, reply.Status.Error, reply.Status.Detail ?? ""))

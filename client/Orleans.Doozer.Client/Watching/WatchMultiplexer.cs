@@ -102,21 +102,17 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
     /// <returns>Whether at least one reply arrived.</returns>
     private async Task<bool> FollowAsync(WatchNode node)
     {
-        var connection = new WatchConnection(node, OnRefused);
+        var connection = new WatchConnection(node, DispatchPages, OnRefused);
         lock (_lock)
         {
             _connection = connection;
             _groups.AddAllTo(connection);
         }
 
-        var isServed = false;
-        while (await connection.FollowAsync(options.WatchWait, options.WatchWait + Margin, options.PageSize)
-            .ConfigureAwait(false) is { } reply)
+        while (await connection.FollowAsync(options.WatchWait, options.WatchWait + Margin, options.PageSize).ConfigureAwait(false))
         {
-            isServed = true;
             lock (_lock)
             {
-                Dispatch(reply, connection);
                 if (_groups.Count == 0)
                 {
                     break;
@@ -130,7 +126,19 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             _groups.Disconnect();
         }
 
-        return isServed;
+        return connection.HasServed;
+    }
+
+    /// <summary>Passes a stream's pages to the watches' buffers. Their readers continue on the thread pool.</summary>
+    private void DispatchPages(WatchConnection connection)
+    {
+        lock (_lock)
+        {
+            while (_connection == connection && connection.TakePage() is { } page)
+            {
+                Dispatch(page, connection);
+            }
+        }
     }
 
     private void Dispatch(WatchStreamReply reply, WatchConnection connection)

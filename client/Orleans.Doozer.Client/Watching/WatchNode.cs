@@ -33,11 +33,24 @@ internal sealed class WatchNode(
     /// <summary>Gets the node's watch channel.</summary>
     public IWatchChannel Watches => watches();
 
+    /// <summary>Gets the clock of the timeouts.</summary>
+    public TimeProvider Time => retryPolicy.Time;
+
     /// <summary>Gets the current period of silence before a probe.</summary>
     public TimeSpan Silence => _isQuick && _hasCaughtUp ? retryPolicy.ProbeTimeout(0) : silence;
 
     /// <summary>Measures the round trip of a request that has just been sent, unless the node is known to be quick.</summary>
     public Task<T> Measure<T>(Task<T> request) => _isQuick ? request : MeasureAsync(request);
+
+    /// <summary>Records a reply to a request that was sent at a timestamp.</summary>
+    public void RecordRoundTrip(long sent)
+    {
+        // Without this margin, the stream would fail again and again on a link whose round trip is close to the timeout.
+        if (!_isQuick && Time.GetElapsedTime(sent) < retryPolicy.ProbeTimeout(0) / 2)
+        {
+            _isQuick = true;
+        }
+    }
 
     /// <summary>Records a page of the stream. On a slow link, probes wait behind the large pages of a backlog.</summary>
     public void RecordPage(DoozerEvent[] events)
@@ -48,10 +61,46 @@ internal sealed class WatchNode(
         }
     }
 
-    /// <summary>Waits for a call to this node, and probes the node while the call is silent.</summary>
+    /// <summary>
+    /// Waits for a call to this node. A long poll without results looks the same as a paused or partitioned node, so the node is
+    /// probed after each period of silence.
+    /// </summary>
+    /// <param name="call">The call.</param>
+    /// <param name="timeout">The timeout of the call, which restarts with each pushed page.</param>
+    /// <param name="pushed">Records the pages that the node pushes for this call, or null if it pushes none.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="TimeoutException">A probe failed, or the reply did not arrive in time.</exception>
-    public Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, CancellationToken cancellationToken) =>
-        retryPolicy.WaitAsync(call, CanServeAsync, Silence, timeout, cancellationToken);
+    public async Task<T> WaitAsync<T>(Task<T> call, TimeSpan timeout, PageClock? pushed, CancellationToken cancellationToken)
+    {
+        // Periods are counted instead of measured, so that a pause of this process is not attributed to the node.
+        var left = timeout;
+        var sinceProbe = TimeSpan.Zero;
+        while (true)
+        {
+            // A pushed page can shorten the silence, so the wait is never longer than its shortest value.
+            var period = Min(Min(left, retryPolicy.ProbeTimeout(0)), Silence - Min(sinceProbe, Silence));
+            try
+            {
+                return await retryPolicy.WaitAsync(call, period, cancellationToken).ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (!call.IsFaulted && (left > period || pushed is { HasNewPage: true }))
+            {
+                left -= period;
+                sinceProbe += period;
+            }
+
+            if (pushed is { HasNewPage: true })
+            {
+                sinceProbe = Min(pushed.TakeAge(), period);
+                left = timeout - sinceProbe;
+            }
+            else if (sinceProbe >= Silence)
+            {
+                await ProbeAsync(call, pushed, cancellationToken).ConfigureAwait(false);
+                sinceProbe = TimeSpan.Zero;
+            }
+        }
+    }
 
     /// <summary>Records that the node has lost a watch's request, or has reported that it cannot serve it.</summary>
     public void RecordFailure(Exception? cause = null)
@@ -79,20 +128,28 @@ internal sealed class WatchNode(
         }
     }
 
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    /// <exception cref="TimeoutException">The probe failed, and nothing else has arrived in the meantime.</exception>
+    private async Task ProbeAsync<T>(Task<T> call, PageClock? pushed, CancellationToken cancellationToken)
+    {
+        var probe = CanServeAsync(cancellationToken);
+        var hasFailed = await Task.WhenAny(call, probe).ConfigureAwait(false) == probe && !await probe.ConfigureAwait(false);
+        if (hasFailed && pushed is not { HasNewPage: true })
+        {
+            call.Abandon();
+            throw new TimeoutException("the node is unresponsive");
+        }
+    }
+
     private Task<bool> CanServeAsync(CancellationToken cancellationToken) =>
         !_isLastResort && channels.IsInMinority(channels.HealthOf(id)) ? Task.FromResult(false) : IsAliveAsync(cancellationToken);
 
     private async Task<T> MeasureAsync<T>(Task<T> request)
     {
-        var sent = retryPolicy.Time.GetTimestamp();
+        var sent = Time.GetTimestamp();
         var reply = await request.ConfigureAwait(false);
-
-        // Without this margin, the stream would fail again and again on a link whose round trip is close to the timeout.
-        if (retryPolicy.Time.GetElapsedTime(sent) < retryPolicy.ProbeTimeout(0) / 2)
-        {
-            _isQuick = true;
-        }
-
+        RecordRoundTrip(sent);
         return reply;
     }
 }

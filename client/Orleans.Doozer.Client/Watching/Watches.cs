@@ -177,7 +177,8 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         try
         {
             var call = node.Watches.Wait(request, cancellationToken);
-            return await node.WaitAsync(call, request.MaxWait + WatchMultiplexer.Margin, cancellationToken).ConfigureAwait(false);
+            var timeout = request.MaxWait + WatchMultiplexer.Margin;
+            return await node.WaitAsync(call, timeout, pushed: null, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))
         {

@@ -10,9 +10,8 @@ namespace Orleans.Doozer.Gateway.Connections;
 /// <summary>A request in progress.</summary>
 /// <param name="session">The state of the connection that received the request.</param>
 /// <param name="message">The decoded request.</param>
-/// <param name="tryPark">Moves the request from the running requests to the waiting ones, at the given cost. Returns false if
-/// that would exceed a limit.</param>
-internal sealed class ClientRequest(Session session, IncomingRequest message, Func<int, bool> tryPark)
+/// <param name="runner">The connection's runner, which enforces its limits.</param>
+internal sealed class ClientRequest(Session session, IncomingRequest message, RequestRunner runner)
 {
     // A compiled pattern uses about 1 KB per 64 characters and is matched against every change, so long patterns cost more.
     public const int PatternCharsPerCost = 16;
@@ -37,8 +36,20 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Gets or sets the action that reverts a read's effect if its response is discarded for lack of memory.</summary>
     public Action? Undo { get; set; }
 
-    /// <summary>Gets or sets how many responses may precede the last one. If a verb leaves it at 0, its response is the last.</summary>
-    public int Credit { get; set; }
+    /// <summary>Gets how many responses were sent ahead of the last one.</summary>
+    public int Pushed { get; private set; }
+
+    /// <inheritdoc cref="RequestRunner.TryPush"/>
+    public bool TryPush(Response response)
+    {
+        if (!runner.TryPush(Message, response))
+        {
+            return false;
+        }
+
+        Pushed++;
+        return true;
+    }
 
     /// <summary>Creates a response whose value is a message that may contain files.</summary>
     public Response Answer(long revision, IMessage body)
@@ -104,7 +115,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Fu
     /// <summary>Marks the request as waiting, or returns false if that would exceed a limit.</summary>
     public bool TryMarkWaiting(int count)
     {
-        if (WaitCost == 0 && tryPark(count))
+        if (WaitCost == 0 && runner.TryPark(count))
         {
             WaitCost = count;
         }

@@ -1,3 +1,4 @@
+using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Transfers;
 
@@ -18,4 +19,7 @@ internal sealed record GatewayGuards(
 
     /// <summary>Gets the memory for requests and responses.</summary>
     public TransferBudget Transfers { get; init; } = TransferBudget.Process;
+
+    /// <summary>Gets the encoder of watches' pages, whose recent changes all connections reuse.</summary>
+    public PageEncoder Pages { get; } = new();
 }

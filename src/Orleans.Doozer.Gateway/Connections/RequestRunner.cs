@@ -48,7 +48,7 @@ internal sealed class RequestRunner(
         }
 
         Interlocked.Increment(ref _running);
-        _ = RunAsync(new ClientRequest(session, request, TryPark), memory);
+        _ = RunAsync(new ClientRequest(session, request, this), memory);
     }
 
     /// <summary>Admits further requests in place of those whose responses have been sent.</summary>
@@ -59,6 +59,38 @@ internal sealed class RequestRunner(
         {
             _slots.Release(slots);
         }
+    }
+
+    /// <summary>
+    /// Moves a request from the running requests to the waiting ones, at a cost. Returns false if that would exceed a limit.
+    /// </summary>
+    public bool TryPark(int count)
+    {
+        if (Interlocked.Add(ref _waiting, count) > session.Options.MaxWaiting || !session.Watches.TryReserveWait(count))
+        {
+            Interlocked.Add(ref _waiting, -count);
+            return false;
+        }
+
+        _window.Leave(1);
+        _slots.Release();
+        return true;
+    }
+
+    /// <summary>
+    /// Sends a small response without completing its request. It takes a place in the window, as a pipelined request would, so
+    /// pushing gives a client that does not read no additional memory.
+    /// </summary>
+    public bool TryPush(IncomingRequest request, Response response)
+    {
+        if (!_window.TryAdd())
+        {
+            return false;
+        }
+
+        response.Continues = true;
+        send(new(Address(request, response), HoldsSlot: false));
+        return true;
     }
 
     /// <summary>Returns the connection's memory after its last response.</summary>
@@ -82,15 +114,6 @@ internal sealed class RequestRunner(
     {
         var isLargeWrite = memory is not null && VerbTable.IsWrite(request.Message.Verb);
         var response = await (isLargeWrite ? AnswerLargeWriteAsync(request) : AnswerAsync(request));
-        for (var pushed = 0; pushed < request.Credit && TryPush(request, response); pushed++)
-        {
-            // The request began on the reading loop, which a backlog of pages must not delay.
-            await Task.Yield();
-            request.Credit = 0;
-            request.Undo = null;
-            response = await AnswerAsync(request);
-        }
-
         if (request.WaitCost > 0)
         {
             _window.Reenter();
@@ -126,22 +149,6 @@ internal sealed class RequestRunner(
         }
 
         DecrementRunning();
-    }
-
-    /// <summary>
-    /// Sends a small response without completing its request. It takes a place in the window, as a pipelined request would, so
-    /// pushing gives a client that does not read no additional memory.
-    /// </summary>
-    private bool TryPush(ClientRequest request, Response? response)
-    {
-        if (response is null or { HasErrCode: true } || request.Body is not null || !_window.TryAdd())
-        {
-            return false;
-        }
-
-        response.Continues = true;
-        send(new(Address(request.Message, response), HoldsSlot: false));
-        return true;
     }
 
     /// <summary>Encodes a large response once there is memory for it. Returns null if the connection closes first.</summary>
@@ -272,19 +279,6 @@ internal sealed class RequestRunner(
             var action = DoozerPath.IsValid(request.Path) ? $"a write to {request.Path}" : "a write";
             session.Guards.Audit.Refused(session.AuditIdentity, action);
         }
-    }
-
-    private bool TryPark(int count)
-    {
-        if (Interlocked.Add(ref _waiting, count) > session.Options.MaxWaiting || !session.Watches.TryReserveWait(count))
-        {
-            Interlocked.Add(ref _waiting, -count);
-            return false;
-        }
-
-        _window.Leave(1);
-        _slots.Release();
-        return true;
     }
 
     private void DecrementRunning()

@@ -4,6 +4,7 @@ using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Gateway.Verbs;
@@ -94,16 +95,14 @@ internal static class WatchStreamVerbs
 
             // The request keeps its slot, because no watch accounts for it. A client needs only one at a time. It starts
             // on the reading loop, which a scan of the history leaves after one time slice.
-            var next = await streams.FollowAsync(new(stream, wait, call.Limit), session.InputClosed);
-            if (next.Events is [{ Revision: var first }, ..])
+            var sink = CreateSink(request, call.Credit);
+            var last = await streams.FollowAsync(new(stream, wait, call.Limit), sink, session.InputClosed);
+            if (last.Events is [{ Revision: var first }, ..])
             {
                 request.Undo = () => streams.Rewind(stream, first);
-
-                // Only changes are pushed. An empty page completes the request, so a stream that its client has left expires.
-                request.Credit = Math.Min(call.Credit, MaxCredit);
             }
 
-            return Answer(request, next.Status, next.Events, next.Next, next.CompleteThrough, next.Changes);
+            return Answer(request, last);
         }
 
         if (!GlobArgument.TryParse(alone.Glob, out var glob, out refusal))
@@ -120,7 +119,22 @@ internal static class WatchStreamVerbs
         await Task.Yield();
         var reply = await session.Node.WatchAsync(
             new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
-        return Answer(request, reply.Status, reply.Events, reply.Next, reply.CompleteThrough, number: 0);
+        return Answer(request, new(reply.Status, reply.Events, reply.Next, Changes: 0) { CompleteThrough = reply.CompleteThrough });
+    }
+
+    /// <summary>Returns the sink that pushes small pages within the client's credit, or null if none may be pushed.</summary>
+    private static PageSink? CreateSink(ClientRequest request, int credit)
+    {
+        // Until a majority has confirmed the token, its gate must check each page, and it sees only a request's last response.
+        if (credit <= 0 || request.Session.UnconfirmedToken is not null)
+        {
+            return null;
+        }
+
+        var encoder = request.Session.Guards.Pages;
+        return page => request.Pushed < Math.Min(credit, MaxCredit)
+            && encoder.EncodeIfSmall(page) is { } response
+            && request.TryPush(response);
     }
 
     private static Response? AdmitPattern(string pattern, Session session)
@@ -142,37 +156,13 @@ internal static class WatchStreamVerbs
                 + $"each pattern counts as one, plus one per {ClientRequest.PatternCharsPerCost} characters");
     }
 
-    private static Response Answer(
-        ClientRequest request, ReadStatus status, DoozerEvent[] changes, Revision next, Revision complete, long number)
+    private static Response Answer(ClientRequest request, WatchStreamReply page)
     {
-        if (status.Error != DoozerErrorCode.None)
+        if (page.Status.Error != DoozerErrorCode.None)
         {
-            return PageVerbs.ToError(status);
+            return PageVerbs.ToError(page.Status);
         }
 
-        var answer = new FollowAnswer
-        {
-            Next = next.Value,
-            Number = number,
-            Revision = status.Revision.Value,
-            CompleteThrough = complete.Value,
-        };
-        foreach (var change in changes)
-        {
-            var entry = new DoozerEntry(change.Path, change.Value, change.Revision)
-            {
-                Time = change.Time,
-                Author = change.Author,
-            };
-            var message = new FileChange { Kind = (int)change.Kind, File = PageVerbs.ToState(entry) };
-            if (change.Previous is { } previous)
-            {
-                message.Previous = PageVerbs.ToState(previous);
-            }
-
-            answer.Changes.Add(message);
-        }
-
-        return request.Answer(next.Value - 1, answer);
+        return request.Session.Guards.Pages.EncodeIfSmall(page) ?? request.Answer(page.Next.Value - 1, PageEncoder.ToMessage(page));
     }
 }

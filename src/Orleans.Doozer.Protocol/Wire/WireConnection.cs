@@ -19,7 +19,7 @@ internal sealed class WireConnection : IDisposable
     private readonly KeepAlive? keepAlive;
     private readonly Lock gate = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Dictionary<int, (TaskCompletionSource<Response> Answer, int Size)> pending = [];
+    private readonly Dictionary<int, PendingRequest> pending = [];
     private int nextTag;
     private bool isMonitoring;
     private long pendingBytes;
@@ -161,9 +161,9 @@ internal sealed class WireConnection : IDisposable
     /// <summary>Assigns a tag to a request, sends it, and returns the response whether or not it is an error.</summary>
     internal async Task<Response> CallAsync(Request request, CancellationToken cancellationToken)
     {
-        var answer = new TaskCompletionSource<Response>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var answer = new PendingRequest(request.Value.Length, request.OnPushed);
         cancellationToken.ThrowIfCancellationRequested();
-        (request.Tag, var isOnlyRequest) = Register(answer, request.Value.Length);
+        (request.Tag, var isOnlyRequest) = Register(answer);
         writer.Send(request, isOnlyRequest);
         return await answer.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -190,7 +190,7 @@ internal sealed class WireConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Fail(new ConnectionLostException(Address, "closed by this client", isSent: true));
 
-    private (int Tag, bool IsAlone) Register(TaskCompletionSource<Response> answer, int size)
+    private (int Tag, bool IsAlone) Register(PendingRequest request)
     {
         lock (gate)
         {
@@ -204,14 +204,14 @@ internal sealed class WireConnection : IDisposable
                 };
             }
 
-            while (!pending.TryAdd(nextTag, (answer, size)))
+            while (!pending.TryAdd(nextTag, request))
             {
                 nextTag = nextTag == int.MaxValue ? 0 : nextTag + 1;
             }
 
             int tag = nextTag;
             nextTag = nextTag == int.MaxValue ? 0 : nextTag + 1;
-            pendingBytes += size;
+            pendingBytes += request.Size;
             if (!isMonitoring && keepAlive is not null)
             {
                 isMonitoring = true;
@@ -300,7 +300,7 @@ internal sealed class WireConnection : IDisposable
 
     private void Complete(Response response)
     {
-        (TaskCompletionSource<Response> Answer, int Size) request;
+        PendingRequest? request;
         lock (gate)
         {
             // A node that requires credentials reports that before it reads the request, so the response has no tag.
@@ -316,42 +316,37 @@ internal sealed class WireConnection : IDisposable
             }
 
             // Ignoring an unmatched response would leave the request that it belongs to pending forever.
-            if (!response.HasTag || !pending.Remove(response.Tag, out request))
+            if (!response.HasTag || !pending.TryGetValue(response.Tag, out request))
             {
                 throw new WireProtocolException(
                     Address, response.HasTag ? "it answered a request that was not sent" : "its response has no tag");
             }
 
-            pendingBytes -= request.Size;
-            if (response.Continues)
+            if (!response.Continues)
             {
-                var next = new TaskCompletionSource<Response>(TaskCreationOptions.RunContinuationsAsynchronously);
-                pending.Add(response.Tag, (next, 0));
-                response.Next = next.Task;
+                pending.Remove(response.Tag);
+                pendingBytes -= request.Size;
             }
         }
 
-        request.Answer.SetResult(response);
+        request.Receive(response);
     }
 
     private void Fail(Exception reason)
     {
-        TaskCompletionSource<Response>[] orphans;
+        PendingRequest[] orphans;
         lock (gate)
         {
             failure ??= reason;
-            orphans = [.. pending.Values.Select(request => request.Answer)];
+            orphans = [.. pending.Values];
             pending.Clear();
         }
 
         keepAlive?.Dispose();
         stream.Dispose();
-        foreach (TaskCompletionSource<Response> orphan in orphans)
+        foreach (PendingRequest orphan in orphans)
         {
-            orphan.TrySetException(reason);
-
-            // The caller may have stopped waiting, which must not be reported as an unobserved exception.
-            _ = orphan.Task.Exception;
+            orphan.Fail(reason);
         }
 
         closed.TrySetResult();

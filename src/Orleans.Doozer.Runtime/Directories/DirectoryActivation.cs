@@ -63,7 +63,7 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
         var applied = Deliver(changes, from, work) ?? through;
         if (tree.Acknowledge(directory, batch, applied))
         {
-            WakeRecipients();
+            PushToRecipients(work);
         }
 
         IsSlow = work.ShouldYield;
@@ -163,6 +163,20 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
         }
 
         return null;
+    }
+
+    /// <summary>Pushes the changes within the time slice. The other recipients are woken, and send theirs outside the turn.</summary>
+    private void PushToRecipients(SlowWorkLimiter work)
+    {
+        foreach (var recipient in _recipients)
+        {
+            if (work.ShouldYield || recipient.TryPush?.Invoke() != true)
+            {
+                recipient.Wake();
+            }
+        }
+
+        _recipients.Clear();
     }
 
     private void WakeRecipients()

@@ -112,8 +112,7 @@ internal sealed class ObserverDelivery(
     private async Task<bool> SendChangesAsync(CancellationToken stop)
     {
         var poll = new WatchStreamRequest(request.Id, SubscribeRequest.Clamp(request.Heartbeat), BatchItems);
-        var reply = await WatchStreams.FollowAsync(_stream, poll, stop);
-        services.Metrics.RecordWatchEvents(reply.Events.Length);
+        var reply = await WatchStreams.FollowAsync(_stream, poll, sink: null, stop);
         return await TrySendAsync(new(request.Id, reply.Status, reply.Events, Revision.Max(reply.Next, request.From)));
     }
 

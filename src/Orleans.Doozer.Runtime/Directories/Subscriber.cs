@@ -11,6 +11,9 @@ internal readonly record struct Delivery(DoozerEvent[] Events, Revision Next, Ta
 
     /// <summary>Gets the path of an unreachable directory that holds the subscriber back, if there is one.</summary>
     public string? Unreachable { get; init; }
+
+    /// <summary>Gets whether further changes were delivered, beyond the limit or ahead of a slower directory.</summary>
+    public bool HasMore { get; init; }
 }
 
 /// <summary>
@@ -33,6 +36,12 @@ internal sealed class Subscriber(Revision next, MemoryAccount memory)
 
     /// <summary>Gets or sets whose limits apply. It must not change after the first subscription.</summary>
     public WatchOwner Owner { get; set; }
+
+    /// <summary>
+    /// Gets or sets the function that sends the delivered changes without waking the subscriber, and returns whether it has sent
+    /// them all. Its caller must hold no lock.
+    /// </summary>
+    public Func<bool>? TryPush { get; set; }
 
     /// <summary>Gets the patterns of the subscriptions. The tree's lock guards them.</summary>
     public SortedSet<string> Patterns { get; } = new(StringComparer.Ordinal);
@@ -154,6 +163,7 @@ internal sealed class Subscriber(Revision next, MemoryAccount memory)
             return new(events, _next, _woken.Task)
             {
                 Unreachable = progress.Slowest is { IsUnreachable: true } slowest ? slowest.Path : null,
+                HasMore = _buffer is not null,
             };
         }
     }

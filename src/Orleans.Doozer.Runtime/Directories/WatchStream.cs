@@ -18,6 +18,7 @@ internal sealed class WatchStream
     private readonly TimeProvider _time;
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
+    private volatile PagePusher? _pusher;
     private volatile bool _isClosed;
     private long _subscriptionVersion;
     private int _requests;
@@ -35,6 +36,7 @@ internal sealed class WatchStream
         Start = Revision.Max(host.Machine?.Current.Revision.Next ?? default, start);
         _tree = tree;
         Subscriber = tree.CreateSubscriber(Start);
+        Subscriber.TryPush = TryPush;
     }
 
     /// <summary>Gets the first revision that the stream sends, unless a glob starts earlier.</summary>
@@ -72,28 +74,43 @@ internal sealed class WatchStream
     }
 
     /// <summary>Reads the next changes, and waits if there are none.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="sink">Takes pages while the request continues to wait. The result is then the first page that it refuses, or
+    /// an empty page when the wait is over.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="DoozerUnavailableException">This node has stopped serving, or the stream is closed.</exception>
-    public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
+    public async Task<WatchStreamReply> FollowAsync(
+        WatchStreamRequest request, PageSink? sink, CancellationToken cancellationToken)
     {
+        var limit = Math.Clamp(request.Limit, 1, MaxEvents);
+        var pusher = sink is null ? null : new PagePusher(sink, limit);
+        _pusher = pusher;
         Interlocked.Increment(ref _requests);
         try
         {
             using var timeout = new CancellationTokenSource(request.MaxWait, _time);
             using var canceled = cancellationToken.UnsafeRegister(
                 static source => ((CancellationTokenSource)source!).Cancel(), timeout);
-            var limit = Math.Clamp(request.Limit, 1, MaxEvents);
 
             // A request that does not wait asks for what the history has, however long that takes.
             var scanDeadline = request.MaxWait > TimeSpan.Zero ? timeout.Token : cancellationToken;
             while (true)
             {
-                var (delivery, changes) = Take(limit);
+                var (delivery, changes) = pusher?.TakeUnsent() ?? Take(limit);
                 var reply = delivery.HistoryFrom is { } from
                     ? await ReadHistoryAsync(from, delivery.Next, limit, changes, scanDeadline).ConfigureAwait(false)
-                    : new(HistoryRange.StatusOf(await GetMachineAsync()), delivery.Events, delivery.Next, changes);
+                    : CreatePage(await GetMachineAsync(), delivery, changes);
                 ThrowIfClosed();
+                if (reply.Events.Length > 0 && sink is not null && TrySend(sink, reply))
+                {
+                    // The request may have begun on a connection's reading loop, which a backlog of pages must not delay.
+                    await Task.Yield();
+                    continue;
+                }
+
                 if (reply.Events.Length > 0 || reply.Status.Error != DoozerErrorCode.None)
                 {
+                    _tree.Services.Metrics.RecordWatchEvents(reply.Events.Length);
                     return reply;
                 }
 
@@ -112,29 +129,98 @@ internal sealed class WatchStream
 
                 if (delivery.HistoryFrom is null)
                 {
+                    pusher?.Release();
                     await delivery.Woken.WaitAsync(GetTimeUntilStall(), _time, timeout.Token)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await (pusher?.ReclaimAsync() ?? Task.CompletedTask).ConfigureAwait(false);
                 }
             }
         }
         finally
         {
+            Interlocked.CompareExchange(ref _pusher, null, pusher);
             Volatile.Write(ref _lastRequest, _time.GetTimestamp());
             Interlocked.Decrement(ref _requests);
         }
     }
 
+    private static WatchStreamReply CreatePage(StateMachine machine, Delivery delivery, long changes) =>
+        new(HistoryRange.StatusOf(machine), delivery.Events, delivery.Next, changes)
+        {
+            CompleteThrough = machine.History.LastTransactionEndBefore(delivery.Next),
+        };
+
+    /// <inheritdoc cref="Subscriber.TryPush"/>
+    private bool TryPush()
+    {
+        if (_pusher is not { } pusher || !pusher.TryBorrow())
+        {
+            return false;
+        }
+
+        try
+        {
+            if (pusher.Unsent is not null || _host.Machine is not { } machine)
+            {
+                return false;
+            }
+
+            pusher.Unsent = TakeUnlessBusy(pusher.Limit);
+            if (pusher.Unsent is not ({ Events.Length: > 0 } delivery, var changes)
+                || !TrySend(pusher.Sink, CreatePage(machine, delivery, changes)))
+            {
+                return false;
+            }
+
+            pusher.Unsent = null;
+            return !delivery.HasMore;
+        }
+        finally
+        {
+            pusher.Release();
+        }
+    }
+
+    private bool TrySend(PageSink sink, WatchStreamReply page)
+    {
+        if (!sink(page))
+        {
+            return false;
+        }
+
+        _tree.Services.Metrics.RecordWatchEvents(page.Events.Length);
+        return true;
+    }
+
     /// <summary>
-    /// Returns what to send next, and the number of the latest change to the stream's globs. The lock keeps the two consistent.
+    /// Returns what to send next. The lock keeps it consistent with the number of the latest change to the stream's globs.
     /// The client ignores events for a glob that was added after the reply's change number, so a range that already included
     /// such a glob would lose its events.
     /// </summary>
-    private (Delivery Delivery, long Changes) Take(int limit)
+    private StreamDelivery Take(int limit)
     {
         lock (_lock)
         {
             ThrowIfClosed();
-            return (_tree.Take(Subscriber, limit), _subscriptionVersion);
+            return new(_tree.Take(Subscriber, limit), _subscriptionVersion);
+        }
+    }
+
+    /// <summary>Takes nothing while the client changes its globs, for which a grain's other subscribers must not wait.</summary>
+    private StreamDelivery? TakeUnlessBusy(int limit)
+    {
+        if (!_lock.TryEnter())
+        {
+            return null;
+        }
+
+        try
+        {
+            return _isClosed ? null : Take(limit);
+        }
+        finally
+        {
+            _lock.Exit();
         }
     }
 
@@ -260,6 +346,9 @@ internal sealed class WatchStream
             Subscriber.Rewind(range.Next);
         }
 
-        return new(range.StatusOf(machine, from), [.. range.Events], range.Next, changes);
+        return new(range.StatusOf(machine, from), [.. range.Events], range.Next, changes)
+        {
+            CompleteThrough = machine.History.LastTransactionEndBefore(range.Next),
+        };
     }
 }

@@ -81,7 +81,12 @@ internal sealed class WatchStreams : IDisposable
     }
 
     /// <summary>Reads the next changes of a stream, and closes the stream after an error.</summary>
-    public async Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken)
+    public Task<WatchStreamReply> FollowAsync(WatchStreamRequest request, CancellationToken cancellationToken) =>
+        FollowAsync(request, sink: null, cancellationToken);
+
+    /// <summary>Reads a stream's changes until <paramref name="sink"/> refuses a page or the wait is over.</summary>
+    public async Task<WatchStreamReply> FollowAsync(
+        WatchStreamRequest request, PageSink? sink, CancellationToken cancellationToken)
     {
         if (!_streams.TryGetValue(request.Stream, out var stream))
         {
@@ -89,23 +94,22 @@ internal sealed class WatchStreams : IDisposable
             return new(HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.Unavailable, missing), [], default, 0);
         }
 
-        var reply = await FollowAsync(stream, request, cancellationToken).ConfigureAwait(false);
-        _services.Metrics.RecordWatchEvents(reply.Events.Length);
+        var reply = await FollowAsync(stream, request, sink, cancellationToken).ConfigureAwait(false);
         if (reply.Status.Error != DoozerErrorCode.None)
         {
             Remove(request.Stream);
         }
 
-        return reply with { CompleteThrough = _host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
+        return reply;
     }
 
     /// <summary>Reads the next changes of a stream, and reports a node that has stopped serving in the status.</summary>
     public static async Task<WatchStreamReply> FollowAsync(
-        WatchStream stream, WatchStreamRequest request, CancellationToken cancellationToken)
+        WatchStream stream, WatchStreamRequest request, PageSink? sink, CancellationToken cancellationToken)
     {
         try
         {
-            return await stream.FollowAsync(request, cancellationToken).ConfigureAwait(false);
+            return await stream.FollowAsync(request, sink, cancellationToken).ConfigureAwait(false);
         }
         catch (DoozerUnavailableException exception)
         {

@@ -270,7 +270,7 @@ public sealed class ClientWatchTests
         var (time, interests) = (new FakeTimeProvider(), new WatchGroups());
         var node = new WatchNode(
             "A", () => new HeldChanges(), FakeStore.CreateChannels(time), new(new(), new(), time), TimeSpan.FromSeconds(1));
-        var connection = new WatchConnection(node, (_, _, _) => { });
+        var connection = new WatchConnection(node, _ => { }, (_, _, _) => { });
         Subscription Watch(long from) => new(Glob.Parse("/d/*"), new(from), 10);
         var (first, refused, later) = (Watch(50), Watch(1), Watch(40));
         interests.Add(first, null);
@@ -294,6 +294,7 @@ public sealed class ClientWatchTests
         var (time, channel) = (new FakeTimeProvider(), new HeldChanges());
         var connection = new WatchConnection(
             new("A", () => channel, FakeStore.CreateChannels(time), new(new(), new(), time), TimeSpan.FromSeconds(1)),
+            _ => { },
             (_, _, _) => { });
         connection.Add("/a", new(5));
         await connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10).WaitAsync(TestTimes.Hang);
@@ -304,7 +305,7 @@ public sealed class ClientWatchTests
 
         Assert.False(following.IsCompleted);
         channel.Answer.SetResult(new(default, []));
-        Assert.NotNull(await following.WaitAsync(TestTimes.Hang));
+        Assert.True(await following.WaitAsync(TestTimes.Hang));
     }
 
     private static WatchStreamChanged RefuseAll(WatchStreamChange change) => new(

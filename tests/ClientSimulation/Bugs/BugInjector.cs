@@ -120,7 +120,8 @@ internal sealed class BugInjector(InjectedBug bug)
     public WatchStreamReply Apply(WatchStreamReply reply) =>
         bug == InjectedBug.PageEndsTransaction ? reply with { CompleteThrough = new(reply.Next.Value - 1) } : reply;
 
-    public StreamPage Apply(StreamPage page) => bug == InjectedBug.PushedPagesIgnored ? page with { ReadPushed = null } : page;
+    public Action<WatchStreamReply> Apply(Action<WatchStreamReply> onPushed) =>
+        bug == InjectedBug.PushedPagesIgnored ? _ => { } : onPushed;
 
     public WatchStreamChange Apply(WatchStreamChange change)
     {

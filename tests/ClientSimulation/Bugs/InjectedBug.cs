@@ -74,7 +74,7 @@ internal enum InjectedBug
     /// <summary>The end of each page of a watch counts as the end of a transaction.</summary>
     PageEndsTransaction,
 
-    /// <summary>The client polls its stream although the node has announced a pushed page.</summary>
+    /// <summary>The client reads only the last page of each request, and drops those that the node pushes before it.</summary>
     PushedPagesIgnored,
 
     /// <summary>A lock's waiter assumes that its own entry still exists.</summary>

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.ClientSimulation;
@@ -95,27 +96,40 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         });
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
-            Call(to => ReadPageAsync(to, request));
+            Call(to => ReadPageAsync(to, request, sink: null));
 
-        public Task<StreamPage> FollowWithCredit(WatchStreamRequest request) =>
-            Call(to => PushAsync(to, request, IsReleased ? 0 : Credit));
-
-        /// <summary>Reads a page, and continues after one with changes, as the client port does.</summary>
-        private async Task<StreamPage> PushAsync(NodeProcess node, WatchStreamRequest request, int credit)
+        /// <summary>Lets the node push pages as the client port does. A page or a reply never overtakes an earlier page.</summary>
+        public async Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
         {
-            var reply = await ReadPageAsync(node, request);
-            if (credit == 0 || reply.Events.Length == 0)
-            {
-                return new(reply, ReadPushed: null);
-            }
+            var pushed = 0;
+            var delivered = Task.CompletedTask;
+            var last = await Call(to => ReadPageAsync(to, request, IsReleased ? null : page => TryPush(to, page)));
+            await delivered;
+            return last;
 
-            var next = world.Network.PushAsync(client, node, _ => PushAsync(node, request, credit - 1));
-            return bugs.Apply(new StreamPage(reply, () => next));
+            bool TryPush(NodeProcess node, WatchStreamReply page)
+            {
+                if (pushed == Credit)
+                {
+                    return false;
+                }
+
+                pushed++;
+                var sent = world.Network.PushAsync(client, node, _ => Task.FromResult(bugs.Apply(page)));
+                delivered = DeliverAsync(delivered, sent, bugs.Apply(onPushed));
+                return true;
+            }
         }
 
-        private async Task<WatchStreamReply> ReadPageAsync(NodeProcess node, WatchStreamRequest request)
+        private static async Task DeliverAsync(Task previous, Task<WatchStreamReply> page, Action<WatchStreamReply> onPushed)
         {
-            var reply = await node.Store.Streams.FollowAsync(request, default);
+            await previous;
+            onPushed(await page);
+        }
+
+        private async Task<WatchStreamReply> ReadPageAsync(NodeProcess node, WatchStreamRequest request, PageSink? sink)
+        {
+            var reply = await node.Store.Streams.FollowAsync(request, sink, default);
             return bugs.Apply(IsReleased ? reply with { CompleteThrough = default } : reply);
         }
 

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,6 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
 using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime.Transfers;
@@ -21,14 +24,16 @@ public sealed class PushedPageTests : IDisposable
     private readonly TransferBudget _budget = new(128 << 20, new FakeTimeProvider());
     private readonly Channel<OutgoingResponse> _sent = Channel.CreateUnbounded<OutgoingResponse>();
     private readonly SingleNodeStore _store = new();
+    private readonly Session _session;
     private readonly RequestRunner _runner;
 
     public PushedPageTests()
     {
         var metrics = new GatewayMetrics(_services.GetRequiredService<IMeterFactory>());
         var guards = new GatewayGuards(new(), new(NullLoggerFactory.Instance), TimeProvider.System) { Transfers = _budget };
+        _session = new(_store, new(), metrics, guards, client: null);
         _runner = new(
-            new(_store, new(), metrics, guards, client: null), response => _sent.Writer.TryWrite(response),
+            _session, response => _sent.Writer.TryWrite(response),
             new(_budget.Requests, Assert.Fail), new(_budget.Responses, Assert.Fail), metrics, NullLogger.Instance, "client");
     }
 
@@ -71,6 +76,22 @@ public sealed class PushedPageTests : IDisposable
         var revisions = await WatchAsync(["1", "2"]);
 
         Assert.Equal([.. revisions, revisions[^1]], await FollowAsync(credit: 64));
+    }
+
+    [Fact]
+    public async Task Follow_TokenIsUnconfirmed_LetsItsGateCheckEachPage()
+    {
+        var revisions = await WatchAsync(["1", "2"]);
+        using var key = RSA.Create();
+        using var certificate = new CertificateRequest("CN=token", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        _session.UnconfirmedToken = new(_session, certificate, "token", TimeProvider.System);
+        var call = new FollowCall { Stream = Stream, Limit = 1, Credit = 64 };
+
+        var response = await WatchStreamVerbs.FollowAsync(new(_session, new() { Value = call.ToByteString() }, _runner));
+
+        Assert.Equal(revisions[0], response.Rev);
+        Assert.False(_sent.Reader.TryRead(out _));
     }
 
     /// <summary>Writes values, and opens a stream that starts with the first of them.</summary>

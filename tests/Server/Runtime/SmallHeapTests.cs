@@ -175,7 +175,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         Task[] watches =
         [
             store.Polls.ReadAsync(new("/a/*", new(1), wait, 1), stop.Token),
-            stream.FollowAsync(new(Guid.Empty, wait, 1), stop.Token),
+            stream.FollowAsync(new(Guid.Empty, wait, 1), sink: null, stop.Token),
         ];
         var state = await Task.Run(() => new WeakReference(host.Machine));
 

@@ -201,10 +201,10 @@ internal sealed class TcpChannel(
     {
         var (status, response) = await CallAsync(DoozerVerb.Follow, TcpMessages.ToCall(request), cancellationToken)
             .ConfigureAwait(false);
-        return ToPage(status, response).Reply;
+        return ToPage(status, response);
     }
 
-    public async Task<StreamPage> FollowWithCredit(WatchStreamRequest request)
+    public async Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
     {
         // A released node would reject the credit as an unknown field.
         var call = TcpMessages.ToCall(request);
@@ -213,25 +213,23 @@ internal sealed class TcpChannel(
             call.Credit = WatchCredit;
         }
 
-        var (status, response) = await CallAsync(DoozerVerb.Follow, call, CancellationToken.None).ConfigureAwait(false);
+        var message = new Request
+        {
+            Verb = DoozerVerb.Follow,
+            Value = call.ToByteString(),
+            OnPushed = pushed => onPushed(ToPage(TcpMessages.ToStatus(pushed), pushed)),
+        };
+        var (status, response) = await SendAsync(message, wire, CancellationToken.None).ConfigureAwait(false);
         return ToPage(status, response);
     }
 
-    private static StreamPage ToPage(ReadStatus status, Response response)
+    private static WatchStreamReply ToPage(ReadStatus status, Response response)
     {
         var answer = FollowAnswer.Parser.ParseFrom(response.Value);
-        var reply = new WatchStreamReply(
-            status with { Revision = new(answer.Revision) }, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number)
+        return new(status with { Revision = new(answer.Revision) }, TcpMessages.ToEvents(answer), new(answer.Next), answer.Number)
         {
             CompleteThrough = new(answer.CompleteThrough),
         };
-        return new(reply, response.Next is { } next ? () => ReadPushedAsync(next) : null);
-    }
-
-    private static async Task<StreamPage> ReadPushedAsync(Task<Response> next)
-    {
-        var response = await next.ConfigureAwait(false);
-        return ToPage(TcpMessages.ToStatus(response), response);
     }
 
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
@@ -327,7 +325,7 @@ internal sealed class TcpChannel(
         }
     }
 
-    private async Task<(ReadStatus Status, Response Response)> CallAsync(
+    private Task<(ReadStatus Status, Response Response)> CallAsync(
         int verb, IMessage call, CancellationToken cancellationToken, string? author = null, WireConnection? connection = null)
     {
         var request = new Request { Verb = verb, Value = call.ToByteString() };
@@ -336,6 +334,12 @@ internal sealed class TcpChannel(
             request.Author = author;
         }
 
+        return SendAsync(request, connection ?? wire, cancellationToken);
+    }
+
+    private async Task<(ReadStatus Status, Response Response)> SendAsync(
+        Request request, WireConnection connection, CancellationToken cancellationToken)
+    {
         if (request.Value.Length + FrameOverheadBytes > route.FrameBytes)
         {
             return (new(DoozerErrorCode.LimitExceeded, $"the request takes {request.Value.Length} bytes; at most "
@@ -345,7 +349,7 @@ internal sealed class TcpChannel(
         try
         {
             var sending = Compatible?.CallAsync(request, Timeout.InfiniteTimeSpan, cancellationToken)
-                ?? (connection ?? wire).CallAsync(request, cancellationToken);
+                ?? connection.CallAsync(request, cancellationToken);
             var response = await sending.ConfigureAwait(false);
             return (TcpMessages.ToStatus(response), response);
         }

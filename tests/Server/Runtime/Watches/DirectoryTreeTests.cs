@@ -89,6 +89,26 @@ public sealed class DirectoryTreeTests : IDisposable
     }
 
     [Fact]
+    public void Apply_TimeSliceEndsWhilePushing_WakesTheOtherRecipients()
+    {
+        Subscriber[] subscribers = [_harness.Subscribe("/a/*"), _harness.Subscribe("/a/*"), _harness.Subscribe("/a/*")];
+        _harness.RunAll();
+        var woken = Array.ConvertAll(subscribers, subscriber => Tree.Take(subscriber, 1).Woken);
+        var pushes = 0;
+        Array.ForEach(subscribers, subscriber => subscriber.TryPush = () =>
+        {
+            pushes++;
+            _harness.Time.Advance(TimeSpan.FromMilliseconds(0.3));
+            return true;
+        });
+
+        _harness.Write("/a/x");
+        _harness.RunAll();
+
+        Assert.Equal((2, 1), (pushes, woken.Count(task => task.IsCompleted)));
+    }
+
+    [Fact]
     public void Buffers_Overflow_KeepOnlyTheCursors()
     {
         var (busy, last) = (_harness.Subscribe("/a/*"), _harness.Subscribe("/a/last"));
