@@ -42,7 +42,15 @@ public sealed record RefusedGlob(
 /// <param name="Limit">The approximate maximum number of events.</param>
 [GenerateSerializer, Immutable, Alias("doozer.WatchStreamRequest")]
 public sealed record WatchStreamRequest(
-    [property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit);
+    [property: Id(0)] Guid Stream, [property: Id(1)] TimeSpan MaxWait, [property: Id(2)] int Limit)
+{
+    /// <summary>
+    /// Gets the <see cref="IPageObserver"/> to which the node may push pages ahead of its reply, if any. A released node, and one
+    /// that the request is forwarded to, only reply.
+    /// </summary>
+    [Id(3)]
+    internal GrainId Observer { get; init; }
+}
 
 /// <summary>
 /// A stream's changes in revision order. After the stream is changed, they may restart at an earlier revision, so some are
@@ -66,4 +74,8 @@ public sealed record WatchStreamReply(
     /// <inheritdoc cref="WatchReply.CompleteThrough"/>
     [Id(4)]
     public Revision CompleteThrough { get; init; }
+
+    /// <summary>Gets how many pages of the same request were pushed before this one.</summary>
+    [Id(5)]
+    internal int Pushed { get; init; }
 }

@@ -54,6 +54,7 @@ internal sealed class MemoryBudget
         Watches = new(options.MaxWatchers != _defaults.MaxWatchers ? long.MaxValue : WatchBytes);
         Directories = new(WatchBytes / 2, Watches);
         WatchBuffers = new(WatchBytes / 4, Watches);
+        PushedPages = new(WatchBytes / 8, Watches);
         Votes = new(BacklogBytes);
         FutureReads = new(heap / 128);
         Leases = new(heap / 64);
@@ -115,6 +116,9 @@ internal sealed class MemoryBudget
 
     /// <summary>Gets the part of <see cref="Watches"/> for the changes that wait for a directory or a subscriber.</summary>
     public MemoryAccount WatchBuffers { get; }
+
+    /// <summary>Gets the part of <see cref="Watches"/> for the pages that may still be queued for Orleans clients.</summary>
+    public MemoryAccount PushedPages { get; }
 
     /// <summary>Gets the account of the batches whose votes wait for the disk. The backlog holds the same arrays.</summary>
     public MemoryAccount Votes { get; }

@@ -16,6 +16,9 @@ internal sealed class ChangeBuffer(MemoryAccount memory)
     /// <summary>Returns the size of a change's values.</summary>
     public static int ValueBytesOf(DoozerEvent change) => change.Value.Length + (change.Previous?.Value.Length ?? 0);
 
+    /// <summary>Returns the memory of a change that waits to be sent.</summary>
+    public static long BytesOf(DoozerEvent change) => EventBytes + ValueBytesOf(change);
+
     /// <summary>Returns the index of the first change at or after a revision.</summary>
     public static int IndexOf(List<DoozerEvent> changes, Revision revision)
     {
@@ -39,7 +42,7 @@ internal sealed class ChangeBuffer(MemoryAccount memory)
             return true;
         }
 
-        var bytes = EventBytes + ValueBytesOf(change);
+        var bytes = BytesOf(change);
         if (Changes.Count >= Capacity || _bytes >= MaxBytes || !memory.TryReserve(bytes))
         {
             return false;
@@ -56,7 +59,7 @@ internal sealed class ChangeBuffer(MemoryAccount memory)
         var taken = new DoozerEvent[count];
         Changes.CopyTo(0, taken, 0, count);
         Changes.RemoveRange(0, count);
-        var bytes = taken.Sum(static change => (long)EventBytes + ValueBytesOf(change));
+        var bytes = taken.Sum(BytesOf);
         _bytes -= bytes;
         memory.Release(bytes);
         return taken;

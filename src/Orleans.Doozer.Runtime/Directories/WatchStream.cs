@@ -19,6 +19,7 @@ internal sealed class WatchStream
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
     private readonly GlobMap<bool> _wildcards = new();
     private volatile PagePusher? _pusher;
+    private ObserverSink? _observerSink;
     private volatile bool _isClosed;
     private long _subscriptionVersion;
     private int _requests;
@@ -70,6 +71,20 @@ internal sealed class WatchStream
 
             _subscriptionVersion = change.Number;
             return refused;
+        }
+    }
+
+    /// <summary>Keeps the sink of a new request until the next one, and releases that of the previous request.</summary>
+    public void Attach(ObserverSink sink)
+    {
+        lock (_lock)
+        {
+            _observerSink?.Dispose();
+            _observerSink = sink;
+            if (_isClosed)
+            {
+                sink.Dispose();
+            }
         }
     }
 
@@ -246,6 +261,7 @@ internal sealed class WatchStream
 
             _subscriptions.Clear();
             Subscriber.Close();
+            _observerSink?.Dispose();
         }
     }
 

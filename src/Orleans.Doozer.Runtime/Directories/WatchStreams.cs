@@ -90,8 +90,7 @@ internal sealed class WatchStreams : IDisposable
     {
         if (!_streams.TryGetValue(request.Stream, out var stream))
         {
-            var missing = $"node {_host.Self} does not have the watch stream {request.Stream}; open a new one";
-            return new(HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.Unavailable, missing), [], default, 0);
+            return ReportMissing(request.Stream);
         }
 
         var reply = await FollowAsync(stream, request, sink, cancellationToken).ConfigureAwait(false);
@@ -101,6 +100,21 @@ internal sealed class WatchStreams : IDisposable
         }
 
         return reply;
+    }
+
+    /// <summary>Pushes a stream's changes to an Orleans client. The reply is the last page, and counts the earlier ones.</summary>
+    public async Task<WatchStreamReply> PushAsync(
+        WatchStreamRequest request, IPageObserver observer, CancellationToken cancellationToken)
+    {
+        if (!_streams.TryGetValue(request.Stream, out var stream))
+        {
+            return ReportMissing(request.Stream);
+        }
+
+        var sink = new ObserverSink(request.Stream, observer, _services.Memory.PushedPages);
+        stream.Attach(sink);
+        var last = await FollowAsync(request, sink.TrySend, cancellationToken).ConfigureAwait(false);
+        return last with { Pushed = sink.Pushed };
     }
 
     /// <summary>Reads the next changes of a stream, and reports a node that has stopped serving in the status.</summary>
@@ -145,6 +159,12 @@ internal sealed class WatchStreams : IDisposable
 
     // A client needs its stream to wait for a lock.
     private MemoryAccount AccountOf(string? token) => _services.Memory.Watches.For(new(token, IsCoordination: true));
+
+    private WatchStreamReply ReportMissing(Guid id)
+    {
+        var detail = $"node {_host.Self} does not have the watch stream {id}; open a new one";
+        return new(HistoryRange.StatusOf(_host.Machine, DoozerErrorCode.Unavailable, detail), [], default, 0);
+    }
 
     private WatchStreamChanged Reject(DoozerErrorCode error, string detail) =>
         new(HistoryRange.StatusOf(_host.Machine, error, detail), []);

@@ -82,9 +82,18 @@ internal sealed class StoreGrain(
     public Task<WatchStreamChanged> Change(string node, WatchStreamChange change) =>
         FindLocalStreams(node) is { } streams ? Task.FromResult(streams.Change(change)) : WatchGrainOf(node).Change(change);
 
-    public Task<WatchStreamReply> Follow(string node, WatchStreamRequest request, CancellationToken cancellationToken) =>
-        FindLocalStreams(node)?.FollowAsync(request with { MaxWait = WatchGrain.Bounded(request.MaxWait) }, cancellationToken)
-            ?? WatchGrainOf(node).Follow(request, cancellationToken);
+    public Task<WatchStreamReply> Follow(string node, WatchStreamRequest request, CancellationToken cancellationToken)
+    {
+        if (FindLocalStreams(node) is not { } streams)
+        {
+            return WatchGrainOf(node).Follow(request, cancellationToken);
+        }
+
+        var bounded = request with { MaxWait = WatchGrain.Bounded(request.MaxWait) };
+        return request.Observer.IsClient()
+            ? streams.PushAsync(bounded, GrainFactory.GetGrain<IPageObserver>(request.Observer), cancellationToken)
+            : streams.FollowAsync(bounded, cancellationToken);
+    }
 
     private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? Node.Streams : null;
 

@@ -22,6 +22,12 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     /// <summary>Gets the function that returns why the underlying host cannot address a call, or null if it can.</summary>
     public Func<string?> FindHostProblem { get; init; } = () => null;
 
+    /// <summary>
+    /// Gets the receiver of pushed pages, or null to poll. In an application's own cluster, call filters may admit only the public
+    /// grain interfaces.
+    /// </summary>
+    public PageObserver? Pages { get; init; }
+
     public IPinnedRoutes PinnedRoutes => this;
 
     // An Orleans client pins its gateways in 8,192 buckets, so many more keys would not yield more routes.
@@ -195,6 +201,10 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
 
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
             transport.Send(() => Grain.Follow(node, request, cancellationToken));
+
+        public Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed) =>
+            transport.Pages?.FollowAsync(request, each => Follow(each, CancellationToken.None), onPushed)
+                ?? Follow(request, CancellationToken.None);
     }
 
     private sealed class WatchChannel(IWatchGrain grain, OrleansTransport transport) : IWatchChannel

@@ -1,0 +1,84 @@
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.TestingHost;
+
+namespace Orleans.Doozer.Integration.Tests;
+
+/// <summary>Tests the pages that a node pushes to a client with its own Orleans connection.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class OrleansPushTests : IOutgoingGrainCallFilter
+{
+    private int _pushes;
+    private bool _rejectsPages;
+
+    [Fact]
+    public async Task Watch_SmallAndLargeChangesBeyondOneRequest_ArePushedAndDeliveredOnceInOrder()
+    {
+        await using var cluster = await StartAsync();
+        var watches = cluster.GetService<StoreHosts>(0).GetStore("default").Watches;
+        var memory = watches.Directories.Services.Memory.PushedPages;
+        await using (var client = Connect(cluster, wait: TimeSpan.FromSeconds(1)))
+        {
+            await WriteAndReceiveAsync(client, changes: 100);
+        }
+
+        Assert.InRange(_pushes, 1, 98);
+        watches.Streams.Remove(TimeSpan.FromTicks(-1));
+        Assert.Equal(0, memory.Used);
+    }
+
+    [Fact]
+    public async Task Watch_CallFilterRejectsPushedPages_LosesNoChangeAndPollsInstead()
+    {
+        _rejectsPages = true;
+        await using var cluster = await StartAsync();
+        await using var client = Connect(cluster, wait: TimeSpan.FromMilliseconds(500));
+        await WriteAndReceiveAsync(client, changes: 10);
+        var rejected = _pushes;
+
+        await WriteAndReceiveAsync(client, changes: 10);
+
+        Assert.Equal(rejected, _pushes);
+        Assert.NotEqual(0, rejected);
+    }
+
+    Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
+    {
+        if (context.InterfaceMethod.DeclaringType != typeof(IPageObserver))
+        {
+            return context.Invoke();
+        }
+
+        Interlocked.Increment(ref _pushes);
+        return _rejectsPages ? throw new UnauthorizedAccessException() : context.Invoke();
+    }
+
+    private static async Task WriteAndReceiveAsync(DoozerClient client, int changes)
+    {
+        await using var watch = client.WatchAsync("/f", (await client.RevisionAsync()).Next).GetAsyncEnumerator();
+        for (var i = 1; i <= changes; i++)
+        {
+            var next = watch.MoveNextAsync().AsTask();
+            var revision = await client.SetAsync("/f", new string('x', i == 50 ? 10_000 : 1), Revision.Clobber);
+
+            Assert.True(await next.WaitAsync(TestTimes.Hang));
+            Assert.Equal(revision, watch.Current.Revision);
+        }
+    }
+
+    /// <summary>Creates a client with the transport of a dedicated connection. A test cluster has no gateway port for one.</summary>
+    private static DoozerClient Connect(DoozerTestCluster cluster, TimeSpan wait)
+    {
+        var grains = cluster.ClusterClient;
+        var options = new DoozerClientOptions { WatchWait = wait };
+        TestCluster.UseLongTimeouts(options);
+        var transport = new OrleansTransport(() => grains, options, clearsContext: true)
+        {
+            Pages = new(observer => grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(), TimeProvider.System),
+        };
+        return new(_ => transport, options, new ClusterConnection(), TimeProvider.System, null, null);
+    }
+
+    private Task<DoozerTestCluster> StartAsync() =>
+        TestCluster.StartAsync(1, options => options.ConfigureSilo = silo => silo.AddOutgoingGrainCallFilter(this));
+}
