@@ -186,20 +186,20 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
     }
 
     /// <summary>
-    /// Announces a decision to the followers that cannot make it themselves. An informed follower has the leader's vote and needs
-    /// only its own, so it gets the announcement only if that vote is late. This does not count as the periodic heartbeat.
+    /// Announces a decision to the followers that cannot make it themselves. A follower that was sent the leader's vote gets
+    /// the announcement only if its own vote, or its reply that it is ready, is late. This does not count as the periodic heartbeat.
     /// </summary>
     public void AnnounceToUninformed(
-        Heartbeat heartbeat, IReadOnlyList<NodeId> informed, Proposer proposer, long nowMs, List<Outgoing> outbox)
+        Heartbeat heartbeat, VoteReporter reporter, Proposer proposer, long nowMs, List<Outgoing> outbox)
     {
         var slot = heartbeat.DecidedTo;
         var isLate = nowMs >= AnnouncementDueMs;
-        var awaitsVote = false;
+        var isWaiting = false;
         foreach (var follower in _followers)
         {
             var confirmed = proposer.ConfirmedBy(follower);
-            var isInformed = informed.Contains(follower);
-            var isCovered = isInformed ? confirmed >= slot : _partlyAnnounced == slot;
+            var isInformed = reporter.IsInformed(follower);
+            var isCovered = isInformed ? confirmed >= slot && reporter.IsReady(follower) : _partlyAnnounced == slot;
             if (isCovered)
             {
                 continue;
@@ -207,7 +207,7 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
 
             if (isInformed && !isLate)
             {
-                awaitsVote = true;
+                isWaiting = true;
                 continue;
             }
 
@@ -215,7 +215,7 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
         }
 
         _partlyAnnounced = slot;
-        if (!awaitsVote)
+        if (!isWaiting)
         {
             OnAnnounced(slot);
         }

@@ -248,7 +248,7 @@ public sealed partial class Replica
                 _leadership.OnReply(from, nowMs);
                 _backoff.OnHeartbeat(hasUndecidedSlots: _proposer.InFlight > 0);
                 _leases.OnConfirmed(from, reply.Round);
-                _reporter.OnReply(from, reply.HasWatches && _format >= StoreFormat.VoteReports);
+                _reporter.OnReply(from, reply);
                 _reconciler.OnReply(from, Applied - reply.Applied <= _options.CandidateLagSlots, nowMs);
 
                 // A failed leader's entry that only this voter holds blocks the voter's reads until the slot is decided.

@@ -324,9 +324,11 @@ public sealed partial class Replica
         var (voters, first) = (_schedule!.For(_proposer.Next), effects.Messages.Count);
         _leadership.OnProposed(Applied, voters, nowMs);
         _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
+
+        // Under load, the next Accept announces this batch, so watches would gain little from a report.
+        var reportsToWatches = _proposer.InFlight == 1 && !_leadership.IsBusy && _format >= StoreFormat.VoteReports;
         _reporter.OnProposed(
-            CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0,
-            isAlone: _proposer.InFlight == 1 && !_leadership.IsBusy);
+            CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0, reportsToWatches);
     }
 
     private void Announce(long nowMs, Effects effects)
@@ -339,14 +341,13 @@ public sealed partial class Replica
         var isIdle = _proposer.InFlight == 0;
         var offers = isIdle && _transfer.TryOffer();
         var isDue = _leadership.IsAnnouncementDue(Applied, isIdle, nowMs);
-        var informed = _reporter.FindInformed(Applied);
-        if (offers || (isDue && informed.Count == 0))
+        if (offers || (isDue && !_reporter.HasInformed(Applied)))
         {
             SendHeartbeat(nowMs, effects);
         }
         else if (isDue)
         {
-            _leadership.AnnounceToUninformed(CreateHeartbeat(), informed, _proposer, nowMs, effects.Messages);
+            _leadership.AnnounceToUninformed(CreateHeartbeat(), _reporter, _proposer, nowMs, effects.Messages);
         }
 
         if (_leadership.AnnouncementDueMs is { } dueMs)

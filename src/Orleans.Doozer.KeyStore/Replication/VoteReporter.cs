@@ -16,6 +16,9 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
     // The followers with watches that count their own vote for ReportedTo, and were sent its report.
     private readonly List<NodeId> _informed = [];
 
+    // The followers that have since replied that they hold that slot's batch, and have applied all earlier slots.
+    private readonly SortedSet<NodeId> _ready = [];
+
     // The newest slot for which each follower expects a report.
     private readonly SortedDictionary<NodeId, Slot> _expected = [];
 
@@ -31,10 +34,15 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
         }
     }
 
-    /// <summary>Records whether a follower has watches.</summary>
-    public void OnReply(NodeId follower, bool hasWatches)
+    /// <summary>Records whether a follower has watches, and whether the last report was of use to it.</summary>
+    public void OnReply(NodeId follower, HeartbeatReply reply)
     {
-        if (hasWatches)
+        if (reply.HighestAccepted >= ReportedTo && reply.Applied.Next >= ReportedTo)
+        {
+            _ready.Add(follower);
+        }
+
+        if (reply.HasWatches)
         {
             _withWatches.Add(follower);
         }
@@ -48,13 +56,13 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
     /// <param name="accepts">The messages, one for each voter.</param>
     /// <param name="voters">The voters of the batch's slot.</param>
     /// <param name="isQueueEmpty">Whether the batch took the last waiting command.</param>
-    /// <param name="isAlone">Whether no other batch is expected soon, whose Accept would announce this one.</param>
-    public void OnProposed(Span<Outgoing> accepts, VotingConfiguration voters, bool isQueueEmpty, bool isAlone)
+    /// <param name="reportsToWatches">Whether the followers with watches get a report.</param>
+    public void OnProposed(Span<Outgoing> accepts, VotingConfiguration voters, bool isQueueEmpty, bool reportsToWatches)
     {
         foreach (ref var outgoing in accepts)
         {
-            var isWaiting = _withWaitingCommands.Contains(outgoing.To) || (isAlone && _withWatches.Contains(outgoing.To));
-            if (isWaiting && voters.IsQuorum(self, outgoing.To))
+            var isWatched = reportsToWatches && _withWatches.Contains(outgoing.To);
+            if ((isWatched || _withWaitingCommands.Contains(outgoing.To)) && voters.IsQuorum(self, outgoing.To))
             {
                 var accept = (Accept)outgoing.Message;
                 outgoing = outgoing with { Message = accept with { IsReported = true } };
@@ -78,6 +86,7 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
 
         var recipients = _expected.Keys.ToList();
         _informed.Clear();
+        _ready.Clear();
         foreach (var follower in recipients)
         {
             var expected = _expected[follower];
@@ -96,8 +105,14 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
         return recipients;
     }
 
-    /// <summary>Returns the followers with watches that can decide a slot without its announcement.</summary>
-    public IReadOnlyList<NodeId> FindInformed(Slot slot) => slot == ReportedTo ? _informed : Array.Empty<NodeId>();
+    /// <summary>Returns whether any follower with watches was sent the report of a slot.</summary>
+    public bool HasInformed(Slot slot) => slot == ReportedTo && _informed.Count > 0;
+
+    /// <summary>Returns whether a follower has watches, and was sent the report of <see cref="ReportedTo"/>.</summary>
+    public bool IsInformed(NodeId follower) => _informed.Contains(follower);
+
+    /// <summary>Returns whether a follower needs only its own vote to decide <see cref="ReportedTo"/>.</summary>
+    public bool IsReady(NodeId follower) => _ready.Contains(follower);
 
     /// <summary>Ends the term. The next leader recovers every reported slot that was decided.</summary>
     public void Reset()
@@ -105,6 +120,7 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
         _withWaitingCommands.Clear();
         _withWatches.Clear();
         _informed.Clear();
+        _ready.Clear();
         _expected.Clear();
         ReportedTo = Slot.Zero;
     }

@@ -11,6 +11,7 @@ public class WatchedFollowerTests
     private const long LateMs = StartMs + 3;
     private static readonly NodeId C = NodeId.Parse("C");
     private OneNode _node = new([Self, A, B], slots: 1, areNew: true);
+    private Func<HeartbeatReply, HeartbeatReply?> _alterReply = reply => reply;
 
     [Theory]
     [InlineData(true)]
@@ -68,6 +69,25 @@ public class WatchedFollowerTests
         Assert.Equal(LateMs, effects.WakeAtMs);
         Assert.Equal("report announcement", SentBy(LateMs, B));
         Assert.Equal(("announcement", "report announcement"), (SentBy(LateMs + 1, A), SentBy(LateMs + 1, B)));
+    }
+
+    [Theory]
+    [InlineData("the report")]
+    [InlineData("the first Accept")]
+    [InlineData("an earlier slot")]
+    public void Leader_FollowerVotesButCannotDecide_AnnouncesToIt(string missed)
+    {
+        Lead(watched: [A]);
+        _alterReply = reply => missed switch
+        {
+            "the first Accept" => reply with { HighestAccepted = reply.Applied },
+            "an earlier slot" => reply with { Applied = Slot.Zero },
+            _ => null,
+        };
+
+        Write(Self, A);
+
+        Assert.Equal("report announcement", SentBy(LateMs, A));
     }
 
     [Fact]
@@ -144,7 +164,7 @@ public class WatchedFollowerTests
         _node.Receive(follower, new HeartbeatReply(_node.Replica.Ballot, applied, applied, 0) { HasWatches = hasWatches }, 1_000);
     }
 
-    /// <summary>Proposes a write, and delivers the given votes in order.</summary>
+    /// <summary>Proposes a write, and delivers the given votes in order, each after the reply to a report.</summary>
     private void Write(params NodeId[] votes)
     {
         var slot = _node.Replica.Applied.Next;
@@ -157,7 +177,18 @@ public class WatchedFollowerTests
             },
             StartMs,
             ownVotes: false);
-        Array.ForEach(votes, voter => _node.Receive(voter, new Accepted(_node.Replica.Ballot, slot), StartMs));
+        var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0) { HasWatches = true };
+        foreach (var voter in votes)
+        {
+            var hasReport = _node.SentTo<Heartbeat>(voter).Any(sent => sent.VotedTo == slot);
+            if (hasReport && _alterReply(reply) is { } altered)
+            {
+                _node.Receive(voter, altered, StartMs);
+            }
+
+            _node.Receive(voter, new Accepted(_node.Replica.Ballot, slot), StartMs);
+        }
+
         Assert.Equal(slot, _node.Replica.Applied);
     }
 
