@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Google.Protobuf;
 using Orleans.Doozer.Gateway.Protocol;
@@ -39,6 +40,9 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Re
     /// <summary>Gets how many responses were sent ahead of the last one.</summary>
     public int Pushed { get; private set; }
 
+    /// <summary>Gets the <see cref="Stopwatch"/> timestamp of the latest of them.</summary>
+    public long PushedAt { get; private set; }
+
     /// <inheritdoc cref="RequestRunner.TryPush"/>
     public bool TryPush(Response response)
     {
@@ -48,6 +52,7 @@ internal sealed class ClientRequest(Session session, IncomingRequest message, Re
         }
 
         Pushed++;
+        PushedAt = Stopwatch.GetTimestamp();
         return true;
     }
 

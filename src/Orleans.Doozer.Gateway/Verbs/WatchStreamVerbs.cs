@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Orleans.Doozer.Gateway.Connections;
 using Orleans.Doozer.Gateway.Protocol;
@@ -95,8 +96,7 @@ internal static class WatchStreamVerbs
 
             // The request keeps its slot, because no watch accounts for it. A client needs only one at a time. It starts
             // on the reading loop, which a scan of the history leaves after one time slice.
-            var sink = CreateSink(request, call.Credit);
-            var last = await streams.FollowAsync(new(stream, wait, call.Limit), sink, session.InputClosed);
+            var last = await ReadPagesAsync(request, new(stream, wait, call.Limit), CreateSink(request, call.Credit));
             if (last.Events is [{ Revision: var first }, ..])
             {
                 request.Undo = () => streams.Rewind(stream, first);
@@ -120,6 +120,27 @@ internal static class WatchStreamVerbs
         var reply = await session.Node.WatchAsync(
             new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
         return Answer(request, new(reply.Status, reply.Events, reply.Next, Changes: 0) { CompleteThrough = reply.CompleteThrough });
+    }
+
+    /// <summary>
+    /// Pushes a stream's pages, and returns the last one. The wait applies to each page, but a page does not restart the timer.
+    /// When the timer fires, the request instead waits for the remainder.
+    /// </summary>
+    private static async Task<WatchStreamReply> ReadPagesAsync(ClientRequest request, WatchStreamRequest poll, PageSink? sink)
+    {
+        var session = request.Session;
+        var remaining = poll.MaxWait;
+        while (true)
+        {
+            var pushed = request.Pushed;
+            var last = await session.Node.Streams.FollowAsync(poll with { MaxWait = remaining }, sink, session.InputClosed);
+            var hasTimedOut = last is { Events: [], Status.Error: DoozerErrorCode.None };
+            remaining = poll.MaxWait - Stopwatch.GetElapsedTime(request.PushedAt);
+            if (!hasTimedOut || request.Pushed == pushed || remaining <= TimeSpan.Zero)
+            {
+                return last;
+            }
+        }
     }
 
     /// <summary>Returns the sink that pushes small pages within the client's credit, or null if none may be pushed.</summary>

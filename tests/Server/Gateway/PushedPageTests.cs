@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -76,6 +77,28 @@ public sealed class PushedPageTests : IDisposable
         var revisions = await WatchAsync(["1", "2"]);
 
         Assert.Equal([.. revisions, revisions[^1]], await FollowAsync(credit: 64));
+    }
+
+    /// <summary>Only a lower bound is asserted, which holds on a busy machine too.</summary>
+    [Fact]
+    public async Task Follow_PageIsPushedDuringTheWait_WaitsAsLongAgainAfterIt()
+    {
+        var wait = TimeSpan.FromMilliseconds(300);
+        await WatchAsync(["1"]);
+        var call = new FollowCall { Stream = Stream, Limit = 1, Credit = 64, WaitMs = (int)wait.TotalMilliseconds };
+        var request = new ClientRequest(_session, new() { Value = call.ToByteString() }, _runner);
+        var following = WatchStreamVerbs.FollowAsync(request);
+
+        // Unrelated writes fill half of the first wait.
+        while (Stopwatch.GetElapsedTime(request.PushedAt) < wait / 2)
+        {
+            _store.Nop();
+        }
+
+        _store.Set("/f", "2");
+        await following.WaitAsync(TestTimes.Hang);
+
+        Assert.True(Stopwatch.GetElapsedTime(request.PushedAt) > wait * 0.9);
     }
 
     [Fact]
