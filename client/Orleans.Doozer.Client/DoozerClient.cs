@@ -150,7 +150,10 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         var dedicated = new DedicatedClient(uri, options, loggers, time);
         IStoreTransport orleans = new OrleansTransport(() => dedicated.Grains, options, clearsContext: true)
         {
-            Pages = new(observer => dedicated.Grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(), time),
+            Pages = new(
+                observer => dedicated.Grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(),
+                time,
+                loggers.CreateLogger<DoozerClient>()),
         };
         var transport = new SwitchingTransport(() => dedicated.Fallback ?? orleans);
         return new DoozerClient(_ => transport, options, dedicated.Connection, time, dedicated, loggers)

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.TestingHost;
@@ -9,7 +10,7 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class OrleansPushTests : IOutgoingGrainCallFilter
 {
     private int _pushes;
-    private bool _rejectsPages;
+    private Func<IOutgoingGrainCallContext, Task> _handlePage = context => context.Invoke();
 
     [Fact]
     public async Task Watch_SmallAndLargeChangesBeyondOneRequest_ArePushedAndDeliveredOnceInOrder()
@@ -28,18 +29,31 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
     }
 
     [Fact]
-    public async Task Watch_CallFilterRejectsPushedPages_LosesNoChangeAndPollsInstead()
+    public async Task Watch_PushedPagesNeverLeaveTheSilo_LosesNoChangeAndPollsInstead()
     {
-        _rejectsPages = true;
+        _handlePage = _ => new TaskCompletionSource().Task;
         await using var cluster = await StartAsync();
         await using var client = Connect(cluster, wait: TimeSpan.FromMilliseconds(500));
         await WriteAndReceiveAsync(client, changes: 10);
-        var rejected = _pushes;
+        var dropped = _pushes;
 
         await WriteAndReceiveAsync(client, changes: 10);
 
-        Assert.Equal(rejected, _pushes);
-        Assert.NotEqual(0, rejected);
+        Assert.Equal(dropped, _pushes);
+        Assert.NotEqual(0, dropped);
+    }
+
+    [Fact]
+    public async Task Watch_CallFilterRejectsPushedPages_ReceivesThemAsReplies()
+    {
+        _handlePage = _ => throw new UnauthorizedAccessException();
+        await using var cluster = await StartAsync();
+        await using var client = Connect(cluster, wait: TimeSpan.FromSeconds(1));
+
+        await WriteAndReceiveAsync(client, changes: 10);
+
+        // After a loss, the client would have stopped asking for pushes.
+        Assert.InRange(_pushes, 10, int.MaxValue);
     }
 
     Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)
@@ -50,7 +64,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
         }
 
         Interlocked.Increment(ref _pushes);
-        return _rejectsPages ? throw new UnauthorizedAccessException() : context.Invoke();
+        return _handlePage(context);
     }
 
     private static async Task WriteAndReceiveAsync(DoozerClient client, int changes)
@@ -74,7 +88,10 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
         TestCluster.UseLongTimeouts(options);
         var transport = new OrleansTransport(() => grains, options, clearsContext: true)
         {
-            Pages = new(observer => grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(), TimeProvider.System),
+            Pages = new(
+                observer => grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(),
+                TimeProvider.System,
+                NullLogger.Instance),
         };
         return new(_ => transport, options, new ClusterConnection(), TimeProvider.System, null, null);
     }

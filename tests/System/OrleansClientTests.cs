@@ -45,6 +45,26 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Null(await doozer.GetAsync("/app/never"));
     }
 
+    /// <summary>A client falls back to polling, which would hide a native node that cannot serialize a pushed page.</summary>
+    [Fact]
+    public async Task Watch_HealthyCluster_LosesNoPushedPage()
+    {
+        var cluster = await shared.StartAsync();
+        using var log = new LogLines();
+        await using var doozer = DoozerClient.Connect(cluster.Uri, new(), log);
+        await using var changes = doozer.WatchAsync("/pushed", (await doozer.RevisionAsync()).Next).GetAsyncEnumerator();
+
+        for (var i = 0; i < 3; i++)
+        {
+            var revision = await doozer.SetAsync("/pushed", $"{i}", Revision.Clobber);
+
+            Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
+            Assert.Equal(revision, changes.Current.Revision);
+        }
+
+        Assert.DoesNotContain(log.All, line => line.Contains("did not arrive. The watches", StringComparison.Ordinal));
+    }
+
     /// <summary>The gateway list still contains the killed node.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Scheduled)]

@@ -117,3 +117,6 @@ internal sealed class NotSentException(string reason, Exception? cause = null) :
 
 /// <summary>The connection to a gateway has closed. The request may have used another gateway.</summary>
 internal sealed class GatewayLostException() : IOException("the connection to an Orleans gateway closed during the call");
+
+/// <summary>A page that a node pushed did not arrive. It may have taken another route than the request.</summary>
+internal sealed class PageLostException() : IOException("a page of the watch stream was lost");

@@ -105,8 +105,8 @@ internal sealed class WatchNode(
     /// <summary>Records that the node has lost a watch's request, or has reported that it cannot serve it.</summary>
     public void RecordFailure(Exception? cause = null)
     {
-        // Closing the client fails its watches, which must not start probes. Losing any gateway fails them too.
-        if (!retryPolicy.IsClosed && cause is not GatewayLostException)
+        // Closing the client fails its watches, which must not start probes. Any gateway can lose a call or a page.
+        if (!retryPolicy.IsClosed && cause is not (GatewayLostException or PageLostException))
         {
             channels.RecordWatchFailure(channels.HealthOf(id));
         }

@@ -10,8 +10,8 @@ public static class DoozerCallExtensions
 
     /// <summary>
     /// Determines whether an incoming or outgoing call belongs to Doozer: a request to a store, its cancellation, replication,
-    /// a delivery to an <see cref="IDirectoryObserver"/>, or a callback of <c>GrainDoozer</c>. Many of these have no caller and
-    /// no <see cref="RequestContext"/>, so a filter that demands one must let them pass.
+    /// a delivery to a watch or an <see cref="IDirectoryObserver"/>, or a callback of <c>GrainDoozer</c>. Many of these have no
+    /// caller and no <see cref="RequestContext"/>, so a filter that demands one must let them pass.
     /// </summary>
     public static bool IsDoozerCall(this IGrainCallContext context)
     {

@@ -168,15 +168,23 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
     /// <summary>Pushes the changes within the time slice. The other recipients are woken, and send theirs outside the turn.</summary>
     private void PushToRecipients(SlowWorkLimiter work)
     {
-        foreach (var recipient in _recipients)
+        try
         {
-            if (work.ShouldYield || recipient.TryPush?.Invoke() != true)
+            foreach (var recipient in _recipients)
             {
-                recipient.Wake();
+                if (work.ShouldYield || recipient.TryPush?.Invoke() != true)
+                {
+                    recipient.Wake();
+                }
             }
-        }
 
-        _recipients.Clear();
+            _recipients.Clear();
+        }
+        finally
+        {
+            // The batch is acknowledged, so no retry would reach the recipients after a failed push.
+            WakeRecipients();
+        }
     }
 
     private void WakeRecipients()

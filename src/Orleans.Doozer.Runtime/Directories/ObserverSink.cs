@@ -7,7 +7,12 @@ namespace Orleans.Doozer.Runtime.Directories;
 /// Pushes the small pages of one request to an Orleans client. Orleans does not report when a one-way call has left its queue, so
 /// the pages' memory stays reserved until the stream's next request shows that they have arrived, or the stream closes.
 /// </summary>
-internal sealed class ObserverSink(Guid stream, IPageObserver observer, MemoryAccount memory) : IDisposable
+/// <param name="stream">The stream.</param>
+/// <param name="observer">The client's observer.</param>
+/// <param name="memory">The account of the pushed pages.</param>
+/// <param name="leaving">Canceled when the silo leaves its cluster, and no longer answers the request.</param>
+internal sealed class ObserverSink(Guid stream, IPageObserver observer, MemoryAccount memory, CancellationToken leaving)
+    : IDisposable
 {
     public const int MaxPages = 32;
     private const int MessageBytes = 512;
@@ -21,14 +26,26 @@ internal sealed class ObserverSink(Guid stream, IPageObserver observer, MemoryAc
     /// <inheritdoc cref="PageSink"/>
     public bool TrySend(WatchStreamReply page)
     {
-        // A large page must be a reply, which waits for its share of the transfer budget.
-        var bytes = page.Events.Sum(ChangeBuffer.BytesOf);
-        if (Pushed == MaxPages || bytes > TransferBudget.SmallBytes || !TryReserve(MessageBytes + bytes))
+        if (Pushed == MaxPages || leaving.IsCancellationRequested)
         {
             return false;
         }
 
-        observer.OnPage(stream, page with { Pushed = Pushed }).Ignore();
+        // A large page must be a reply, which waits for its share of the transfer budget.
+        var bytes = page.Events.Sum(ChangeBuffer.BytesOf);
+        if (bytes > TransferBudget.SmallBytes || !TryReserve(MessageBytes + bytes))
+        {
+            return false;
+        }
+
+        // A call filter of the application may reject the call.
+        var call = observer.OnPage(stream, page with { Pushed = Pushed });
+        call.Ignore();
+        if (call.IsFaulted)
+        {
+            return false;
+        }
+
         Pushed++;
         return true;
     }

@@ -104,16 +104,19 @@ internal sealed class WatchStreams : IDisposable
 
     /// <summary>Pushes a stream's changes to an Orleans client. The reply is the last page, and counts the earlier ones.</summary>
     public async Task<WatchStreamReply> PushAsync(
-        WatchStreamRequest request, IPageObserver observer, CancellationToken cancellationToken)
+        WatchStreamRequest request, IPageObserver observer, CancellationToken leaving, CancellationToken cancellationToken)
     {
         if (!_streams.TryGetValue(request.Stream, out var stream))
         {
             return ReportMissing(request.Stream);
         }
 
-        var sink = new ObserverSink(request.Stream, observer, _services.Memory.PushedPages);
+        var sink = new ObserverSink(request.Stream, observer, _services.Memory.PushedPages, leaving);
         stream.Attach(sink);
-        var last = await FollowAsync(request, sink.TrySend, cancellationToken).ConfigureAwait(false);
+
+        // Pages that have probably arrived must not take the memory that a new watch needs.
+        var hasRoom = _services.Memory.Watches.Used < _services.Memory.Watches.Limit / 2;
+        var last = await FollowAsync(request, hasRoom ? sink.TrySend : null, cancellationToken).ConfigureAwait(false);
         return last with { Pushed = sink.Pushed };
     }
 

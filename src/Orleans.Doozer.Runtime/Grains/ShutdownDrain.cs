@@ -16,6 +16,9 @@ internal sealed class ShutdownDrain(ApplicationGrains application) : ILifecycleP
     private readonly CancellationTokenSource _leaving = new();
     private readonly CancellationTokenSource _deadline = new();
 
+    /// <summary>Gets a token that is canceled when the pending watches fail.</summary>
+    public CancellationToken Leaving => _leaving.Token;
+
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(ShutdownDrain), NodeStages.Membership, _ => Task.CompletedTask, BeginAsync);
 

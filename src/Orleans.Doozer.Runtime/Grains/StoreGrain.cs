@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 [StatelessWorker, Reentrant]
 internal sealed class StoreGrain(
     IStoreNodes? stores = null, NodeLocator? locator = null, IOptions<DoozerOptions>? options = null,
-    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null)
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null, ShutdownDrain? drain = null)
     : Grain, IStoreGrain, IStoreWatchGrain
 {
     private IStoreNode? _node;
@@ -90,9 +90,13 @@ internal sealed class StoreGrain(
         }
 
         var bounded = request with { MaxWait = WatchGrain.Bounded(request.MaxWait) };
-        return request.Observer.IsClient()
-            ? streams.PushAsync(bounded, GrainFactory.GetGrain<IPageObserver>(request.Observer), cancellationToken)
-            : streams.FollowAsync(bounded, cancellationToken);
+        if (!request.Observer.IsClient())
+        {
+            return streams.FollowAsync(bounded, cancellationToken);
+        }
+
+        var observer = GrainFactory.GetGrain<IPageObserver>(request.Observer);
+        return streams.PushAsync(bounded, observer, drain!.Leaving, cancellationToken);
     }
 
     private WatchStreams? FindLocalStreams(string node) => node == Node.Self.Value ? Node.Streams : null;

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
@@ -12,7 +13,7 @@ public sealed class PageObserverTests
     private readonly List<int> _pushed = [];
     private readonly PageObserver _observer;
 
-    public PageObserverTests() => _observer = new(_ => Address, _time);
+    public PageObserverTests() => _observer = new(_ => Address, _time, NullLogger.Instance);
 
     [Fact]
     public async Task Pages_AreOvertakenByEachOtherAndByTheReply_ArePassedOnInOrderBeforeIt()
@@ -40,17 +41,30 @@ public sealed class PageObserverTests
     }
 
     [Fact]
-    public async Task Page_IsLost_FailsTheRequestWithoutLaterPagesAndPollsFromThenOn()
+    public async Task Page_IsLostWhileTheRequestWaits_FailsItWithoutPassingOnLaterPages()
     {
-        var following = FollowAsync(pushed: 2);
+        var following = _observer.FollowAsync(
+            _request, _ => new TaskCompletionSource<WatchStreamReply>().Task, page => _pushed.Add(page.Pushed));
         await _observer.OnPage(_request.Stream, Page(1));
 
-        await _time.PassAsync(PageObserver.LatePageTimeout);
+        await _time.PassAsync(OrderedPages.GapTimeout);
 
-        await Assert.ThrowsAsync<TimeoutException>(() => following);
+        await Assert.ThrowsAsync<PageLostException>(() => following.WaitAsync(TestTimes.Hang));
         Assert.Empty(_pushed);
+    }
+
+    [Fact]
+    public async Task LastPage_IsLost_FailsTheRequestAndPollsForAWhile()
+    {
+        var following = FollowAsync(pushed: 1);
+
+        await _time.PassAsync(OrderedPages.GapTimeout);
+
+        await Assert.ThrowsAsync<PageLostException>(() => following.WaitAsync(TestTimes.Hang));
         await FollowAsync(pushed: 0);
-        Assert.Equal([Address, default], _sent.Select(request => request.Observer));
+        _time.Advance(PageObserver.PauseAfterLoss);
+        await FollowAsync(pushed: 0);
+        Assert.Equal([Address, default, Address], _sent.Select(request => request.Observer));
     }
 
     private static WatchStreamReply Page(int pushed) => new(default, [], default, 1) { Pushed = pushed };

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer;
@@ -8,42 +9,46 @@ namespace Orleans.Doozer;
 /// them, so each request passes its pages on in order, and completes only after the last of them.
 /// </summary>
 /// <param name="register">Makes this object reachable, and returns its address.</param>
-/// <param name="time">Times the wait for pages that a reply has overtaken.</param>
-internal sealed class PageObserver(Func<IPageObserver, GrainId> register, TimeProvider time) : IPageObserver
+/// <param name="time">Times the wait for a missing page, and the pause after a loss.</param>
+/// <param name="logger">Reports a loss.</param>
+internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register, TimeProvider time, ILogger logger) : IPageObserver
 {
-    /// <summary>The time for which the pages that a reply has overtaken may still arrive.</summary>
-    public static readonly TimeSpan LatePageTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>The time for which the client polls after a loss. Its cause may persist, and each loss delays changes.</summary>
+    public static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<Guid, OrderedPages> _requests = [];
     private readonly Lock _lock = new();
     private GrainId? _address;
-    private volatile bool _hasLostPage;
+    private long? _lostAt;
 
     /// <summary>Makes a stream's request, and lets the node push pages ahead of the reply.</summary>
-    /// <exception cref="TimeoutException">A page was lost.</exception>
+    /// <exception cref="PageLostException">A page did not arrive.</exception>
     public async Task<WatchStreamReply> FollowAsync(
         WatchStreamRequest request, Func<WatchStreamRequest, Task<WatchStreamReply>> send, Action<WatchStreamReply> onPushed)
     {
-        // If replies arrive but pages do not, a call filter of the silo may reject them. Each loss delays changes by seconds.
-        if (_hasLostPage)
+        if (FindAddress() is not { } address)
         {
             return await send(request).ConfigureAwait(false);
         }
 
-        var pages = new OrderedPages(onPushed);
+        using var pages = new OrderedPages(onPushed, time);
         _requests[request.Stream] = pages;
         try
         {
-            var last = await send(request with { Observer = GetAddress() }).ConfigureAwait(false);
-            var arrived = pages.WaitForAsync(last.Pushed).WaitAsync(LatePageTimeout, time);
-            await arrived.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!arrived.IsCompletedSuccessfully)
+            var call = send(request with { Observer = address });
+            if (await Task.WhenAny(call, pages.AreComplete).ConfigureAwait(false) == call)
             {
-                _hasLostPage = true;
-                throw new TimeoutException("a page of the watch stream was lost");
+                pages.Expect((await call.ConfigureAwait(false)).Pushed);
             }
 
-            return last;
+            if (!await pages.AreComplete.ConfigureAwait(false))
+            {
+                call.Abandon();
+                RecordLoss();
+                throw new PageLostException();
+            }
+
+            return await call.ConfigureAwait(false);
         }
         finally
         {
@@ -57,55 +62,31 @@ internal sealed class PageObserver(Func<IPageObserver, GrainId> register, TimePr
         return Task.CompletedTask;
     }
 
-    private GrainId GetAddress()
+    [LoggerMessage(31, LogLevel.Information,
+        "A change that a node pushed did not arrive. The watches read it again, and poll for the next {Minutes} minutes.")]
+    private static partial void LogLoss(ILogger logger, double minutes);
+
+    /// <summary>Returns this observer's address, or null while the client polls.</summary>
+    private GrainId? FindAddress()
     {
         lock (_lock)
         {
+            if (_lostAt is { } lostAt && time.GetElapsedTime(lostAt) < PauseAfterLoss)
+            {
+                return null;
+            }
+
             return _address ??= register(this);
         }
     }
 
-    /// <summary>The pushed pages of one request. The node limits their number.</summary>
-    private sealed class OrderedPages(Action<WatchStreamReply> onPushed)
+    private void RecordLoss()
     {
-        private readonly Lock _lock = new();
-        private readonly Dictionary<int, WatchStreamReply> _early = [];
-        private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private int _passedOn;
-        private int? _total;
-
-        public void Add(WatchStreamReply page)
+        lock (_lock)
         {
-            lock (_lock)
-            {
-                _early[page.Pushed] = page;
-                while (_early.Remove(_passedOn, out var next))
-                {
-                    onPushed(next);
-                    _passedOn++;
-                }
-
-                CompleteIfDone();
-            }
+            _lostAt = time.GetTimestamp();
         }
 
-        /// <summary>Waits until a number of pages has been passed on.</summary>
-        public Task WaitForAsync(int total)
-        {
-            lock (_lock)
-            {
-                _total = total;
-                CompleteIfDone();
-                return _completed.Task;
-            }
-        }
-
-        private void CompleteIfDone()
-        {
-            if (_passedOn == _total)
-            {
-                _completed.TrySetResult();
-            }
-        }
+        LogLoss(logger, PauseAfterLoss.TotalMinutes);
     }
 }

@@ -5,7 +5,7 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 
 /// <summary>Tests the pages that directory grains push to a stream while its request waits.</summary>
-public sealed class StreamPushTests
+public sealed class StreamPushTests : IPageObserver
 {
     private readonly SingleNodeStore _store = new();
     private readonly Channel<long> _received = Channel.CreateUnbounded<long>();
@@ -80,6 +80,22 @@ public sealed class StreamPushTests
             }
         }
     }
+
+    [Theory]
+    [InlineData(0.1, 1, 0)]
+    [InlineData(0.6, 0, 1)]
+    public async Task Push_ByTheFreeMemoryOfWatches_PushesOrReplies(double used, int pushed, int replied)
+    {
+        var request = new WatchStreamRequest(Guid.NewGuid(), TimeSpan.Zero, 10);
+        _store.Streams.Change(new(request.Stream, 1, [new("/a", new(_store.Set("/a", "1")))], []));
+        _store.WatchMemory.Add((long)(used * _store.WatchMemory.Limit));
+
+        var last = await _store.Streams.PushAsync(request, this, CancellationToken.None, CancellationToken.None);
+
+        Assert.Equal((pushed, replied), (last.Pushed, last.Events.Length));
+    }
+
+    Task IPageObserver.OnPage(Guid stream, WatchStreamReply page) => Task.FromResult(Record(page));
 
     private WatchStreamRequest Open(params string[] globs)
     {
