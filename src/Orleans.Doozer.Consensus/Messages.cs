@@ -139,6 +139,10 @@ public sealed record HeartbeatReply(
     /// <summary>Gets whether clients watch this follower, which then asks for reports (<see cref="Heartbeat.VotedTo"/>).</summary>
     [Id(4)]
     public bool HasWatches { get; init; }
+
+    /// <summary>Gets the last slot that this follower will decide without an announcement, once its vote is durable.</summary>
+    [Id(5)]
+    public Slot DecidesTo { get; init; }
 }
 
 /// <summary>

@@ -9,6 +9,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <remarks>Each side names one slot, which covers all earlier unapplied slots that this node holds under that ballot.</remarks>
 internal sealed class EarlyDecisions(NodeId self, long alpha)
 {
+    private (Ballot Ballot, Slot Slot) _cast;
     private (Ballot Ballot, Slot Slot) _own;
     private (Ballot Ballot, Slot Slot) _leaders;
 
@@ -32,6 +33,13 @@ internal sealed class EarlyDecisions(NodeId self, long alpha)
 
         return true;
     }
+
+    /// <summary>Records a vote that <see cref="OnOwnVote"/> will receive after its sync.</summary>
+    public void OnVoteCast(Accepted vote) => _cast = Newer(_cast, (vote.Ballot, vote.Slot));
+
+    /// <summary>Returns the last slot of a ballot for which only this node's sync is missing. It decides nothing.</summary>
+    public Slot DecidesTo(Ballot ballot) =>
+        _cast.Ballot == ballot && _leaders.Ballot == ballot ? Slot.Min(_cast.Slot, _leaders.Slot) : Slot.Zero;
 
     /// <summary>Records that a vote of this node, which <see cref="CoversEarlierSlots"/>, is durable.</summary>
     public void OnOwnVote(Accepted vote) => _own = Newer(_own, (vote.Ballot, vote.Slot));

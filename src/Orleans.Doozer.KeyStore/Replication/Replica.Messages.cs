@@ -64,6 +64,7 @@ public sealed partial class Replica
 
             if (accept.IsReported && _early.CoversEarlierSlots(vote, _acceptor.Log, Applied))
             {
+                _early.OnVoteCast(vote);
                 effects.OwnVotes.Add(vote);
             }
         }
@@ -127,7 +128,11 @@ public sealed partial class Replica
             OnLeadershipOffered(heartbeat, nowMs, effects);
         }
 
-        return new HeartbeatReply(heartbeat.Ballot, Applied, _acceptor.Log.Highest, heartbeat.Round) { HasWatches = HasWatches };
+        return new HeartbeatReply(heartbeat.Ballot, Applied, _acceptor.Log.Highest, heartbeat.Round)
+        {
+            HasWatches = HasWatches,
+            DecidesTo = _early.DecidesTo(heartbeat.Ballot),
+        };
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
     // The followers with watches that count their own vote for ReportedTo, and were sent its report.
     private readonly List<NodeId> _informed = [];
 
-    // The followers that have since replied that they hold that slot's batch, and have applied all earlier slots.
+    // The followers that have since replied that they will decide that slot.
     private readonly SortedSet<NodeId> _ready = [];
 
     // The newest slot for which each follower expects a report.
@@ -37,7 +37,7 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
     /// <summary>Records whether a follower has watches, and whether the last report was of use to it.</summary>
     public void OnReply(NodeId follower, HeartbeatReply reply)
     {
-        if (reply.HighestAccepted >= ReportedTo && reply.Applied.Next >= ReportedTo)
+        if (reply.DecidesTo >= ReportedTo)
         {
             _ready.Add(follower);
         }

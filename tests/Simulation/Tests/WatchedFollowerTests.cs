@@ -25,6 +25,23 @@ public class WatchedFollowerTests
         Assert.Equal(hasWatches, Assert.IsType<HeartbeatReply>(reply).HasWatches);
     }
 
+    [Theory]
+    [InlineData("nothing", 2)]
+    [InlineData("the report", 0)]
+    [InlineData("the marked Accept", 0)]
+    [InlineData("an earlier slot", 0)]
+    public void Follower_HasMissedAMessage_DoesNotConfirmThatItDecides(string missed, long decidesTo)
+    {
+        var ballot = new Ballot(1, A);
+        var slot = new Slot(missed == "an earlier slot" ? 3 : 2);
+        _node.Receive(A, new Accept(new(slot, ballot, BatchCodec.Empty), new(1), IsReported: missed != "the marked Accept"));
+        var heartbeat = new Heartbeat(ballot, new(1), new(1), _node.Hash, 0, VotedTo: missed == "the report" ? Slot.Zero : slot);
+
+        var reply = _node.Receive(A, heartbeat);
+
+        Assert.Equal(new Slot(decidesTo), Assert.IsType<HeartbeatReply>(reply).DecidesTo);
+    }
+
     [Fact]
     public void Leader_NoFollowerHasWatches_OnlyAnnounces()
     {
@@ -72,18 +89,12 @@ public class WatchedFollowerTests
     }
 
     [Theory]
-    [InlineData("the report")]
-    [InlineData("the first Accept")]
-    [InlineData("an earlier slot")]
-    public void Leader_FollowerVotesButCannotDecide_AnnouncesToIt(string missed)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Leader_FollowerVotesButDoesNotConfirmThatItDecides_AnnouncesToIt(bool replies)
     {
         Lead(watched: [A]);
-        _alterReply = reply => missed switch
-        {
-            "the first Accept" => reply with { HighestAccepted = reply.Applied },
-            "an earlier slot" => reply with { Applied = Slot.Zero },
-            _ => null,
-        };
+        _alterReply = reply => replies ? reply with { DecidesTo = Slot.Zero } : null;
 
         Write(Self, A);
 
@@ -177,7 +188,7 @@ public class WatchedFollowerTests
             },
             StartMs,
             ownVotes: false);
-        var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0) { HasWatches = true };
+        var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0) { HasWatches = true, DecidesTo = slot };
         foreach (var voter in votes)
         {
             var hasReport = _node.SentTo<Heartbeat>(voter).Any(sent => sent.VotedTo == slot);

@@ -28,7 +28,7 @@ internal sealed partial class SimNode
 
     /// <summary>Returns a message without the fields that this node's version does not know.</summary>
     private Message WithoutUnknownFields(Message message) =>
-        _ignoresWatches && message is HeartbeatReply { HasWatches: true } reply ? reply with { HasWatches = false } : message;
+        _ignoresWatches && message is HeartbeatReply reply ? reply with { HasWatches = false, DecidesTo = default } : message;
 
     /// <summary>Shows the applied changes to the watches. Every later read must see them, at any node.</summary>
     private void DeliverToWatches()
