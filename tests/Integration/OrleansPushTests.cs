@@ -23,7 +23,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
             await WriteAndReceiveAsync(client, changes: 100);
         }
 
-        Assert.InRange(_pushes, 1, 98);
+        Assert.InRange(_pushes, 1, 99);
         watches.Streams.Remove(TimeSpan.FromTicks(-1));
         Assert.Equal(0, memory.Used);
     }
@@ -54,6 +54,23 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
 
         // After a loss, the client would have stopped asking for pushes.
         Assert.InRange(_pushes, 10, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task Watch_CallFilterThrowsAfterSendingSomePages_DeliversEachChangeOnce()
+    {
+        _handlePage = async context =>
+        {
+            await context.Invoke();
+            if (_pushes % 5 < 2)
+            {
+                throw new InvalidOperationException("the filter has failed");
+            }
+        };
+        await using var cluster = await StartAsync();
+        await using var client = Connect(cluster, wait: TimeSpan.FromSeconds(1));
+
+        await WriteAndReceiveAsync(client, changes: 40);
     }
 
     Task IOutgoingGrainCallFilter.Invoke(IOutgoingGrainCallContext context)

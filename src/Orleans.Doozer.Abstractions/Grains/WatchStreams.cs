@@ -50,6 +50,10 @@ public sealed record WatchStreamRequest(
     /// </summary>
     [Id(3)]
     internal GrainId Observer { get; init; }
+
+    /// <summary>Gets the number by which the observer tells this request's pages from late pages of earlier ones.</summary>
+    [Id(4)]
+    internal long Id { get; init; }
 }
 
 /// <summary>

@@ -7,11 +7,11 @@ namespace Orleans.Doozer.Runtime.Directories;
 /// Pushes the small pages of one request to an Orleans client. Orleans does not report when a one-way call has left its queue, so
 /// the pages' memory stays reserved until the stream's next request shows that they have arrived, or the stream closes.
 /// </summary>
-/// <param name="stream">The stream.</param>
+/// <param name="request">The request's number at the observer.</param>
 /// <param name="observer">The client's observer.</param>
 /// <param name="memory">The account of the pushed pages.</param>
 /// <param name="leaving">Canceled when the silo leaves its cluster, and no longer answers the request.</param>
-internal sealed class ObserverSink(Guid stream, IPageObserver observer, MemoryAccount memory, CancellationToken leaving)
+internal sealed class ObserverSink(long request, IPageObserver observer, MemoryAccount memory, CancellationToken leaving)
     : IDisposable
 {
     public const int MaxPages = 32;
@@ -38,8 +38,8 @@ internal sealed class ObserverSink(Guid stream, IPageObserver observer, MemoryAc
             return false;
         }
 
-        // A call filter of the application may reject the call.
-        var call = observer.OnPage(stream, page with { Pushed = Pushed });
+        // A call filter of the application may reject the call. If it was sent all the same, the client drops the duplicate.
+        var call = observer.OnPage(request, page with { Pushed = Pushed });
         call.Ignore();
         if (call.IsFaulted)
         {

@@ -111,7 +111,7 @@ internal sealed class WatchStreams : IDisposable
             return ReportMissing(request.Stream);
         }
 
-        var sink = new ObserverSink(request.Stream, observer, _services.Memory.PushedPages, leaving);
+        var sink = new ObserverSink(request.Id, observer, _services.Memory.PushedPages, leaving);
         stream.Attach(sink);
 
         // Pages that have probably arrived must not take the memory that a new watch needs.

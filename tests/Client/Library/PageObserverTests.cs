@@ -20,14 +20,30 @@ public sealed class PageObserverTests
     {
         var following = FollowAsync(pushed: 3);
 
-        await _observer.OnPage(_request.Stream, Page(2));
-        await _observer.OnPage(_request.Stream, Page(0));
+        await _observer.OnPage(request: 1, Page(2));
+        await _observer.OnPage(request: 1, Page(0));
         Assert.Equal([0], _pushed);
         Assert.False(following.IsCompleted);
-        await _observer.OnPage(_request.Stream, Page(1));
+        await _observer.OnPage(request: 1, Page(1));
 
         Assert.Equal(3, (await following.WaitAsync(TestTimes.Hang)).Pushed);
         Assert.Equal([0, 1, 2], _pushed);
+    }
+
+    [Fact]
+    public async Task Pages_AreRepeatedOrBelongToAnEarlierRequest_AreDropped()
+    {
+        await FollowAsync(pushed: 0);
+        var following = FollowAsync(pushed: 2);
+
+        await _observer.OnPage(_sent[0].Id, Page(0));
+        Assert.Empty(_pushed);
+        await _observer.OnPage(_sent[1].Id, Page(0));
+        await _observer.OnPage(_sent[1].Id, Page(0));
+        await _observer.OnPage(_sent[1].Id, Page(1));
+
+        await following.WaitAsync(TestTimes.Hang);
+        Assert.Equal([0, 1], _pushed);
     }
 
     [Fact]
@@ -36,7 +52,7 @@ public sealed class PageObserverTests
         var following = FollowAsync(pushed: 0);
 
         Assert.True(following.IsCompletedSuccessfully);
-        await _observer.OnPage(_request.Stream, Page(0));
+        await _observer.OnPage(request: 1, Page(0));
         Assert.Empty(_pushed);
     }
 
@@ -45,7 +61,7 @@ public sealed class PageObserverTests
     {
         var following = _observer.FollowAsync(
             _request, _ => new TaskCompletionSource<WatchStreamReply>().Task, page => _pushed.Add(page.Pushed));
-        await _observer.OnPage(_request.Stream, Page(1));
+        await _observer.OnPage(request: 1, Page(1));
 
         await _time.PassAsync(OrderedPages.GapTimeout);
 

@@ -18,11 +18,16 @@ internal sealed class OrderedPages(Action<WatchStreamReply> onPushed, TimeProvid
     /// <summary>Gets a task whose result is true once all pages were passed on, and false once one is lost.</summary>
     public Task<bool> AreComplete => _areComplete.Task;
 
-    /// <summary>Passes a page on, together with the later ones that waited for it.</summary>
+    /// <summary>Passes a page on, together with the later ones that waited for it. A duplicate is dropped.</summary>
     public void Add(WatchStreamReply page)
     {
         lock (_lock)
         {
+            if (page.Pushed < _passedOn || AreComplete.IsCompleted)
+            {
+                return;
+            }
+
             _early[page.Pushed] = page;
             while (_early.Remove(_passedOn, out var next))
             {

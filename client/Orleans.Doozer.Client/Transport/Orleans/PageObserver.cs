@@ -16,10 +16,11 @@ internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register
     /// <summary>The time for which the client polls after a loss. Its cause may persist, and each loss delays changes.</summary>
     public static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMinutes(5);
 
-    private readonly ConcurrentDictionary<Guid, OrderedPages> _requests = [];
+    private readonly ConcurrentDictionary<long, OrderedPages> _requests = [];
     private readonly Lock _lock = new();
     private GrainId? _address;
     private long? _lostAt;
+    private long _lastId;
 
     /// <summary>Makes a stream's request, and lets the node push pages ahead of the reply.</summary>
     /// <exception cref="PageLostException">A page did not arrive.</exception>
@@ -32,10 +33,11 @@ internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register
         }
 
         using var pages = new OrderedPages(onPushed, time);
-        _requests[request.Stream] = pages;
+        var id = Interlocked.Increment(ref _lastId);
+        _requests[id] = pages;
         try
         {
-            var call = send(request with { Observer = address });
+            var call = send(request with { Observer = address, Id = id });
             if (await Task.WhenAny(call, pages.AreComplete).ConfigureAwait(false) == call)
             {
                 pages.Expect((await call.ConfigureAwait(false)).Pushed);
@@ -52,13 +54,13 @@ internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register
         }
         finally
         {
-            _requests.TryRemove(request.Stream, out _);
+            _requests.TryRemove(id, out _);
         }
     }
 
-    public Task OnPage(Guid stream, WatchStreamReply page)
+    public Task OnPage(long request, WatchStreamReply page)
     {
-        _requests.GetValueOrDefault(stream)?.Add(page);
+        _requests.GetValueOrDefault(request)?.Add(page);
         return Task.CompletedTask;
     }
 

@@ -12,7 +12,7 @@ public sealed class ObserverSinkTests : IPageObserver
     [Fact]
     public void Pages_BeyondTheLimitOfARequest_AreRefused()
     {
-        using var sink = new ObserverSink(Guid.Empty, this, new(long.MaxValue), CancellationToken.None);
+        using var sink = new ObserverSink(1, this, new(long.MaxValue), CancellationToken.None);
 
         var taken = Enumerable.Range(0, 2 * ObserverSink.MaxPages).Count(_ => sink.TrySend(Page(1)));
 
@@ -23,7 +23,7 @@ public sealed class ObserverSinkTests : IPageObserver
     [Fact]
     public void Page_IsLarge_IsRefused()
     {
-        using var sink = new ObserverSink(Guid.Empty, this, new(long.MaxValue), CancellationToken.None);
+        using var sink = new ObserverSink(1, this, new(long.MaxValue), CancellationToken.None);
 
         Assert.False(sink.TrySend(Page(TransferBudget.SmallBytes)));
         Assert.Empty(_sent);
@@ -33,7 +33,7 @@ public sealed class ObserverSinkTests : IPageObserver
     public void Pages_FillTheirMemory_AreRefusedUntilTheSinkIsDisposed()
     {
         var memory = new MemoryAccount(5000);
-        var sink = new ObserverSink(Guid.Empty, this, memory, CancellationToken.None);
+        var sink = new ObserverSink(1, this, memory, CancellationToken.None);
 
         Assert.Equal([true, true, false], Enumerable.Range(0, 3).Select(_ => sink.TrySend(Page(1500))));
         sink.Dispose();
@@ -45,13 +45,13 @@ public sealed class ObserverSinkTests : IPageObserver
     [Fact]
     public void Page_SiloIsLeaving_IsRefused()
     {
-        using var sink = new ObserverSink(Guid.Empty, this, new(long.MaxValue), new(canceled: true));
+        using var sink = new ObserverSink(1, this, new(long.MaxValue), new(canceled: true));
 
         Assert.False(sink.TrySend(Page(1)));
         Assert.Empty(_sent);
     }
 
-    Task IPageObserver.OnPage(Guid stream, WatchStreamReply page)
+    Task IPageObserver.OnPage(long request, WatchStreamReply page)
     {
         _sent.Add(page.Pushed);
         return Task.CompletedTask;

@@ -95,7 +95,7 @@ public sealed class StreamPushTests : IPageObserver
         Assert.Equal((pushed, replied), (last.Pushed, last.Events.Length));
     }
 
-    Task IPageObserver.OnPage(Guid stream, WatchStreamReply page) => Task.FromResult(Record(page));
+    Task IPageObserver.OnPage(long request, WatchStreamReply page) => Task.FromResult(Record(page));
 
     private WatchStreamRequest Open(params string[] globs)
     {
