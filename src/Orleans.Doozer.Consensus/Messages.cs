@@ -136,7 +136,9 @@ public sealed record HeartbeatReply(
     [property: Id(2)] Slot HighestAccepted,
     [property: Id(3)] long Round) : Message
 {
-    /// <summary>Gets whether clients watch this follower, which then asks for reports (<see cref="Heartbeat.VotedTo"/>).</summary>
+    /// <summary>
+    /// Gets whether clients watch this follower, which then asks for reports (<see cref="Heartbeat.VotedTo"/>).
+    /// </summary>
     [Id(4)]
     public bool HasWatches { get; init; }
 

@@ -89,7 +89,9 @@ public sealed class ApplicationWorkload(Func<int, IInstance> connect, SemaphoreS
         return (latencies.Sum(own => own.Count) / clock.Elapsed.TotalSeconds, latencies.Max(own => own.Max()));
     }
 
-    /// <summary>Returns the median times from sending a write until the last instance has received it, and until its reply.</summary>
+    /// <summary>
+    /// Returns the median times from sending a write until the last instance has received it, and until its reply.
+    /// </summary>
     private async Task<(double DeliveryMs, double WriteMs)> FanOutAsync(string key, Func<IInstance, Task> subscribe)
     {
         if (_watched.Add(key))

@@ -97,7 +97,9 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
         }
     }
 
-    /// <summary>Creates a client with the transport of a dedicated connection. A test cluster has no gateway port for one.</summary>
+    /// <summary>
+    /// Creates a client with the transport of a dedicated connection. A test cluster has no gateway port for one.
+    /// </summary>
     private static DoozerClient Connect(DoozerTestCluster cluster, TimeSpan wait)
     {
         var grains = cluster.ClusterClient;

@@ -61,7 +61,9 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Receives the pages of one request, once the first update is applied. Returns false if the stream is lost.</summary>
+    /// <summary>
+    /// Receives the pages of one request, once the first update is applied. Returns false if the stream is lost.
+    /// </summary>
     public async Task<bool> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
     {
         try
@@ -196,7 +198,9 @@ internal sealed class WatchConnection
         }
     }
 
-    /// <summary>Takes the next update. The previous one has been acknowledged, which releases the pages that reflect it.</summary>
+    /// <summary>
+    /// Takes the next update. The previous one has been acknowledged, which releases the pages that reflect it.
+    /// </summary>
     private WatchStreamChange? Take()
     {
         WatchStreamChange? change;

@@ -109,7 +109,8 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             _groups.AddAllTo(connection);
         }
 
-        while (await connection.FollowAsync(options.WatchWait, options.WatchWait + Margin, options.PageSize).ConfigureAwait(false))
+        var wait = options.WatchWait;
+        while (await connection.FollowAsync(wait, wait + Margin, options.PageSize).ConfigureAwait(false))
         {
             lock (_lock)
             {

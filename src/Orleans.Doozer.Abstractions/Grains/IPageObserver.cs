@@ -6,7 +6,9 @@ namespace Orleans.Doozer.Grains;
 [Alias("doozer.IPageObserver")]
 internal interface IPageObserver : IGrainObserver
 {
-    /// <summary>Delivers a page. It may be lost, repeated or overtaken, which <see cref="WatchStreamReply.Pushed"/> reveals.</summary>
+    /// <summary>
+    /// Delivers a page. It may be lost, repeated or overtaken, which <see cref="WatchStreamReply.Pushed"/> reveals.
+    /// </summary>
     /// <param name="request">The <see cref="WatchStreamRequest.Id"/> of the request.</param>
     /// <param name="page">The page.</param>
     [Alias("OnPage"), OneWay]

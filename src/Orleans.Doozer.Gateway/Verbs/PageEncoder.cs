@@ -10,7 +10,9 @@ namespace Orleans.Doozer.Gateway.Verbs;
 /// Encodes the pages of watches. A directory grain delivers the same instance of a change to all its subscribers, so the recent
 /// small changes are kept encoded, and each further watcher only copies them.
 /// </summary>
-/// <remarks>Protobuf reads concatenated messages as one, so a page consists of one message for each change, and its cursor.</remarks>
+/// <remarks>
+/// Protobuf reads concatenated messages as one, so a page consists of one message for each change, and its cursor.
+/// </remarks>
 internal sealed class PageEncoder
 {
     private const int RecentChanges = 64;

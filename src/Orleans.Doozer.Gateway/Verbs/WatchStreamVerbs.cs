@@ -119,7 +119,8 @@ internal static class WatchStreamVerbs
         await Task.Yield();
         var reply = await session.Node.WatchAsync(
             new(session.Principal.Token), new WatchRequest(alone.Glob, new(alone.From), wait, call.Limit), session.InputClosed);
-        return Answer(request, new(reply.Status, reply.Events, reply.Next, Changes: 0) { CompleteThrough = reply.CompleteThrough });
+        return Answer(
+            request, new(reply.Status, reply.Events, reply.Next, Changes: 0) { CompleteThrough = reply.CompleteThrough });
     }
 
     /// <summary>
@@ -184,6 +185,7 @@ internal static class WatchStreamVerbs
             return PageVerbs.ToError(page.Status);
         }
 
-        return request.Session.Guards.Pages.EncodeIfSmall(page) ?? request.Answer(page.Next.Value - 1, PageEncoder.ToMessage(page));
+        return request.Session.Guards.Pages.EncodeIfSmall(page)
+            ?? request.Answer(page.Next.Value - 1, PageEncoder.ToMessage(page));
     }
 }

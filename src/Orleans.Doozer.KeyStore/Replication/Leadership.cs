@@ -187,7 +187,8 @@ internal sealed class Leadership(ConsensusTimes times, BallotBackoff backoff)
 
     /// <summary>
     /// Announces a decision to the followers that cannot make it themselves. A follower that was sent the leader's vote gets
-    /// the announcement only if its own vote, or its reply that it is ready, is late. This does not count as the periodic heartbeat.
+    /// the announcement only if its own vote, or its reply that it is ready, is late. This does not count as the periodic
+    /// heartbeat.
     /// </summary>
     public void AnnounceToUninformed(
         Heartbeat heartbeat, VoteReporter reporter, Proposer proposer, long nowMs, List<Outgoing> outbox)

@@ -165,7 +165,9 @@ internal sealed class DirectoryActivation(DirectoryTree tree, string path, Actio
         return null;
     }
 
-    /// <summary>Pushes the changes within the time slice. The other recipients are woken, and send theirs outside the turn.</summary>
+    /// <summary>
+    /// Pushes the changes within the time slice. The other recipients are woken, and send theirs outside the turn.
+    /// </summary>
     private void PushToRecipients(SlowWorkLimiter work)
     {
         try

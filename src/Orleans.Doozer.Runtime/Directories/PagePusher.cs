@@ -27,7 +27,9 @@ internal sealed class PagePusher(PageSink sink, int limit)
 
     public int Limit => limit;
 
-    /// <summary>Gets or sets what a borrower has taken from the stream but has not sent. The request must handle it first.</summary>
+    /// <summary>
+    /// Gets or sets what a borrower has taken from the stream but has not sent. The request must handle it first.
+    /// </summary>
     public StreamDelivery? Unsent { get; set; }
 
     /// <summary>Lends the right, or returns it after <see cref="TryBorrow"/>.</summary>

@@ -102,7 +102,9 @@ internal sealed class WatchStreams : IDisposable
         return reply;
     }
 
-    /// <summary>Pushes a stream's changes to an Orleans client. The reply is the last page, and counts the earlier ones.</summary>
+    /// <summary>
+    /// Pushes a stream's changes to an Orleans client. The reply is the last page, and counts the earlier ones.
+    /// </summary>
     public async Task<WatchStreamReply> PushAsync(
         WatchStreamRequest request, IPageObserver observer, CancellationToken leaving, CancellationToken cancellationToken)
     {

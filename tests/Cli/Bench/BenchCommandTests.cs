@@ -62,7 +62,8 @@ public sealed class BenchCommandTests
     [InlineData("--clients: \"many\" is not a whole number from 1 to 100000", "put", "--clients", "many")]
     [InlineData("--val-size: \"9999999\" is not a size from 0B to 1MiB", "put", "--val-size", "9999999")]
     [InlineData("--duration: \"10\" is not a duration; write it like 250ms or 1m30s, at most 49d", "put", "--duration", "10")]
-    [InlineData("bench: --separate-writer leaves no connection for the watches; add --conns 2", "watch-latency", "--separate-writer")]
+    [InlineData(
+        "bench: --separate-writer leaves no connection for the watches; add --conns 2", "watch-latency", "--separate-writer")]
     [InlineData("bench: unknown option: --force", "put", "--force")]
     public async Task UsageError_AnyKind_PrintsOneLineWithAHint(string line, params string[] arguments)
     {

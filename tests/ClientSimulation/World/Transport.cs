@@ -98,7 +98,9 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
             Call(to => ReadPageAsync(to, request, sink: null));
 
-        /// <summary>Lets the node push pages as the client port does. A page or a reply never overtakes an earlier page.</summary>
+        /// <summary>
+        /// Lets the node push pages as the client port does. A page or a reply never overtakes an earlier page.
+        /// </summary>
         public async Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
         {
             var pushed = 0;

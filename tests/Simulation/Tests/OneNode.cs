@@ -110,7 +110,8 @@ internal sealed class OneNode
         var round = SentTo<PreVote>(A).Last().Round;
         Array.ForEach(supporters, voter => Receive(voter, new PreVoteReply(round, true, Ballot.Zero), nowMs));
         var prepare = SentTo<Prepare>(A).Last();
-        Array.ForEach(supporters, voter => Receive(voter, new Promise(prepare.Ballot, prepare.From, [], Slot.Zero, false), nowMs));
+        var promise = new Promise(prepare.Ballot, prepare.From, [], Slot.Zero, false);
+        Array.ForEach(supporters, voter => Receive(voter, promise, nowMs));
         Assert.True(Replica.IsLeading);
         Sent.Clear();
     }

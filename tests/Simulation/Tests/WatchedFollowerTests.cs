@@ -4,7 +4,9 @@ using static Orleans.Doozer.Simulation.OneNode;
 
 namespace Orleans.Doozer.Simulation;
 
-/// <summary>Tests which followers get the leader's vote report because of their watches, and which get the announcement.</summary>
+/// <summary>
+/// Tests which followers get the leader's vote report because of their watches, and which get the announcement.
+/// </summary>
 public class WatchedFollowerTests
 {
     private const long StartMs = 1_010;
@@ -188,7 +190,11 @@ public class WatchedFollowerTests
             },
             StartMs,
             ownVotes: false);
-        var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0) { HasWatches = true, DecidesTo = slot };
+        var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0)
+        {
+            HasWatches = true,
+            DecidesTo = slot,
+        };
         foreach (var voter in votes)
         {
             var hasReport = _node.SentTo<Heartbeat>(voter).Any(sent => sent.VotedTo == slot);

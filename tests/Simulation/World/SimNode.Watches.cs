@@ -11,7 +11,9 @@ internal sealed partial class SimNode
     // A release that reads the vote report, but neither asks for it because of watches nor honors that request as a leader.
     private bool _ignoresWatches;
 
-    /// <summary>Draws the version and the watches of a new process. Even seeds have watches, and half of those mix versions.</summary>
+    /// <summary>
+    /// Draws the version and the watches of a new process. Even seeds have watches, and half of those mix versions.
+    /// </summary>
     private void StartWatches()
     {
         _ignoresWatches = _world.Seed % 2 == 1 || (_world.Seed % 4 == 0 && _watchRandom.Chance(400));
@@ -39,7 +41,9 @@ internal sealed partial class SimNode
         }
     }
 
-    /// <summary>Returns whether the injected bug answers a read from this leader's state, which a follower has overtaken.</summary>
+    /// <summary>
+    /// Returns whether the injected bug answers a read from this leader's state, which a follower has overtaken.
+    /// </summary>
     private bool ReadsBehindFollower() =>
         _world.InjectedBug == InjectedBug.LeaderReadPrecedesReportedSlots && Replica!.IsLeading && _world.Nodes.Exists(
             other => other.Replica is { HasWatches: true } follower && follower.Ballot == Replica.Ballot

@@ -23,8 +23,8 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     public Func<string?> FindHostProblem { get; init; } = () => null;
 
     /// <summary>
-    /// Gets the receiver of pushed pages, or null to poll. In an application's own cluster, call filters may admit only the public
-    /// grain interfaces.
+    /// Gets the receiver of pushed pages, or null to poll. In an application's own cluster, call filters may admit only the
+    /// public grain interfaces.
     /// </summary>
     public PageObserver? Pages { get; init; }
 

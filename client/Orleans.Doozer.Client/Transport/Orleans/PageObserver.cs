@@ -11,7 +11,8 @@ namespace Orleans.Doozer;
 /// <param name="register">Makes this object reachable, and returns its address.</param>
 /// <param name="time">Times the wait for a missing page, and the pause after a loss.</param>
 /// <param name="logger">Reports a loss.</param>
-internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register, TimeProvider time, ILogger logger) : IPageObserver
+internal sealed partial class PageObserver(Func<IPageObserver, GrainId> register, TimeProvider time, ILogger logger)
+    : IPageObserver
 {
     /// <summary>The time for which the client polls after a loss. Its cause may persist, and each loss delays changes.</summary>
     public static readonly TimeSpan PauseAfterLoss = TimeSpan.FromMinutes(5);
