@@ -120,8 +120,13 @@ internal sealed class BugInjector(InjectedBug bug)
     public WatchStreamReply Apply(WatchStreamReply reply) =>
         bug == InjectedBug.PageEndsTransaction ? reply with { CompleteThrough = new(reply.Next.Value - 1) } : reply;
 
-    public Action<WatchStreamReply> Apply(Action<WatchStreamReply> onPushed) =>
-        bug == InjectedBug.PushedPagesIgnored ? _ => { } : onPushed;
+    public Action<WatchStreamReply> Apply(Action<WatchStreamReply> onPushed) => page =>
+    {
+        if (bug != InjectedBug.PushedPagesIgnored)
+        {
+            onPushed(page);
+        }
+    };
 
     public WatchStreamChange Apply(WatchStreamChange change)
     {
