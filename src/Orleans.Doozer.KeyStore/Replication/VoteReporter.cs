@@ -89,8 +89,9 @@ internal sealed class VoteReporter(NodeId self, FlowControl flow)
         _ready.Clear();
         foreach (var follower in recipients)
         {
+            // The reply to this report asks for the next one, so reports never fill the window of a silent follower.
             var expected = _expected[follower];
-            if (expected == voted && _withWatches.Contains(follower))
+            if (expected == voted && _withWatches.Remove(follower))
             {
                 _informed.Add(follower);
             }

@@ -14,6 +14,7 @@ public class WatchedFollowerTests
     private static readonly NodeId C = NodeId.Parse("C");
     private OneNode _node = new([Self, A, B], slots: 1, areNew: true);
     private Func<HeartbeatReply, HeartbeatReply?> _alterReply = reply => reply;
+    private long _nowMs = StartMs;
 
     [Theory]
     [InlineData(true)]
@@ -125,6 +126,19 @@ public class WatchedFollowerTests
     }
 
     [Fact]
+    public void Leader_WatchedFollowerIsSilent_ReportsOnlyToTheOther()
+    {
+        Lead(watched: [A, B]);
+        Write(Self, A);
+        _nowMs += 10;
+
+        Write(Self, A);
+
+        Assert.Equal([true, true], _node.SentTo<Accept>(A).Select(accept => accept.IsReported));
+        Assert.Equal([true, false], _node.SentTo<Accept>(B).Select(accept => accept.IsReported));
+    }
+
+    [Fact]
     public void Leader_WritesFollowEachOther_ReportsOnlyTheFirst()
     {
         Lead(watched: [A]);
@@ -186,9 +200,9 @@ public class WatchedFollowerTests
             effects =>
             {
                 _node.Replica.Propose(slot.Value, command, effects);
-                _node.Replica.ProcessPending(StartMs, effects);
+                _node.Replica.ProcessPending(_nowMs, effects);
             },
-            StartMs,
+            _nowMs,
             ownVotes: false);
         var reply = new HeartbeatReply(_node.Replica.Ballot, _node.Replica.Applied, slot, 0)
         {
@@ -200,10 +214,10 @@ public class WatchedFollowerTests
             var hasReport = _node.SentTo<Heartbeat>(voter).Any(sent => sent.VotedTo == slot);
             if (hasReport && _alterReply(reply) is { } altered)
             {
-                _node.Receive(voter, altered, StartMs);
+                _node.Receive(voter, altered, _nowMs);
             }
 
-            _node.Receive(voter, new Accepted(_node.Replica.Ballot, slot), StartMs);
+            _node.Receive(voter, new Accepted(_node.Replica.Ballot, slot), _nowMs);
         }
 
         Assert.Equal(slot, _node.Replica.Applied);
