@@ -38,7 +38,7 @@ internal sealed class ObserverSink(long request, IPageObserver observer, MemoryA
             return false;
         }
 
-        // A call filter of the application may reject the call. If it was sent all the same, the client drops the duplicate.
+        // A call filter of the application may reject the call. If the page was already sent, the client drops the duplicate.
         var call = observer.OnPage(request, page with { Pushed = Pushed });
         call.Ignore();
         if (call.IsFaulted)
