@@ -148,8 +148,11 @@ public sealed partial class Replica
 
     private void SendHeartbeat(long nowMs, Effects effects, bool isLast = false) => _leadership.Send(
         CreateHeartbeat() with { IsLast = isLast }, _proposer,
-        mayIdle: !isLast && _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive,
+        mayIdle: !isLast && MayIdle(),
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
+
+    private bool MayIdle() => _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive
+        && _options.Voters.AllowsHeartbeatInterval(_options.Times.RestMs);
 
     private Heartbeat CreateHeartbeat() =>
         new(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round);

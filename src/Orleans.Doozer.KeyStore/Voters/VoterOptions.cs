@@ -48,4 +48,10 @@ public sealed record VoterOptions
     /// <summary>Gets how long a voter must answer without a pause before it is offered leadership. A node that has just started
     /// is slow, and may be in a crash loop.</summary>
     public long SuccessorSteadyMs => 5 * SteadyMs;
+
+    /// <summary>
+    /// Determines whether <see cref="SilenceMs"/> is long enough for an interval between heartbeats. Otherwise, healthy nodes
+    /// look unresponsive before each heartbeat, so they lose their votes or never get one.
+    /// </summary>
+    internal bool AllowsHeartbeatInterval(long intervalMs) => SilenceMs == 0 || SilenceMs >= 1.5 * intervalMs;
 }

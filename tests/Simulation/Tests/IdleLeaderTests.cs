@@ -33,6 +33,21 @@ public class IdleLeaderTests
         Assert.InRange(node.SentTo<Heartbeat>(A).Count(), 7_000 / Times.HeartbeatMs, 8_500 / Times.HeartbeatMs);
     }
 
+    /// <summary>With a shorter timeout, every node would look unresponsive when the leader plans the voters.</summary>
+    [Theory]
+    [InlineData(250, 0)]
+    [InlineData(449, 0)]
+    [InlineData(450, 300)]
+    [InlineData(0, 300)]
+    public void Leader_Idle_LengthensTheIntervalOnlyWithinTheVoterTimeout(long voterTimeoutMs, long restMs)
+    {
+        var node = new OneNode([Self, A], areNew: true, voterTimeoutMs: voterTimeoutMs);
+        node.Lead(1_000);
+        Answer(node, 1_000, 9_000);
+
+        Assert.Equal(restMs, node.SentTo<Heartbeat>(A).Max(beat => beat.RestMs));
+    }
+
     [Fact]
     public void Leader_AFollowerIsUnresponsive_KeepsTheNormalHeartbeatInterval()
     {

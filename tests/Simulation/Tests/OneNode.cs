@@ -13,7 +13,8 @@ internal sealed class OneNode
     public static readonly NodeId B = NodeId.Parse("B");
 
     public OneNode(IEnumerable<NodeId> voters, PersistedState? persisted = null, int slots = 0, long alpha = Alpha,
-        long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false, ClusterPlacement? placement = null)
+        long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false, ClusterPlacement? placement = null,
+        long voterTimeoutMs = 60_000)
     {
         var genesis = voters.Concat(others ?? []).Select(Registered).Concat(voters.Select((voter, i) => Cal(i, voter.Value)))
             .Concat(areNew ? voters.Select(ControlFiles.RecordFormat) : []).ToList();
@@ -33,7 +34,7 @@ internal sealed class OneNode
         {
             Alpha = alpha,
             LogMemoryBytes = logMemoryBytes,
-            Voters = new() { Placement = placement, Store = "default" },
+            Voters = new() { Placement = placement, Store = "default", SilenceMs = voterTimeoutMs },
         };
         Replica = new(Self, options, persisted ?? PersistedState.Empty, snapshot, 1);
     }
