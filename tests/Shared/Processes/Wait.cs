@@ -6,6 +6,11 @@ internal static class Wait
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Polls until a condition holds that is evaluated synchronously.</summary>
+    public static Task<TimeSpan> UntilAsync(
+        Func<bool> holds, string expected, TimeSpan? timeout = null, CancellationToken stop = default) =>
+        UntilAsync(() => Task.FromResult(holds()), expected, timeout, stop);
+
     /// <summary>Polls until a condition holds.</summary>
     /// <param name="holds">Evaluates the condition.</param>
     /// <param name="expected">A description of the condition.</param>

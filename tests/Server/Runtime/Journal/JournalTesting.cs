@@ -6,16 +6,6 @@ using Orleans.Doozer.Runtime.Journal;
 
 namespace Orleans.Doozer.Runtime.Tests.Journal;
 
-/// <summary>A temporary directory that is deleted on disposal.</summary>
-internal sealed class ScratchDirectory : IDisposable
-{
-    public string Path { get; } = Directory.CreateTempSubdirectory("doozer-journal-").FullName;
-
-    public string Below(string name) => System.IO.Path.Combine(Path, name);
-
-    public void Dispose() => Directory.Delete(Path, recursive: true);
-}
-
 /// <summary>A SQLite journal with its directory.</summary>
 internal sealed class OpenJournal : IAsyncDisposable
 {
