@@ -1,5 +1,3 @@
-using Orleans.Doozer.SystemTests.Scripts;
-
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Tests nodes that restart with a different -l address.</summary>

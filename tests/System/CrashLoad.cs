@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -8,7 +9,7 @@ namespace Orleans.Doozer.SystemTests;
 /// linearizable read with the writes acknowledged before it began.
 /// </summary>
 /// <param name="nodes">The nodes to send requests to.</param>
-/// <param name="pause">The delay after each response, which keeps a long script from filling the store.</param>
+/// <param name="pause">The delay after each response, which keeps a long drill from filling the store.</param>
 /// <param name="timeout">The request timeout.</param>
 internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pause = default, TimeSpan? timeout = null) : IAsyncDisposable
 {
@@ -20,6 +21,8 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
     private long _counterRevision;
     private long _lastAcknowledged = TimeProvider.System.GetTimestamp();
     private long _longestGap;
+
+    public ClusterIdentity? Identity { get; init; }
 
     /// <summary>Every acknowledged write: path, value and revision.</summary>
     public ConcurrentDictionary<string, (string Value, long Revision)> Acknowledged { get; } = new();
@@ -78,7 +81,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
 
     private async Task WriteAsync(ServerAddress node, string name)
     {
-        using var client = new NodeClient(node, timeout);
+        using var client = Connect(node);
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
             var path = $"{_directory}/{name}/{number}";
@@ -112,7 +115,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
     /// <summary>Increments a monotonic counter through any node that responds.</summary>
     private async Task AdvanceAsync()
     {
-        var clients = nodes.Select(node => new NodeClient(node, timeout)).ToList();
+        var clients = nodes.Select(Connect).ToList();
         for (var number = 1; !_stop.IsCancellationRequested; number++)
         {
             var (outcome, revision) = await clients[number % clients.Count].SetAsync($"{_directory}/counter", $"{number}");
@@ -132,7 +135,7 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
 
     private async Task ReadAsync(ServerAddress node)
     {
-        using var client = new NodeClient(node, timeout);
+        using var client = Connect(node);
         while (!_stop.IsCancellationRequested)
         {
             var acknowledged = Interlocked.Read(ref _counterRevision);
@@ -151,6 +154,8 @@ internal sealed class CrashLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan pau
             await RestAsync();
         }
     }
+
+    private NodeClient Connect(ServerAddress node) => new(node, timeout) { Identity = Identity };
 
     private Task RestAsync() => pause > TimeSpan.Zero ? Task.Delay(pause) : Task.CompletedTask;
 

@@ -1,5 +1,4 @@
 using Orleans.Doozer.Linearizability;
-using Orleans.Doozer.SystemTests.Scripts;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;

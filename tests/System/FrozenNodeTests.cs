@@ -1,5 +1,3 @@
-using Orleans.Doozer.SystemTests.Scripts;
-
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Pauses a process, while its clients wait, until the other nodes continue without it.</summary>

@@ -7,7 +7,6 @@ using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Security;
-using Orleans.Doozer.SystemTests.Scripts;
 
 namespace Orleans.Doozer.SystemTests;
 

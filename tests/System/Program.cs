@@ -1,24 +1,13 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 using Orleans.Doozer.SystemTests;
-using Orleans.Doozer.SystemTests.Capacity;
-using Orleans.Doozer.SystemTests.Elastic;
-using Orleans.Doozer.SystemTests.Outages;
-using Orleans.Doozer.SystemTests.Scripts;
+using Orleans.Doozer.SystemTests.Application;
+using Orleans.Doozer.SystemTests.Drills;
+using Orleans.Doozer.SystemTests.Released;
 
-if (args is [ElasticSilo.Command, var settings])
+if (args is [DrillApplication.Command, var plan])
 {
-    return await ElasticSilo.RunAsync(settings);
-}
-
-if (args is [DrillApplication.Command, var application])
-{
-    return await DrillApplication.RunAsync(application);
-}
-
-if (args is [CapacitySilo.Command, .. var silo])
-{
-    return await CapacitySilo.RunAsync(silo);
+    return await DrillApplication.RunAsync(plan);
 }
 
 if (args is [OutOfMemoryTests.Command])
@@ -26,11 +15,21 @@ if (args is [OutOfMemoryTests.Command])
     return OutOfMemoryTests.ExhaustHeap();
 }
 
-// An interrupted script must still clean up its processes and namespaces, even after a second interrupt.
+RootCommand root = new("Drills that start real processes, kill and partition them, and check the replies to clients.")
+{
+    Footprint.CreateCommand(), Baseline.CreateCommand(), ApiCoverage.CreateCommand(),
+    BlockedProgram.CreateCommand(), StarvedProgram.CreateCommand(), Instance.CreateCommand(),
+};
+foreach (var row in Catalog.All)
+{
+    DrillCommand.AddTo(root, row);
+}
+
+// An interrupted drill must still clean up its processes and namespaces, even after a second interrupt.
 using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, End);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, End);
-return await ScriptCommands.Create().Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null }, stop.Token);
+return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null }, stop.Token);
 
 void End(PosixSignalContext context)
 {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Linearizability;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -23,10 +24,7 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
 
     public IReadOnlyCollection<Operation> History => _history;
 
-    /// <summary>
-    /// Selects the set of files. A long run changes it periodically to keep each history small enough to check.
-    /// </summary>
-    public int Epoch { get; set; }
+    public ClusterIdentity? Identity { get; init; }
 
     /// <summary>Gets the delay after each answered operation, which keeps the history small enough to check.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(2);
@@ -59,11 +57,11 @@ internal sealed class RegisterLoad(IReadOnlyList<ServerAddress> nodes, TimeSpan?
         _stop.Dispose();
     }
 
-    private string File(int number) => $"{_directory}/{Epoch}-{number % Files}";
+    private string File(int number) => $"{_directory}/{number % Files}";
 
     private async Task RunAsync(ServerAddress node, string name, Func<NodeClient, string, int, Task<bool>> act)
     {
-        using var client = new NodeClient(node, timeout);
+        using var client = new NodeClient(node, timeout) { Identity = Identity };
         for (var number = 0; !_stop.IsCancellationRequested; number++)
         {
             // The longer delay backs off from a node that may be down.

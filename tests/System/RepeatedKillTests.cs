@@ -1,5 +1,3 @@
-using Orleans.Doozer.SystemTests.Scripts;
-
 namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Checks that the files which SIGKILL leaves are never taken for damage.</summary>

@@ -1,17 +1,19 @@
-using Orleans.Doozer.SystemTests.Scripts;
+using Orleans.Doozer.SystemTests.Drills;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Runs the short scripts. <c>.ci/scheduled</c> runs the long ones.</summary>
+/// <summary>Runs the short drills on doozerd. <c>.ci/scheduled</c> runs the long ones, and the other hosts.</summary>
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class ScriptTests
 {
+    private const string Fixed = "--seed 1 --host doozerd";
+
     [SkippableFact]
     public async Task Join_PublishedFileAloneInAFolder_ReplacesAKilledNode()
     {
         RequirePublishedServer();
 
-        await RequireSuccessAsync(() => Join.RunAsync(Programs.Doozerd, CancellationToken.None));
+        await DrillAssert.PassesAsync(Catalog.Join, Fixed);
     }
 
     [SkippableFact]
@@ -19,8 +21,7 @@ public sealed class ScriptTests
     {
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "network namespaces need root on Linux");
 
-        await RequireSuccessAsync(
-            () => Cuts.RunAsync(Programs.Doozerd, TimeSpan.FromSeconds(5), ["leader-off"], seed: 1, CancellationToken.None));
+        await DrillAssert.PassesAsync(Catalog.Cuts, $"--hold 5 --only leader-off {Fixed}");
     }
 
     [SkippableFact]
@@ -29,21 +30,19 @@ public sealed class ScriptTests
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "network namespaces need root on Linux");
         RequirePublishedServer();
 
-        await RequireSuccessAsync(() => Pressure.RunAsync(
-            Programs.Doozerd, TimeSpan.FromSeconds(8), Pressure.RecommendedHeapMiB, seed: 1, CancellationToken.None));
+        await DrillAssert.PassesAsync(options => Catalog.Pressure(options, TimeSpan.FromSeconds(8)), Fixed);
     }
 
     [Fact]
     public Task Crowd_ReadsMoreThanTheHeapAtOnce_AllAreServed() =>
-        RequireSuccessAsync(() => Crowd.RunAsync(doozerd: null, clients: 150, ["tcp", "http"], CancellationToken.None));
+        DrillAssert.PassesAsync(Catalog.Crowd, $"--clients 150 --only tcp http {Fixed}");
 
     [SkippableFact]
     public async Task Features_NativeNodesAreKilledWipedAndStopped_KeepWorking()
     {
         RequirePublishedServer();
-        string[] programs = [Programs.Doozerd, Programs.Doozerd];
 
-        await RequireSuccessAsync(() => FeatureSoak.RunAsync(programs, TimeSpan.Zero, CancellationToken.None));
+        await DrillAssert.PassesAsync(options => Catalog.Features(options, TimeSpan.Zero), Fixed);
     }
 
     [SkippableFact]
@@ -51,21 +50,11 @@ public sealed class ScriptTests
     public async Task MixedCluster_NodesSwitchBetweenNativeAndJit_KeepsDataAndFeatures()
     {
         RequirePublishedServer();
-        string[] programs = [Programs.Doozerd, Programs.BuiltDoozerd];
 
-        await RequireSuccessAsync(() => FeatureSoak.RunAsync(programs, TimeSpan.Zero, CancellationToken.None));
+        await DrillAssert.PassesAsync(
+            options => Catalog.Features(options, TimeSpan.Zero), $"--mixed-with \"{Programs.BuiltDoozerd}\" {Fixed}");
     }
 
     private static void RequirePublishedServer() =>
         Skip.If(Programs.Doozerd == Programs.BuiltDoozerd, "DOOZER_TEST_DOOZERD must name the native doozerd");
-
-    private static async Task RequireSuccessAsync(Func<Task<int>> script)
-    {
-        using var output = new StringWriter();
-        ScriptRun.Output = TextWriter.Synchronized(output);
-
-        var exitCode = await script();
-
-        Assert.True(exitCode == 0, $"the script exited with {exitCode}:\n{output}");
-    }
 }

@@ -1,10 +1,10 @@
 using Microsoft.Data.Sqlite;
 using Orleans.Doozer.Protocol;
-using Orleans.Doozer.SystemTests.Scripts;
+using Orleans.Doozer.SystemTests.Drills;
 
 namespace Orleans.Doozer.SystemTests;
 
-/// <summary>Damaged nodes that must keep their files. <see cref="DamageDrill"/> covers those that replace themselves.</summary>
+/// <summary>Damaged nodes that must keep their files. The drill <c>damage</c> covers those that replace themselves.</summary>
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SelfReplacementTests
 {
@@ -13,54 +13,56 @@ public sealed class SelfReplacementTests
     [InlineData(true)]
     public async Task Start_OneDamagedAndOneDown_WaitsForThePeerAndReplacesItselfOnlyOnce(bool isEmbedded)
     {
-        await using var cluster = await DoozerdCluster.StartAsync(DamageDrill.CreatePlan(isEmbedded));
+        await using var cluster = CreateCluster(isEmbedded);
+        using var logs = new FailureLogs(cluster.Root);
         var old = await WriteAsync(cluster);
-        await cluster.Nodes[1].KillAsync();
+        await cluster.Storage[1].KillAsync();
 
         await RestartDamagedAsync(cluster, 0);
         await AssertWaitsAsync(cluster, 0);
-        await cluster.StartNodesAsync();
+        await StartAsync(cluster);
 
         Assert.NotEqual(old, (await WaitForStatusAsync(cluster, 0, report => report.Votes)).Node);
         await AssertKeptAsync(cluster, 0);
 
         await RestartDamagedAsync(cluster, 0);
-        var exitCode = await cluster.Nodes[0].EndAsync();
+        var exitCode = await cluster.Storage[0].EndAsync();
         Assert.True(isEmbedded ? exitCode != 0 : exitCode == 2, $"the node exited with {exitCode}");
-        Assert.Contains("the disk is probably failing", cluster.Nodes[0].Log, StringComparison.Ordinal);
+        Assert.Contains("the disk is probably failing", cluster.Storage[0].Process.Log, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Start_TwoOfThreeDamaged_MovesNothingAndCanBeSalvaged()
     {
-        var plan = DamageDrill.CreatePlan(isEmbedded: false);
-        await using var cluster = await DoozerdCluster.StartAsync(plan);
+        await using var cluster = CreateCluster(isEmbedded: false);
+        using var logs = new FailureLogs(cluster.Root);
         var first = await WriteAsync(cluster);
 
         await Task.WhenAll(RestartDamagedAsync(cluster, 0), RestartDamagedAsync(cluster, 1));
         await Task.WhenAll(AssertWaitsAsync(cluster, 0), AssertWaitsAsync(cluster, 1));
 
-        Assert.Equal(0, await cluster.Nodes[0].StopAsync());
-        await Task.WhenAll(cluster.Nodes.Skip(1).Select(node => node.KillAsync()));
-        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(0), "--dump", "--intact-prefix"]);
+        Assert.Equal(0, await cluster.Storage[0].StopAsync());
+        await Task.WhenAll(cluster.Storage.Skip(1).Select(node => node.KillAsync()));
+        var dump = await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.Storage[0].Plan.Data, "--dump", "--intact-prefix"]);
         Assert.Contains("/file kept", dump.Output, StringComparison.Ordinal);
-        var recovery = await Programs.RunAsync(
+        var survivor = cluster.Storage[0];
+        await survivor.RunAsync(
             Programs.Doozerd,
-            ["recover", "-l", $"{plan.Addresses[0]}", "-a", string.Join(',', plan.Addresses), "-d", cluster.DataOf(0),
-                .. plan.Options, "--intact-prefix", "--survivor", cluster.DataOf(1), "--yes", first]);
-        Assert.True(recovery.ExitCode == 0, recovery.Error);
-        await cluster.Nodes[0].StartAsync();
+            ["recover", .. NodeCommand.LocationOf(survivor.Plan), "--replace-damaged", "--intact-prefix",
+                "--survivor", cluster.Storage[1].Plan.Data, "--yes", first]);
+        await cluster.Storage[0].StartAsync();
         await AssertKeptAsync(cluster, 0);
     }
 
     [UnixFact("deletion of open files")]
     public async Task Run_TwoOfThreeLoseTheirDatabase_KeepServingReadsAndBackups()
     {
-        await using var cluster = await DoozerdCluster.StartAsync(DamageDrill.CreatePlan(isEmbedded: false));
+        await using var cluster = CreateCluster(isEmbedded: false);
+        using var logs = new FailureLogs(cluster.Root);
         await WriteAsync(cluster);
         int[] damaged = [0, 1];
 
-        Array.ForEach(damaged, index => File.Delete(Path.Combine(cluster.DataOf(index), "journal.db")));
+        Array.ForEach(damaged, index => File.Delete(Path.Combine(cluster.Storage[index].Plan.Data, "journal.db")));
 
         foreach (var index in damaged)
         {
@@ -70,15 +72,24 @@ public sealed class SelfReplacementTests
         }
 
         var file = Path.Combine(cluster.Root, "backup");
-        var backup = await Programs.RunAsync(Programs.Doozer, ["backup", file], uri: cluster.Nodes[0].Uri);
+        var backup = await Programs.RunAsync(Programs.Doozer, ["backup", file], uri: cluster.Storage[0].Process.Uri);
         Assert.True(backup.ExitCode == 0, backup.Error);
     }
 
-    /// <summary>Writes a file once both stores have their voters, and returns the first node's ID.</summary>
-    private static async Task<string> WriteAsync(DoozerdCluster cluster)
+    private static DrillCluster CreateCluster(bool isEmbedded) =>
+        new(new() { Node = new() { ReplacesDamaged = true } }, (isEmbedded ? Hosts.Embedded : Hosts.Doozerd) | Hosts.SecondStore);
+
+    private static async Task StartAsync(DrillCluster cluster)
     {
-        await DamageDrill.WaitForSecondStoreAsync(cluster);
-        using var client = new NodeClient(cluster.Nodes[0].Address);
+        await cluster.StartAsync();
+        await cluster.AgreeAsync(TestTimes.Hang, CancellationToken.None);
+    }
+
+    /// <summary>Writes a file once both stores have their voters, and returns the first node's ID.</summary>
+    private static async Task<string> WriteAsync(DrillCluster cluster)
+    {
+        await StartAsync(cluster);
+        using var client = new NodeClient(cluster.Storage[0].Address);
         Assert.Equal(Outcome.Ok, (await client.SetAsync("/file", "kept")).Outcome);
         return (await client.StatusAsync())!.Node;
     }
@@ -92,35 +103,35 @@ public sealed class SelfReplacementTests
         Assert.Equal(1, await command.ExecuteNonQueryAsync());
     }
 
-    private static async Task RestartDamagedAsync(DoozerdCluster cluster, int index)
+    private static async Task RestartDamagedAsync(DrillCluster cluster, int index)
     {
-        await cluster.Nodes[index].KillAsync();
-        await DamageAsync(cluster.DataOf(index));
-        cluster.Nodes[index].Start();
+        await cluster.Storage[index].KillAsync();
+        await DamageAsync(cluster.Storage[index].Plan.Data);
+        cluster.Storage[index].Start();
     }
 
-    private static async Task AssertWaitsAsync(DoozerdCluster cluster, int index)
+    private static async Task AssertWaitsAsync(DrillCluster cluster, int index)
     {
         await WaitForStatusAsync(
             cluster, index, report => report.Waits.Contains("no majority without it", StringComparison.Ordinal));
-        Assert.Empty(Directory.GetDirectories(cluster.DataOf(index)));
+        Assert.Empty(Directory.GetDirectories(cluster.Storage[index].Plan.Data));
     }
 
-    private static async Task AssertKeptAsync(DoozerdCluster cluster, int index)
+    private static async Task AssertKeptAsync(DrillCluster cluster, int index)
     {
-        using var client = new NodeClient(cluster.Nodes[index].Address);
+        using var client = new NodeClient(cluster.Storage[index].Address);
         Assert.Equal("kept", (await client.GetAsync("/file"))?.Value);
     }
 
-    private static async Task<StatusReport> WaitForStatusAsync(DoozerdCluster cluster, int index, Func<StatusReport, bool> holds)
+    private static async Task<StatusReport> WaitForStatusAsync(DrillCluster cluster, int index, Func<StatusReport, bool> holds)
     {
-        var node = cluster.Nodes[index];
+        var node = cluster.Storage[index];
         using var client = new NodeClient(node.Address);
         StatusReport? report = null;
         await Wait.UntilAsync(
             async () =>
             {
-                Assert.True(node.IsRunning, node.Log);
+                Assert.True(node.IsRunning, node.Process.Log);
                 report = await client.StatusAsync();
                 return report is not null && holds(report);
             },

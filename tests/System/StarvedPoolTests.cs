@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Orleans.Doozer.Security;
-using Orleans.Doozer.SystemTests.Network;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests;

@@ -12,14 +12,8 @@ internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
     /// <summary>Gets the port of the first node's web UI, or null for none.</summary>
     public int? Web { get; init; }
 
-    /// <summary>Gets the executable to run.</summary>
-    public string Program { get; init; } = Programs.Doozerd;
-
     /// <summary>The command that runs each node's program.</summary>
     public Func<int, IReadOnlyList<string>> Wrapper { get; init; } = _ => [];
-
-    /// <summary>Gets a node's arguments by its address and data directory, in place of the usual ones.</summary>
-    public Func<ServerAddress, string, string[]>? Arguments { get; init; }
 
     public static ClusterPlan OnLoopback(int nodes) =>
         new([.. TestPorts.TakeForDoozerd(nodes).Select(port => new ServerAddress("127.0.0.1", port))]);
@@ -41,15 +35,12 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         _logs = new(Root);
         for (var i = 0; i < plan.Addresses.Count; i++)
         {
-            Nodes.Add(Create(i, plan.Program));
+            Nodes.Add(Create(i));
         }
     }
 
     /// <summary>The directory of the nodes' data and logs.</summary>
     public string Root { get; } = Directory.CreateTempSubdirectory("doozer-system-").FullName;
-
-    /// <summary>Gets or sets whether that directory is kept after disposal.</summary>
-    public bool IsKept { get; set; }
 
     public List<DoozerdProcess> Nodes { get; } = [];
 
@@ -92,10 +83,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     }
 
     /// <summary>Creates a new process for a stopped node, optionally with additional options.</summary>
-    public void Replace(int index, params string[] options) => Nodes[index] = Create(index, _plan.Program, options);
-
-    /// <summary>Creates a process of another executable for a node, with the same command line.</summary>
-    public void Upgrade(int index, string program) => Nodes[index] = Create(index, program);
+    public void Replace(int index, params string[] options) => Nodes[index] = Create(index, options);
 
     /// <summary>Returns a node's data directory.</summary>
     public string DataOf(int index) => Path.Combine(Root, $"n{index}");
@@ -104,15 +92,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
     public async Task<int> FindLeaderAsync()
     {
         using var poller = new StatusPoller([.. Nodes.Select(node => node.Address)]);
-        var leader = -1;
-        await Wait.UntilAsync(
-            async () =>
-            {
-                leader = StatusPoller.FindLeader(await poller.QueryAsync());
-                return leader >= 0;
-            },
-            "the nodes report a leader");
-        return leader;
+        return await poller.WaitForLeaderAsync();
     }
 
     public async ValueTask DisposeAsync()
@@ -127,10 +107,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
             _logs.Dispose();
         }
 
-        if (!IsKept)
-        {
-            Directory.Delete(Root, recursive: true);
-        }
+        Directory.Delete(Root, recursive: true);
     }
 
     /// <summary>
@@ -143,15 +120,14 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         await board.WaitUntilAgreedAsync(TimeSpan.FromSeconds(60), default);
     }
 
-    private DoozerdProcess Create(int index, string program, params string[] options)
+    private DoozerdProcess Create(int index, params string[] options)
     {
         var address = _plan.Addresses[index];
         var web = index == 0 && _plan.Web is { } port ? $"{address.Host}:{port}" : "false";
         var attach = _plan.Addresses.Count == 1 ? [] : _plan.Addresses.SelectMany(other => new[] { "-a", $"{other}" });
         string[] arguments = ["-l", $"{address}", "-w", web, "-d", DataOf(index), .. attach, .. _plan.Options, .. options];
-        var node = new DoozerdProcess(address.Host, address.Port, _plan.Arguments?.Invoke(address, DataOf(index)) ?? arguments)
+        var node = new DoozerdProcess(address.Host, address.Port, arguments)
         {
-            Program = program,
             Wrapper = _plan.Wrapper(index),
             LogFile = Path.Combine(Root, $"n{index}.log"),
         };

@@ -9,7 +9,7 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
 {
     private readonly StringBuilder _log = new();
     private ChildProcess? _process;
-    private TaskCompletionSource _serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource<long> _serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public DoozerdProcess(int port, int? attach, string data)
         : this("127.0.0.1", port, [
@@ -31,6 +31,12 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
 
     /// <summary>Gets an optional file to which the log is also appended.</summary>
     public string? LogFile { get; init; }
+
+    /// <summary>Gets an optional receiver of each line of the standard output.</summary>
+    public Action<string>? Output { get; init; }
+
+    /// <summary>Gets the timestamp at which the running process began to serve, or null during its startup.</summary>
+    public long? ServingSince => _serves.Task.IsCompleted ? _serves.Task.Result : null;
 
     /// <summary>The running process.</summary>
     public Process Process => _process?.Process ?? throw new InvalidOperationException($"doozerd at {Address} was not started");
@@ -70,12 +76,12 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         string[] command = [.. Wrapper, Program, .. arguments];
         Keep($"--- started: {string.Join(' ', command)}");
         var start = Programs.StartInfo(command[0], command[1..], WorkingDirectory, environment: Environment);
-        _process = ChildProcess.Start(start, error: line =>
+        _process = ChildProcess.Start(start, (_, line) => Output?.Invoke(line), line =>
         {
             Note(line);
             if (line.Contains("serves on", StringComparison.Ordinal))
             {
-                serves.TrySetResult();
+                serves.TrySetResult(Stopwatch.GetTimestamp());
             }
         });
     }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
 using Request = Orleans.Doozer.Protocol.Request;
 
 namespace Orleans.Doozer.Testing;
@@ -15,6 +16,9 @@ internal class NodeConnection(ServerAddress address, TimeSpan? timeout = null) :
 
     /// <summary>Gets the store to use, or null for the default one.</summary>
     public string? Store { get; init; }
+
+    /// <summary>Gets the credentials, or null if the node needs none.</summary>
+    public ClusterIdentity? Identity { get; init; }
 
     /// <summary>Gets whether the last call had a connection, so that its request may have reached the node.</summary>
     protected bool HasConnected => _connection is not null;
@@ -38,7 +42,7 @@ internal class NodeConnection(ServerAddress address, TimeSpan? timeout = null) :
             {
                 _connection?.Dispose();
                 _connection = null;
-                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store };
+                var uri = DoozerUri.Parse($"doozer:?ca={address}") with { Store = Store, Identity = Identity };
                 _connection = await WireConnection.OpenAsync(uri, address, timeout.Token);
             }
 

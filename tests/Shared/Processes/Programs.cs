@@ -41,11 +41,6 @@ internal static class Programs
     /// <summary>A silo that embeds the store with the individual calls.</summary>
     public static string Orders { get; } = Find("tests/OrdersSilo", "orders-silo");
 
-    /// <summary>
-    /// Gets whether this client process uses the TCP transport instead of Orleans. About half of a drill's clients do.
-    /// </summary>
-    public static bool TakesSinglePort => Environment.ProcessId % 2 == 0;
-
     /// <summary>Runs a program to completion.</summary>
     public static async Task<ProgramResult> RunAsync(
         string program, string[] arguments, string input = "", string? uri = null, IReadOnlyDictionary<string, string>? environment = null, int seconds = 60)

@@ -1,13 +1,15 @@
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Testing;
 
 /// <summary>Queries the status of each node separately.</summary>
-internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes) : IDisposable
+internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes, ClusterIdentity? identity = null) : IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
-    private readonly List<NodeConnection> _clients = [.. nodes.Select(node => new NodeConnection(node, MaxWait))];
+    private readonly List<NodeConnection> _clients =
+        [.. nodes.Select(node => new NodeConnection(node, MaxWait) { Identity = identity })];
 
     /// <summary>Returns the reports in node order, with null for a node that did not respond.</summary>
     public async Task<IReadOnlyList<StatusReport?>> QueryAsync() => await Task.WhenAll(_clients.Select(client => client.StatusAsync()));
@@ -31,6 +33,20 @@ internal sealed class StatusPoller(IReadOnlyList<ServerAddress> nodes) : IDispos
         {
             throw new TimeoutException($"{exception.Message}; they report: {string.Join("; ", reports.Select(Describe))}");
         }
+    }
+
+    /// <summary>Asks the nodes for their leader until they name one that responds, and returns its index.</summary>
+    public async Task<int> WaitForLeaderAsync(CancellationToken stop = default)
+    {
+        var leader = -1;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                leader = FindLeader(await QueryAsync());
+                return leader >= 0;
+            },
+            "the nodes report a leader", stop: stop);
+        return leader;
     }
 
     public void Dispose() => _clients.ForEach(client => client.Dispose());

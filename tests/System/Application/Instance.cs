@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,7 +18,21 @@ internal static class Instance
     public const string Directory = "/drill/config";
     public const string Setting = "Price";
 
-    public static async Task<int> RunAsync(string uri, string address, TimeSpan lease, bool isTcp, CancellationToken stop)
+    public static Command CreateCommand()
+    {
+        var uri = new Option<string>("--uri") { Required = true };
+        var address = new Option<string>("--address") { Required = true };
+        var lease = new Option<int>("--lease") { Required = true };
+        var isTcp = new Option<bool>("--tcp");
+        var command = new Command("instance") { uri, address, lease, isTcp };
+        command.Hidden = true;
+        command.SetAction((parsed, stop) => RunAsync(
+            parsed.GetRequiredValue(uri), parsed.GetRequiredValue(address), TimeSpan.FromSeconds(parsed.GetValue(lease)),
+            parsed.GetValue(isTcp), stop));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(string uri, string address, TimeSpan lease, bool isTcp, CancellationToken stop)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Clustering;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
+using Orleans.Doozer.SystemTests.Drills;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.SystemTests.Elastic;
@@ -11,7 +12,7 @@ namespace Orleans.Doozer.SystemTests.Elastic;
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class ElasticSiloTests : IAsyncLifetime
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("doozer-silos-").FullName;
+    private readonly ScratchDirectory _root = new();
     private readonly int[] _ports = TestPorts.TakeForDoozerd(8);
     private readonly Dictionary<int, IHost> _silos = [];
 
@@ -20,13 +21,13 @@ public sealed class ElasticSiloTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await StopAsync([.. _silos.Keys]);
-        Directory.Delete(_root, recursive: true);
+        _root.Dispose();
     }
 
     [Fact]
     public async Task RoutingSilo_StartsFirstAndAllStorageSilosAreReplaced_KeepsWorking()
     {
-        await Task.WhenAll(StartAsync(Silo(6) with { Data = null }), StartAsync(Silo(0), Silo(1), Silo(2)));
+        await Task.WhenAll(StartAsync(Silo(6) with { Role = Role.Routing }), StartAsync(Silo(0), Silo(1), Silo(2)));
         await DoozerAsync(0, "status", "--wait");
         await UseEveryFeatureAsync(6);
         Assert.Equal(3, ControlFiles.Nodes(Store(0).Current).Count);
@@ -35,7 +36,7 @@ public sealed class ElasticSiloTests : IAsyncLifetime
         await StartAsync(Silo(3), Silo(4), Silo(5));
         await StopAsync(0, 1, 2);
 
-        await StartAsync(Silo(7) with { Data = null, Seeds = _ports[3..6] });
+        await StartAsync(Silo(7) with { Role = Role.Routing, Peers = Addresses(3..6) });
         await UseEveryFeatureAsync(6);
         Assert.True((await held.Transaction().CommitAsync()).Succeeded);
         await UntilAsync(() => Get<RegisterNode>(6).Acceptors.Count(peer => Store(3).Status.Voters.Contains(peer.Node)) >= 2);
@@ -47,9 +48,8 @@ public sealed class ElasticSiloTests : IAsyncLifetime
     {
         await using var table = await DoozerdCluster.StartAsync(1);
         var job = new TaskCompletionSource();
-        _silos[1] = (Silo(1) with { Data = null, Table = table.Uri }).Build(silo =>
+        _silos[1] = Build(Silo(1) with { Role = Role.Routing, Table = table.Uri }, silo =>
         {
-            AddProviders(silo);
             silo.Services.Configure<DoozerClientOptions>(client => client.RequestTimeout = TestTimes.Hang);
             silo.Services.AddSingleton(job).AddScheduledJob<SignalJob>("signal", "* * * * * *");
         });
@@ -89,8 +89,8 @@ public sealed class ElasticSiloTests : IAsyncLifetime
     [Fact]
     public async Task NewStore_ListedOnlyByNewSilos_IsCreatedOnceTheOldOneHasLeft()
     {
-        await StartAsync(Silo(0) with { Seeds = _ports[..1], OtherStores = [] });
-        var starting = StartAsync(Silo(1) with { Seeds = _ports[..1] });
+        await StartAsync(Silo(0) with { Peers = Addresses(..1), OtherStores = [] });
+        var starting = StartAsync(Silo(1) with { Peers = Addresses(..1) });
         var lastFile = $"/ctl/node/{Get<RegisterNode>(1).Self}/register";
         await UntilAsync(() => ControlFiles.Text(Store(0).Current, lastFile) is not null);
         Assert.False(Store(1, "prices").HasJoined);
@@ -105,10 +105,10 @@ public sealed class ElasticSiloTests : IAsyncLifetime
         Assert.Equal("2", (await Get<IGrainFactory>(1).GetDoozer("prices").GetAsync("/tea"))!.Text);
     }
 
-    private static void AddProviders(ISiloBuilder silo) => silo.AddDoozerGrainStorageAsDefault().UseDoozerReminderService();
+    private static IHost Build(NodePlan plan, Action<ISiloBuilder> configure) =>
+        Host.CreateEmptyApplicationBuilder(new()).UseOrleans(silo => configure(silo.Apply(plan))).Build();
 
-    private static Task<TimeSpan> UntilAsync(Func<bool> holds) =>
-        Wait.UntilAsync(() => Task.FromResult(holds()), "the silos agree");
+    private static Task<TimeSpan> UntilAsync(Func<bool> holds) => Wait.UntilAsync(holds, "the silos agree");
 
     private async Task UseEveryFeatureAsync(int silo)
     {
@@ -130,16 +130,28 @@ public sealed class ElasticSiloTests : IAsyncLifetime
         Assert.NotNull(await reminders.ReadRow(grain, "pay"));
     }
 
-    private ElasticSilo Silo(int index) => new(_ports[index], _ports[..3], Path.Combine(_root, $"{index}"));
+    private NodePlan Silo(int index) => new()
+    {
+        Hosts = Hosts.Individual,
+        Port = _ports[index],
+        Peers = Addresses(..3),
+        Home = _root.Below($"{index}"),
+        OtherStores = ["prices"],
+        VoterTimeoutSeconds = 8,
+        ElectionTimeoutMs = 1000,
+        ConnectTimeoutSeconds = 15,
+    };
+
+    private string[] Addresses(Range silos) => [.. _ports[silos].Select(port => $"127.0.0.1:{port}")];
 
     private T Get<T>(int silo)
         where T : notnull => _silos[silo].Services.GetRequiredService<T>();
 
     private IStoreNode Store(int silo, string name = "default") => Get<IStoreNodes>(silo).Get(name);
 
-    private Task StartAsync(params ElasticSilo[] silos) => Task.WhenAll(silos.Select(silo =>
+    private Task StartAsync(params NodePlan[] silos) => Task.WhenAll(silos.Select(silo =>
     {
-        var host = silo.Build(AddProviders);
+        var host = Build(silo, _ => { });
         _silos[Array.IndexOf(_ports, silo.Port)] = host;
         return host.StartAsync().WaitAsync(TestTimes.Hang);
     }));

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.IO.Compression;
 using System.Text;
 
@@ -21,6 +22,15 @@ internal static class Baseline
     public static IEnumerable<string> Commits =>
         new DirectoryInfo(PublicTypes.Folder).GetDirectories().Select(folder => folder.Name)
             .Where(name => name != ApiFolder).Order(StringComparer.Ordinal);
+
+    public static Command CreateCommand()
+    {
+        var root = new Argument<string>("root") { Description = "A copy of the released version, built for release." };
+        var commit = new Argument<string>("commit") { Description = "Its short commit hash, which names the baseline's folder." };
+        var command = new Command("keep", "Records the compatibility baseline of a release.") { root, commit };
+        command.SetAction(parsed => Keep(Path.GetFullPath(parsed.GetRequiredValue(root)), parsed.GetRequiredValue(commit)));
+        return command;
+    }
 
     /// <summary>Gets the path of a file of the API baseline, which all releases share.</summary>
     public static string ApiPathOf(string name) => PathOf(ApiFolder, name);

@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.Doozer.SystemTests.Drills;
 using Orleans.Doozer.SystemTests.Embedded;
-using Orleans.Doozer.SystemTests.Partitions;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.SystemTests.Security;

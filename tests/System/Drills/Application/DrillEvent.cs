@@ -1,0 +1,43 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Orleans.Doozer.SystemTests.Drills;
+
+[JsonConverter(typeof(JsonStringEnumConverter))]
+internal enum DrillEventKind
+{
+    WriteBegan,
+    Write,
+    Read,
+    CallFailed,
+    Change,
+    WatchFailed,
+    LockAcquired,
+
+    /// <summary>The process no longer relies on its lock, because it has lost it or is about to release it.</summary>
+    LockLost,
+    JobBegan,
+
+    // These are the results of grain calls and reminders.
+    Transfer,
+    Balances,
+    Increment,
+    Holding,
+    ReminderSet,
+    ReminderFired,
+
+    /// <summary>A step without a call. A gap between two ticks shows that the machine was too busy to run the process.</summary>
+    Tick,
+}
+
+/// <summary>An observation of a <see cref="DrillApplication"/>. Its timestamps are from the machine-wide clock.</summary>
+internal sealed record DrillEvent(DrillEventKind Kind, string Path = "", string? Value = null, long Began = 0)
+{
+    public long Time { get; init; } = Stopwatch.GetTimestamp();
+
+    /// <summary>Gets the numbers that a grain call returned, a fencing token, or those of a job's run.</summary>
+    public long[] Numbers { get; init; } = [];
+
+    public static void Print(DrillEvent happened) => Console.WriteLine(JsonSerializer.Serialize(happened));
+}

@@ -1,0 +1,37 @@
+namespace Orleans.Doozer.SystemTests.Drills;
+
+/// <summary>Repeatedly acquires one lock, writes through it and releases it.</summary>
+internal static class LockLoad
+{
+    public const string Written = "/drill/written";
+    private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(10);
+
+    public static async Task RunAsync(IDoozer doozer, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await HoldAsync(doozer, stop);
+            }
+            catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
+            {
+                DrillEvent.Print(new(DrillEventKind.CallFailed, Value: exception.Message));
+            }
+        }
+    }
+
+    private static async Task HoldAsync(IDoozer doozer, CancellationToken stop)
+    {
+        await using var held = await doozer.AcquireLockAsync("drill/locks", stop);
+        Print(DrillEventKind.LockAcquired);
+        await using var lost = held.Lost.Register(() => Print(DrillEventKind.LockLost));
+        await Task.Delay(LongestHold * Random.Shared.NextDouble(), stop);
+        await held.Transaction().Set(Written, BitConverter.GetBytes(held.Token.Value)).CommitAsync(stop);
+
+        // This is printed before the release, so no other process can acquire the lock earlier.
+        Print(DrillEventKind.LockLost);
+
+        void Print(DrillEventKind kind) => DrillEvent.Print(new(kind) { Numbers = [held.Token.Value] });
+    }
+}

@@ -1,0 +1,152 @@
+using System.Text.RegularExpressions;
+using Orleans.Doozer.SystemTests.Documentation;
+
+namespace Orleans.Doozer.SystemTests.Drills;
+
+/// <summary>Where the silos of the runbooks keep their membership table.</summary>
+public enum Membership
+{
+    WithTheStore,
+    OwnDirectory,
+    External,
+}
+
+/// <summary>
+/// An operator who follows the runbooks for embedded silos. Only paths and addresses are substituted, and the class stands in
+/// for systemd and for the answer to the recovery's question.
+/// </summary>
+internal sealed partial class Runbooks(PlacedOrders orders, Membership membership, string? application)
+{
+    private const string OperationsPage = "docs/operations/embedded-silos.md";
+    private const string RecoveryPage = "docs/operations/embedded-recovery.md";
+    private const int CommandSeconds = 240;
+    private DrillCluster? _table;
+
+    public Fault[] All =>
+    [
+        new("first start", run => orders.DuringAsync(() =>
+        {
+            run.Cluster.Silos.ForEach(silo => silo.Start());
+            return run.Cluster.RunCliAsync(["status", "--wait"], seconds: CommandSeconds);
+        })),
+        new("rolling deployment", run => FollowAsync(run, OperationsPage, "Deploy a new version")),
+        new("one lost disk", async run =>
+        {
+            await LoseDisksAsync(run.Cluster.Storage[2..]);
+            await FollowAsync(run, RecoveryPage, "Replace one disk");
+        }),
+        new("two lost disks", async run =>
+        {
+            // A recovery loses the writes that only the lost silos stored. These reads wait until the survivor has all of them.
+            var survivor = DrillCluster.UriOf(run.Cluster.Storage[2]);
+            await run.Cluster.RunCliAsync(["rev"], survivor);
+            await run.Cluster.RunCliAsync(["--store", NodePlan.SecondStore, "rev"], survivor);
+            await LoseDisksAsync(run.Cluster.Storage[..2]);
+            await FollowAsync(run, RecoveryPage, "Recover from the loss of a majority");
+        }),
+        new("backup", run => orders.AroundBackupAsync(() => FollowAsync(run, OperationsPage, "Back up"))),
+        new("orders after the backup", _ => orders.DuringAsync(() => Task.CompletedTask)),
+        new("all disks lost", async run =>
+        {
+            await LoseDisksAsync(run.Cluster.Storage);
+            orders.ExpectRestore();
+            await FollowAsync(run, RecoveryPage, "Restore a backup");
+        }),
+    ];
+
+    public async Task PrepareAsync(DrillRun run)
+    {
+        _table = membership == Membership.External ? await ExternalTable.StartAsync(run) : null;
+        foreach (var silo in run.Cluster.Silos)
+        {
+            silo.Program = application ?? silo.Program;
+            Directory.CreateDirectory(silo.Plan.Home);
+            if (membership == Membership.OwnDirectory)
+            {
+                silo.Plan = silo.Plan with { RegisterData = Path.Combine(silo.Plan.Home, "membership") };
+            }
+        }
+    }
+
+    [GeneratedRegex(@"add --yes (\w+)")]
+    private static partial Regex Confirmation();
+
+    private static async Task LoseDisksAsync(List<Member> silos)
+    {
+        await Task.WhenAll(silos.Select(silo => silo.KillAsync()));
+        silos.ForEach(silo => silo.Wipe());
+    }
+
+    /// <summary>Runs the shell blocks of a section under load. The first line of each block names its hosts.</summary>
+    private Task FollowAsync(DrillRun run, string page, string heading) => orders.DuringAsync(async () =>
+    {
+        var blocks = Manual.Blocks(Manual.Section(page, heading), "sh").ToList();
+        Require.That(blocks.Count > 0, $"{page} has no commands in '{heading}'");
+        var storage = run.Cluster.Storage;
+        var routing = run.Cluster.Of(Role.Routing);
+        foreach (var block in blocks)
+        {
+            var lines = block.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            List<Member> hosts = lines[0] switch
+            {
+                "# On every host" or "# On one host after the other" => [.. routing, .. storage],
+                "# On app1" => storage[..1],
+                "# On app3" => storage[2..],
+                "# On app1 and app2" => storage[..2],
+                "# On app2 and app3" => storage[1..],
+                var other => throw new DrillFailure($"{page}: a block must start with its hosts, not with '{other}'"),
+            };
+            foreach (var (host, line) in hosts.SelectMany(_ => lines[1..], (host, line) => (host, line)))
+            {
+                await RunAsync(run, host, line);
+            }
+        }
+
+        routing.FindAll(silo => silo.IsStopped).ForEach(silo => silo.Start());
+    });
+
+    private async Task RunAsync(DrillRun run, Member host, string line)
+    {
+        if (line is "systemctl stop orders" or "systemctl restart orders" && !host.IsStopped)
+        {
+            await host.StopAsync(TimeSpan.FromSeconds(90));
+        }
+
+        if (line is "systemctl start orders" or "systemctl restart orders")
+        {
+            host.Start();
+        }
+
+        if (!line.StartsWith("systemctl ", StringComparison.Ordinal))
+        {
+            await RunShellAsync(run, host, line);
+        }
+    }
+
+    private async Task RunShellAsync(DrillRun run, Member host, string line)
+    {
+        var isOffline = line.StartsWith("doozerd ", StringComparison.Ordinal);
+        if (isOffline && _table is not null)
+        {
+            await _table.RunCliAsync(["rm", "--recursive", "/orleans/local"]);
+            line += line.StartsWith("doozerd restore", StringComparison.Ordinal) ? " --all-stopped" : "";
+        }
+
+        var variables = host.ListVariables();
+        variables["PATH"] =
+            $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(run.Cluster.Setup.Doozerd)}:/usr/bin:/bin";
+        variables["SILO"] = string.Join(' ', NodeCommand.LocationOf(host.Plan));
+        var command = line.Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)
+            .Replace("/backups", run.Cluster.Root, StringComparison.Ordinal);
+        var result = await ShellAsync(command);
+        if (isOffline && Confirmation().Match(result.Error) is { Success: true } question)
+        {
+            result = await ShellAsync($"{command} --yes {question.Groups[1].Value}");
+        }
+
+        Require.That(result.ExitCode == 0, $"'{line}' failed on {host}: {result}");
+
+        Task<ProgramResult> ShellAsync(string script) =>
+            Programs.RunAsync("/bin/sh", ["-ec", script], uri: run.Cluster.Uri, environment: variables, seconds: CommandSeconds);
+    }
+}

@@ -1,0 +1,37 @@
+namespace Orleans.Doozer.SystemTests.Drills;
+
+// These are the samples of tests/README.md.
+internal static partial class Catalog
+{
+    public static Drill Pauses(DrillOptions options) => new("pauses", "Pauses the leader or a follower under load.")
+    {
+        Hosts = Hosts.Any,
+        Workloads = [new Registers(), new Files(), new Revisions(), .. Extras()],
+        Faults = options.Only(
+        [
+            new("leader", Inject.Pause, Target.Leader, Hold.UpTo(5)),
+            new("follower", Freeze, Target.Follower, Hold.UpTo(5)),
+        ]),
+        Order = Sequence.Shuffled,
+        IsDone = After.Rounds(options.Rounds()),
+        Checks = [Check.KeepsIdsAsync],
+    };
+
+    public static Injection Freeze { get; } =
+        Injection.Of("freeze", (_, victim) => victim.Process.Signal("STOP"), (_, victim) => victim.Process.Signal("CONT"));
+}
+
+internal sealed class Revisions : Workload
+{
+    private Revision _last;
+
+    public override async Task CheckRoundAsync()
+    {
+        await using var doozer = Cluster.ConnectClient();
+        var revision = await doozer.NopAsync(Run.Stop);
+        Require.That(revision > _last, $"the revision fell from {_last} to {revision}");
+        _last = revision;
+    }
+
+    public override Task<string> FinishAsync() => Task.FromResult($"the revisions rose to {_last}");
+}
