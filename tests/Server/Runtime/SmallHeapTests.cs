@@ -196,7 +196,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
     [Fact]
     public async Task AcceptAsync_ResentBatchWhileTheDiskHangs_IsRefusedOnceTheCopiesFillTheirShare()
     {
-        using var scratch = new Journal.ScratchDirectory();
+        using var scratch = new ScratchDirectory();
         using var disk = new ManualResetEventSlim();
         var options = new JournalOptions { Probe = _ => disk.Wait(TestTimes.Hang) };
         await using var open = new Journal.OpenJournal(scratch.Path, options);

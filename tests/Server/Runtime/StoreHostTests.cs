@@ -50,7 +50,7 @@ public sealed class StoreHostTests : IDisposable
     [Fact]
     public async Task Reads_TimeOutWithAFullDisk_NameTheDiskAndTheReadThatWorks()
     {
-        using var scratch = new Journal.ScratchDirectory();
+        using var scratch = new ScratchDirectory();
         await using var open = new Journal.OpenJournal(scratch.Path, new JournalOptions { GetSpaceLevel = () => SpaceLevel.Little });
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
         await using var host = Start(open.Journal, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters])));
@@ -65,7 +65,7 @@ public sealed class StoreHostTests : IDisposable
     [Fact]
     public async Task Receive_DiskHangs_TakesNoMoreEntriesUntilTheBacklogIsWritten()
     {
-        using var scratch = new Journal.ScratchDirectory();
+        using var scratch = new ScratchDirectory();
         using var disk = new ManualResetEventSlim();
         var options = new JournalOptions { MaxBacklogBytes = 1 << 16, Probe = _ => disk.Wait(Journal.JournalTesting.TestTimeout) };
         await using var open = new Journal.OpenJournal(scratch.Path, options);
@@ -97,7 +97,7 @@ public sealed class StoreHostTests : IDisposable
     [Fact]
     public async Task Receive_PromisesWaitForAHungDisk_RefusesMoreOnceTheyFillTheBacklog()
     {
-        using var scratch = new Journal.ScratchDirectory();
+        using var scratch = new ScratchDirectory();
         using var disk = new ManualResetEventSlim();
         var options = new JournalOptions { MaxBacklogBytes = 1 << 16, Probe = _ => disk.Wait(Journal.JournalTesting.TestTimeout) };
         await using var open = new Journal.OpenJournal(scratch.Path, options);

@@ -15,6 +15,9 @@ internal sealed record ClusterPlan(IReadOnlyList<ServerAddress> Addresses)
     /// <summary>The command that runs each node's program.</summary>
     public Func<int, IReadOnlyList<string>> Wrapper { get; init; } = _ => [];
 
+    /// <summary>Gets a node's arguments by its address and data directory, in place of the usual ones.</summary>
+    public Func<ServerAddress, string, string[]>? Arguments { get; init; }
+
     public static ClusterPlan OnLoopback(int nodes) =>
         new([.. TestPorts.TakeForDoozerd(nodes).Select(port => new ServerAddress("127.0.0.1", port))]);
 }
@@ -126,7 +129,7 @@ internal sealed class DoozerdCluster : IAsyncDisposable
         var web = index == 0 && _plan.Web is { } port ? $"{address.Host}:{port}" : "false";
         var attach = _plan.Addresses.Count == 1 ? [] : _plan.Addresses.SelectMany(other => new[] { "-a", $"{other}" });
         string[] arguments = ["-l", $"{address}", "-w", web, "-d", DataOf(index), .. attach, .. _plan.Options, .. options];
-        var node = new DoozerdProcess(address.Host, address.Port, arguments)
+        var node = new DoozerdProcess(address.Host, address.Port, _plan.Arguments?.Invoke(address, DataOf(index)) ?? arguments)
         {
             Wrapper = _plan.Wrapper(index),
             LogFile = Path.Combine(Root, $"n{index}.log"),
