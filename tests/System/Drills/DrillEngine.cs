@@ -107,6 +107,7 @@ internal sealed class DrillEngine(Drill drill, DrillRun run)
             return pass();
         }
 
+        Require.That(drill.Faults.Count > 0, $"'{drill.Name}' repeats its faults, but has none. For load alone, add a Hold.");
         return Enumerable.InfiniteSequence(0, 1).SelectMany(_ => pass()).TakeWhile(_ => !drill.IsDone(run));
     }
 

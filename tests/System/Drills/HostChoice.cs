@@ -36,6 +36,9 @@ internal static class HostChoice
         Require.That(
             supported.HasFlag(hosts) && (hosts & AllPrograms) != 0,
             $"'{drill.Name}' cannot run with --host {Format(hosts)}. Name a host and any features of: {Format(supported)}.");
+        Require.That(
+            !hosts.HasFlag(Hosts.Routing) || (hosts & Hosts.Silos) != 0,
+            "doozerd has no routing silos. Remove 'routing' from --host, or name embedded or individual.");
         return drill with { Hosts = hosts & AllPrograms, Required = drill.Required | (hosts & ~AllPrograms) };
     }
 

@@ -88,6 +88,7 @@ internal static partial class Catalog
             Faults = [new("a minute of full load", Hold.For(60))],
             IsDone = After.Rounds((int)options.Minutes(30).TotalMinutes),
             Recovery = Hold.None,
+            Checks = [Bystanders.KeepLocksAndWatchesAsync],
         };
     }
 }

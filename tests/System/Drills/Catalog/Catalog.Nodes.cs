@@ -15,6 +15,7 @@ internal static partial class Catalog
             IsDone = After.Rounds(options.Argument("rounds", "How many times.", 5)),
             Rest = WarmUpAsync,
             Recovery = Recover.UntilServingAsync,
+            Checks = [Bystanders.KeepLocksAndWatchesAsync],
             FinalChecks = [Check.Median(Gap, doozerd: Deadline.Of(0.1), silos: Deadline.Of(5))],
         };
 
@@ -67,7 +68,7 @@ internal static partial class Catalog
             Faults = [Crashes.WipeOne],
             IsDone = After.Rounds(options.Rounds()),
             Rest = Hold.UpTo(3),
-            Checks = [Check.KeepsIdsAsync],
+            Checks = [Check.KeepsIdsAsync, Bystanders.KeepLocksAndWatchesAsync],
         };
     }
 
@@ -81,7 +82,7 @@ internal static partial class Catalog
             // A long election timeout gives a partitioned leader the time to extend its log.
             Setup = new() { Nodes = 5, HasNetwork = true, Node = new() { ElectionTimeoutMs = 1000 } },
             Start = Hold.None,
-            Workloads = [survivors],
+            Workloads = [survivors, new Calls { MayLoseWrites = true }],
             Faults = survivors.Losses,
             IsDone = After.Rounds(options.Rounds()),
             Recovery = Hold.None,
@@ -102,7 +103,7 @@ internal static partial class Catalog
             Faults = options.Only(new Damage(files).All),
             Order = Sequence.Shuffled,
             IsDone = After.Rounds(options.Rounds()),
-            Checks = [Check.HasEqualChecksumsAsync],
+            Checks = [Check.HasEqualChecksumsAsync, Bystanders.KeepLocksAndWatchesAsync],
             FinalChecks = [Check.IsHealthyAsync],
         };
     }

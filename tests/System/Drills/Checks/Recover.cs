@@ -5,6 +5,8 @@ namespace Orleans.Doozer.SystemTests.Drills;
 /// <summary>The waits after a fault.</summary>
 internal static class Recover
 {
+    private const string EvictedLine = "I have been told I am dead";
+
     /// <summary>Starts every member, and waits until the cluster tolerates a failure.</summary>
     public static async Task StartAllAsync(DrillRun run)
     {
@@ -37,19 +39,22 @@ internal static class Recover
         await run.PollAsync(
             async () =>
             {
-                foreach (var member in run.Cluster.All.Where(member => member.IsSilo && member.HasExited))
-                {
-                    if (!run.Round.Victims.Contains(member))
-                    {
-                        run.Report($"{member} was declared dead or exited");
-                    }
-
-                    member.Start();
-                }
-
+                run.Cluster.Silos.FindAll(silo => silo.HasExited).ForEach(silo => Restart(run, silo));
                 return run.Workloads.TrueForAll(workload => workload.HasResumed(since))
                     && await run.Cluster.HasExactMembersAsync(run.Round.Victims);
             },
             "all processes serve, and exactly their silos are members");
+    }
+
+    private static void Restart(DrillRun run, Member silo)
+    {
+        Require.That(silo.Process.Log.Contains(EvictedLine, StringComparison.Ordinal), $"{silo} exited without being evicted");
+        if (!run.Round.Victims.Contains(silo))
+        {
+            run.Report($"{silo} was declared dead");
+        }
+
+        run.Print($"  {silo} exited because it was declared dead, and is restarted");
+        silo.Start();
     }
 }

@@ -31,6 +31,8 @@ internal static class Joins
 
     public static Task StartFirstAsync(DrillRun run)
     {
+        Require.That(
+            run.Cluster.Setup.Doozerd != Programs.BuiltDoozerd, "'join' needs a published doozerd. Name one with --doozerd.");
         var program = Path.Combine(run.Cluster.Root, "doozerd");
         File.Copy(run.Cluster.Setup.Doozerd, program);
         run.Cluster.Storage.ForEach(node => node.Program = program);

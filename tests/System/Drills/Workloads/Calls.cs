@@ -12,6 +12,9 @@ internal sealed class Calls : Workload
     /// <summary>Gets whether the storage silos and the Orleans clients call too.</summary>
     public bool IsEverywhere { get; init; }
 
+    /// <summary>Gets whether the faults may lose acknowledged writes, so that the calls only have to resume.</summary>
+    public bool MayLoseWrites { get; init; }
+
     public override bool HasResumed(long since) => _callers.TrueForAll(caller =>
         caller.IsRunning && HoldsLock(caller)
         && Successes.All(kind => caller.Events(kind, Math.Max(since, caller.Launched)).Any()));
@@ -20,6 +23,11 @@ internal sealed class Calls : Workload
 
     public override async Task<string> FinishAsync()
     {
+        if (MayLoseWrites)
+        {
+            return "the calls of the application resumed";
+        }
+
         // After these ticks, the start of every write that an earlier read can have seen has arrived.
         var end = Stopwatch.GetTimestamp();
         await Run.PollAsync(() => _callers.TrueForAll(caller => caller.Events(DrillEventKind.Tick, end).Any()), "all tick");

@@ -4,7 +4,7 @@ namespace Orleans.Doozer.SystemTests;
 
 /// <summary>Runs the short drills on doozerd. <c>.ci/scheduled</c> runs the long ones, and the other hosts.</summary>
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class ScriptTests
+public sealed class ShortDrillTests
 {
     private const string Fixed = "--seed 1 --host doozerd";
 
