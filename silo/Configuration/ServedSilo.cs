@@ -9,4 +9,8 @@ namespace Doozer.Silo;
 /// which the application assigned them are in its code.
 /// </param>
 internal sealed record ServedSilo(
-    string AddressSetting, string PeersSetting, bool HasGrainPrefix, IReadOnlyList<string> ExistingStores);
+    string AddressSetting, string PeersSetting, bool HasGrainPrefix, IReadOnlyList<string> ExistingStores)
+{
+    /// <summary>Gets the size of its history, or null for the default. A smaller one would discard revisions.</summary>
+    public long? HistoryBytes { get; init; }
+}

@@ -131,6 +131,7 @@ internal sealed record SiloSettings(
         options.ClusterName = ClusterName;
         options.Address = Name.ToString();
         options.History = History;
+        options.HistoryBytes = Served?.HistoryBytes ?? options.HistoryBytes;
         options.Pulse = Pulse;
         options.Voters = Voters;
         options.VoterTimeout = VoterTimeout;

@@ -35,7 +35,7 @@ internal static class StoppedSilo
         var name = HostAddress.Parse(served.AddressSetting, plan.Self.ToString(), plan.Self.Port);
         settings = settings with
         {
-            Served = served,
+            Served = served with { HistoryBytes = section.HistoryBytes },
             Name = name,
             Address = plan.Advertised,
             Listen = new(plan.Listen, plan.Self.Port),

@@ -18,7 +18,7 @@ public static class EmbeddedDoozerExtensions
     /// storage silo if it has a <c>DataDirectory</c>, and a routing silo otherwise. All ports follow from <c>Address</c>.
     /// <c>Secret</c> or <c>DOOZER_SECRET</c> protects them, and is required off loopback. A cluster whose Doozer grain types have
     /// no prefix sets <c>GrainPrefix</c> to false. <c>CompressState</c> and <c>EncryptState</c> set the defaults of all the
-    /// silo's Doozer grain storages.
+    /// silo's Doozer grain storages. <c>HistoryBytes</c> sizes the history of each store.
     /// </remarks>
     /// <param name="builder">The silo.</param>
     /// <param name="sectionName">The configuration section with the settings, which are read during this call. The startup

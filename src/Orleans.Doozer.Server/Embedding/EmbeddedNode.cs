@@ -41,7 +41,7 @@ public static class EmbeddedNode
         StartupCheck.AddTo(builder.Services, settings, plan);
         if (plan.DataDirectory is not null)
         {
-            AddStore(builder, sectionName, plan);
+            AddStore(builder, settings, plan);
         }
 
         if (settings.GrainPrefix)
@@ -70,12 +70,17 @@ public static class EmbeddedNode
         });
     }
 
-    private static void AddStore(ISiloBuilder builder, string sectionName, SiloPlan plan)
+    private static void AddStore(ISiloBuilder builder, SiloSection settings, SiloPlan plan)
     {
-        builder.AddDoozer(store => store.DataDirectory = plan.DataDirectory);
+        var historyBytes = settings.HistoryBytes;
+        builder.AddDoozer(store =>
+        {
+            store.DataDirectory = plan.DataDirectory;
+            store.HistoryBytes = historyBytes ?? store.HistoryBytes;
+        });
         builder.AddDoozerEndpoints(endpoints =>
         {
-            endpoints.Section = sectionName;
+            endpoints.Section = settings.Name;
             endpoints.Listen = ListenAt(plan, plan.Self.Port);
             endpoints.Advertise = plan.Self.ToString();
             endpoints.Web = ListenAt(plan, plan.Self.WebPort);

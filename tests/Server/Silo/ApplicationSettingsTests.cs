@@ -226,6 +226,17 @@ public sealed class ApplicationSettingsTests : IDisposable
     }
 
     [Fact]
+    public async Task Serving_SiloHasALongerHistory_KeepsIt()
+    {
+        _variables["Orleans__Doozer__HistoryBytes"] = "1GiB";
+        var served = new DoozerOptions();
+
+        (await ReadAsync("--section", "Orleans:Doozer", "-d", _root)).Apply(served);
+
+        Assert.Equal(1 << 30, served.HistoryBytes);
+    }
+
+    [Fact]
     public async Task Serving_VariablesOfDoozerd_AreNotUsed()
     {
         _variables["DOOZER_LISTEN"] = "not an address";

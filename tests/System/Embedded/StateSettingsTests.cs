@@ -5,7 +5,7 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Tests the settings that compress and encrypt the grain state of an embedded silo.</summary>
+/// <summary>Tests the settings for the grain state and the history of an embedded silo.</summary>
 public sealed class StateSettingsTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-state-settings-").FullName;
@@ -37,7 +37,28 @@ public sealed class StateSettingsTests : IDisposable
         Assert.Contains("DOOZER_ENCRYPTION_KEY_FILE", error.Message, StringComparison.Ordinal);
     }
 
-    private HostApplicationBuilder CreateBuilder()
+    [Theory]
+    [InlineData("HistoryBytes=32MiB", 32 << 20)]
+    [InlineData("HISTORY_BYTES=\"1.5 mb\"", 1_500_000)]
+    [InlineData("HistoryBytes=1048576", 1 << 20)]
+    public async Task HistoryBytes_IsASize_SizesTheStoresHistory(string setting, long bytes)
+    {
+        await using var services = CreateBuilder($"Doozer:{setting}").Services.BuildServiceProvider();
+
+        Assert.Equal(bytes, services.GetRequiredService<IOptions<DoozerOptions>>().Value.HistoryBytes);
+    }
+
+    [Theory]
+    [InlineData("32M")]
+    [InlineData("-1")]
+    public void HistoryBytes_IsNoSize_FailsWithAnExample(string value)
+    {
+        var error = Assert.Throws<OrleansConfigurationException>(() => CreateBuilder($"Doozer:HistoryBytes={value}"));
+
+        Assert.EndsWith("Orleans:Doozer:HistoryBytes is invalid. Write a size, such as 32MiB.", error.Message, StringComparison.Ordinal);
+    }
+
+    private HostApplicationBuilder CreateBuilder(params string[] more)
     {
         string[] settings =
         [
@@ -45,6 +66,7 @@ public sealed class StateSettingsTests : IDisposable
             "Doozer:CompressState=true", "Doozer:ENCRYPT_STATE=true",
             "GrainStorage:photos:ProviderType=Doozer", "GrainStorage:photos:Compress=false",
             "GrainStorage:prices:ProviderType=Doozer", "GrainStorage:prices:Encrypt=false",
+            .. more,
         ];
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddCommandLine([.. settings.Select(setting => $"Orleans:{setting}")]);

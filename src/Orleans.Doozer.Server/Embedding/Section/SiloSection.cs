@@ -12,7 +12,10 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     public static readonly string[] StoreKeys = [nameof(Peers), nameof(Address), nameof(DataDirectory)];
 
     public static readonly string[] Keys =
-        [.. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged), nameof(CompressState), nameof(EncryptState)];
+    [
+        .. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged), nameof(CompressState), nameof(EncryptState),
+        nameof(HistoryBytes),
+    ];
 
     private const string IsEmpty = "is empty. Give it a value, or remove it.";
     private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
@@ -62,6 +65,8 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     public bool CompressState => ReadFlag(nameof(CompressState)) ?? false;
 
     public bool EncryptState => ReadFlag(nameof(EncryptState)) ?? false;
+
+    public long? HistoryBytes => ReadSize(nameof(HistoryBytes));
 
     private IEnumerable<IConfigurationSection> Children => configuration.GetSection(name).GetChildren();
 
@@ -125,6 +130,16 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
         return bool.TryParse(SettingText.Unquote(text), out var value)
             ? value
             : throw Invalid(key, "is invalid. Write true or false.");
+    }
+
+    private long? ReadSize(string key)
+    {
+        if (Read(key) is not { } text)
+        {
+            return null;
+        }
+
+        return ByteSize.Parse(SettingText.Unquote(text)) ?? throw Invalid(key, "is invalid. Write a size, such as 32MiB.");
     }
 
     private SiloAddresses Parse(string key, string text) => SiloAddresses.Parse(SettingText.Unquote(text)) ?? throw Invalid(
