@@ -24,6 +24,18 @@ internal static class ProvidersCommand
         DefaultValueFactory = _ => [ProviderSystem.Redis, ProviderSystem.Doozerd, ProviderSystem.Embedded],
     };
 
+    private static readonly Option<StateEncoding[]> Encodings = new("--encodings")
+    {
+        Description = "The encodings of the carts",
+        AllowMultipleArgumentsPerToken = true,
+        DefaultValueFactory = _ => Enum.GetValues<StateEncoding>(),
+    };
+
+    private static readonly Option<int?> History = new("--history-mib")
+    {
+        Description = "Adds embedded silos with a history of this size",
+    };
+
     private static readonly Option<string[]> Only = new Option<string[]>("--only")
     {
         Description = "The phases, each of which starts new servers and silos",
@@ -40,7 +52,7 @@ internal static class ProvidersCommand
     {
         var providers = new Command("providers", "Grain state and reminders of three silos, beside Redis and PostgreSQL")
         {
-            Systems, Only, Rounds, Seconds, Doozerd, Sql,
+            Systems, Only, Encodings, History, Rounds, Seconds, Doozerd, Sql,
         };
         providers.SetAction(CompareAsync);
         return [providers, CreateSilosCommand(), CompressionCommand.Create()];
@@ -54,12 +66,13 @@ internal static class ProvidersCommand
         var encoding = new Argument<StateEncoding>("encoding");
         var command = new Command("provider-silos", "Run the silos of the providers command")
         {
-            phase, system, connection, encoding, Seconds,
+            phase, system, connection, encoding, Seconds, History,
         };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var silos = new ProviderSilos(
-                parsed.GetValue(system), parsed.GetRequiredValue(connection), parsed.GetValue(encoding));
+                parsed.GetValue(system), parsed.GetRequiredValue(connection), parsed.GetValue(encoding),
+                historyBytes: (long?)parsed.GetValue(History) << 20);
             await silos.StartAsync(cancellationToken);
             var workload = new ProviderWorkload(silos, cancellationToken);
             await (parsed.GetValue(phase) switch
@@ -82,14 +95,22 @@ internal static class ProvidersCommand
             from phase in parsed.GetRequiredValue(Only)
             from system in parsed.GetRequiredValue(Systems)
             from encoding in EncodingsOf(phase, system)
-            select (phase, system, encoding);
-        foreach (var (phase, system, encoding) in runs)
+            where phase != Carts || parsed.GetRequiredValue(Encodings).Contains(encoding)
+            from history in HistoriesOf(system, parsed.GetValue(History))
+            select (phase, system, encoding, history);
+        foreach (var (phase, system, encoding, history) in runs)
         {
             await using var servers = new ProviderServers(parsed.GetValue(Doozerd), parsed.GetValue(Sql), cancellationToken);
             var connection = await servers.StartAsync(system);
-            var results = await Silos.With(phase, system, connection, encoding, "--seconds", duration)
-                .RunAsync(cancellationToken);
+            var silos = Silos.With(phase, system, connection, encoding, "--seconds", duration);
             var column = phase == Carts ? $"{system}, {encoding}" : $"{system}";
+            if (history is { } mebibytes)
+            {
+                silos = silos.With(History.Name, mebibytes);
+                column += $", {mebibytes} MiB";
+            }
+
+            var results = await silos.RunAsync(cancellationToken);
             samples.AddJson(column, results, Console.Error);
         }
 
@@ -102,6 +123,9 @@ internal static class ProvidersCommand
         (_, ProviderSystem.Redis or ProviderSystem.Postgres) => [StateEncoding.Plain, StateEncoding.Compressed],
         _ => Enum.GetValues<StateEncoding>(),
     };
+
+    private static int?[] HistoriesOf(ProviderSystem system, int? mebibytes) =>
+        system == ProviderSystem.Embedded && mebibytes is not null ? [null, mebibytes] : [null];
 
     private static TimeSpan DurationOf(ParseResult parsed) =>
         LoadOptions.ParseSeconds("--seconds", parsed.GetValue(Seconds)) ?? TimeSpan.FromSeconds(20);

@@ -29,22 +29,26 @@ internal sealed class Round(
     {
         await Task.Delay(SettlingTime, cancellationToken);
         RecordMemory("RSS of an idle node before the load");
+        Record("Anonymous memory of an idle node before the load (MiB)", ReadAnonymousMemory());
 
         // The heap shrinks with each full collection, so one reading would depend on its timing.
-        var readings = new List<double>();
+        var readings = new List<(double Resident, double Anonymous)>();
         var load = MeasureAsync(plan);
         do
         {
             await Task.Delay(ReadingInterval, cancellationToken);
-            readings.Add(ReadMemory());
+            readings.Add((ReadMemory(), ReadAnonymousMemory()));
         }
         while (!load.IsCompleted);
         await load;
-        Record("RSS of a node under sustained load (MiB)", readings.Skip(readings.Count / 2).Average());
+        var secondHalf = readings[(readings.Count / 2)..];
+        Record("RSS of a node under sustained load (MiB)", secondHalf.Average(reading => reading.Resident));
+        Record("Anonymous memory of a node under sustained load (MiB)", secondHalf.Average(reading => reading.Anonymous));
 
         await Task.Delay(TimeSpan.FromMinutes(1) - IdleCpuTime, cancellationToken);
         await MeasureIdleCpuAsync(IdleCpuTime / unit);
         RecordMemory("RSS of a node a minute later");
+        Record("Anonymous memory of a node a minute later (MiB)", ReadAnonymousMemory());
     }
 
     /// <summary>Exercises the server's JIT with many clients and with one, without recording anything.</summary>
@@ -180,6 +184,8 @@ internal sealed class Round(
     }
 
     private double ReadMemory() => cluster.Processes.Average(process => UsageMeter.ReadMemoryMb(process.Id));
+
+    private double ReadAnonymousMemory() => cluster.Processes.Average(process => UsageMeter.ReadAnonymousMemoryMb(process.Id));
 
     private TimeSpan ReadCpuTime() =>
         cluster.Processes.Aggregate(TimeSpan.Zero, (sum, process) => sum + UsageMeter.ReadCpuTime(process.Id));

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Runtime;
 using Orleans.Serialization;
 using Orleans.Storage;
 using StackExchange.Redis;
@@ -8,7 +9,7 @@ using StackExchange.Redis;
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>Three silos that use one system for membership, grain state and reminders. They run until the process exits.</summary>
-internal sealed class ProviderSilos(ProviderSystem system, string connection, StateEncoding encoding)
+internal sealed class ProviderSilos(ProviderSystem system, string connection, StateEncoding encoding, long? historyBytes = null)
 {
     public const int Count = 3;
 
@@ -40,6 +41,13 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
         var states = _silos[0].Services.GetRequiredService<IDoozer>()
             .WalkAsync("/grain/**", cancellationToken: cancellationToken);
         return await states.Select(state => state.Path.Length + state.Value.Length).AverageAsync(cancellationToken);
+    }
+
+    /// <summary>Returns how many revisions the history of an embedded store has.</summary>
+    public long CountRevisions()
+    {
+        var node = _silos[0].Services.GetRequiredService<IStoreNodes>().Get("default");
+        return node.Current.Revision.Value - node.Status.OldestRevision.Value;
     }
 
     /// <summary>Starts all silos, and waits until they know each other, and until every embedded node votes.</summary>
@@ -113,7 +121,11 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
             .UseAdoNetReminderService(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection)),
         ProviderSystem.Doozerd => builder.UseDoozer(connection).AddDoozerGrainStorageAsDefault(connection),
         _ => builder.UseDoozerClustering(_registers[silo], _registers, directory: null)
-            .AddDoozer(store => store.DataDirectory = Path.Combine(connection, $"{silo}"))
+            .AddDoozer(store =>
+            {
+                store.DataDirectory = Path.Combine(connection, $"{silo}");
+                store.HistoryBytes = historyBytes ?? store.HistoryBytes;
+            })
             .AddDoozerGrainStorageAsDefault()
             .UseDoozerReminderService()
             .ConfigureServices(services => services.AddDoozerClient()),

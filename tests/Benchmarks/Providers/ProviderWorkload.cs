@@ -6,6 +6,7 @@ namespace Orleans.Doozer.Benchmarks.Providers;
 /// <summary>Measures grain state and reminders from inside the silos' process. A failed call fails the run.</summary>
 internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken cancellationToken)
 {
+    private const double MiB = 1 << 20;
     private const int Callers = 64;
     private const int ReloadedGrains = 3_000;
     private const int Grains = 20_000;
@@ -28,6 +29,10 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         if (await silos.MeasureStateBytesAsync(cancellationToken) is { } bytes)
         {
             Results["One state with its path (bytes)"] = bytes;
+            Results["Revisions in the history"] = silos.CountRevisions();
+            Results["Anonymous memory of the three silos (MiB)"] = UsageMeter.ReadAnonymousMemoryMb(Environment.ProcessId);
+            Results["Managed heap of the three silos (MiB)"] = GC.GetGCMemoryInfo().TotalCommittedBytes / MiB;
+            Results["Live objects of the three silos (MiB)"] = GC.GetTotalMemory(forceFullCollection: true) / MiB;
         }
     }
 

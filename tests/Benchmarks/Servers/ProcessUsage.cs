@@ -26,6 +26,9 @@ internal sealed class UsageMeter
     /// <summary>Reads the resident memory in MiB.</summary>
     public static double ReadMemoryMb(int processId) => ReadMemoryMb(processId, "VmRSS:");
 
+    /// <summary>Reads the resident memory without mapped files, which processes share and the kernel can drop, in MiB.</summary>
+    public static double ReadAnonymousMemoryMb(int processId) => ReadMemoryMb(processId, "RssAnon:");
+
     /// <summary>Reads the highest resident memory so far in MiB.</summary>
     public static double ReadPeakMemoryMb(int processId) => ReadMemoryMb(processId, "VmHWM:");
 
