@@ -54,8 +54,8 @@ internal sealed record AccessRequirement(AccessLevel Level)
     /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
     public static AccessRequirement ReadMetrics { get; } = new(AccessLevel.Read) { AcceptsTokens = true };
 
-    /// <summary>Requires read access, and accepts an access token only in a session. The route checks each subscription.</summary>
-    public static AccessRequirement Subscribe { get; } = new(AccessLevel.Read) { AcceptsTokenSessions = true };
+    /// <summary>Requires read access, and accepts an access token only in a session. The route checks each feed and watch.</summary>
+    public static AccessRequirement ReadFeeds { get; } = new(AccessLevel.Read) { AcceptsTokenSessions = true };
 
     public bool AcceptsTokens { get; private init; }
 

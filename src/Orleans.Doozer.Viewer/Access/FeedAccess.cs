@@ -19,9 +19,13 @@ internal static class FeedAccess
     /// <summary>Returns the feed with a name, or <see cref="FeedKinds.None"/>.</summary>
     public static FeedKinds KindOf(string? name) => Array.Find(Feeds, feed => feed.Name == name).Kind;
 
-    public static IEnumerable<string> NamesFor(Principal token) => Feeds
-        .Where(feed => feed.Reveals.All(files => token.AuthorizeRead(files) is null))
-        .Select(static feed => feed.Name);
+    public static IEnumerable<string> NamesFor(Principal token) =>
+        Feeds.Select(static feed => feed.Name).Where(name => Authorize(token, name) is null);
+
+    /// <summary>Returns why a token may not read a feed, or null if it may or if the caller has no token.</summary>
+    public static Denial? Authorize(Principal? token, string name) => Feeds.Single(feed => feed.Name == name).Reveals
+        .Select(files => token?.AuthorizeRead(files))
+        .FirstOrDefault(static denial => denial is not null);
 
     private static Glob Below(string directory) => Glob.Parse($"{directory}/**");
 }

@@ -16,6 +16,9 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private const int PageEntries = 200;
     private const int PageEntriesMax = 1000;
 
+    // Longer previews shorten the page, so that it stays within ResponseMemory.Page.
+    private const int PagePreviewBytes = PageEntriesMax * ValuePreview.ListBytes;
+
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapMethods("/api/tree", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
@@ -48,21 +51,29 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private static IResult TranslateFilter(string? text) => Results.Json(PathFilter.Of(text), ViewerJson.Shapes.PathFilter);
 
     private async Task<IResult> FindAsync(
-        HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values)
+        HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values, int? valueBytes)
     {
         var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob);
         var token = context.RequireSearch(pattern);
         var view = await ReadAsync(context, serving, pattern.Scope, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
-        var reply = await SearchAsync(view, pattern, token, after, count, values == true, context.RequestAborted);
+        if (valueBytes is < 1 or > ValuePreview.FileBytes)
+        {
+            throw ViewerException.BadRequest($"valueBytes must be between 1 and {ValuePreview.FileBytes}");
+        }
+
+        var previewBytes = values == true ? valueBytes ?? ValuePreview.ListBytes : 0;
+        var reply = await SearchAsync(view, pattern, token, after, count, previewBytes, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.FindReply);
     }
 
     private static async Task<FindReply> SearchAsync(
-        StoreView view, Glob glob, Principal? token, string? after, int limit, bool includeValues, CancellationToken cancellationToken)
+        StoreView view, Glob glob, Principal? token, string? after, int limit, int previewBytes, CancellationToken cancellationToken)
     {
         var files = new List<FoundFile>();
+        var includeValues = previewBytes > 0;
+        var pageBytes = 0;
         var more = false;
         using var work = new SlowWorkLimiter();
         foreach (var step in view.WalkSteps(glob, after))
@@ -77,13 +88,14 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
                 continue;
             }
 
-            if (files.Count == limit)
+            pageBytes += Math.Min(file.Value.Length, previewBytes);
+            if (files.Count == limit || pageBytes > PagePreviewBytes)
             {
                 more = true;
                 break;
             }
 
-            ValuePreview? value = includeValues ? ValuePreview.Of(file.Value.Span, ValuePreview.ListBytes) : null;
+            ValuePreview? value = includeValues ? ValuePreview.Of(file.Value.Span, previewBytes) : null;
             var described = includeValues ? file : null;
             files.Add(new(
                 file.Path, file.Revision.Value, file.Value.Length, value?.Encoding, value?.Value, value?.Truncated,

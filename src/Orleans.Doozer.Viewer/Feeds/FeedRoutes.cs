@@ -12,18 +12,19 @@ internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFe
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapMethods("/api/cluster", ApiRouting.ReadMethods, (Delegate)ClusterAsync).WithMetadata(AccessRequirement.Read);
-        routes.MapMethods("/api/locks", ApiRouting.ReadMethods, (Delegate)LocksAsync).WithMetadata(AccessRequirement.Read);
+        routes.MapMethods("/api/locks", ApiRouting.ReadMethods, LocksAsync).WithMetadata(AccessRequirement.ReadFeeds);
         routes
             .MapMethods(
                 "/api/series", ApiRouting.ReadMethods, () => TypedResults.Json(series.After(0), ViewerJson.Shapes.SeriesFrame))
             .WithMetadata(AccessRequirement.Read);
     }
 
-    private async Task<IResult> LocksAsync(HttpContext context)
+    private async Task<IResult> LocksAsync(HttpContext context, string? search, bool? problems)
     {
         var serving = node.Require(context);
-        await barrier.ReadLatestAsync(context, serving);
-        var frame = await locks.ReadCurrentAsync(serving, askLeader: !ReadBarrier.IsStale(context));
+        TokenAuthorization.Require(FeedAccess.Authorize(TokenAuthorization.CallerOf(context).Token, "locks"));
+        var view = await barrier.ReadLatestAsync(context, serving);
+        var frame = await locks.ReadAsync(serving, view, new(search, problems == true), askLeader: !ReadBarrier.IsStale(context));
         return TypedResults.Json(frame, ViewerJson.Shapes.LocksFrame);
     }
 

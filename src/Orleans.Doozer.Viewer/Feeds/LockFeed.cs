@@ -1,4 +1,5 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
@@ -10,13 +11,12 @@ internal sealed class LockFeed(TimeProvider time)
     private readonly CachedQuery<LocksFrame> _cache = new(TimeSpan.FromMilliseconds(900), time);
 
     public Task<LocksFrame> ReadAsync(ServingNode serving) =>
-        _cache.GetAsync(serving, () => ReadCurrentAsync(serving, askLeader: true));
+        _cache.GetAsync(serving, () => ReadAsync(serving, serving.Store.Current, filter: default, askLeader: true));
 
-    /// <summary>Reads the current state instead of the result that the open pages share.</summary>
-    public async Task<LocksFrame> ReadCurrentAsync(ServingNode serving, bool askLeader)
+    /// <summary>Reads a given state instead of the result that the open pages share.</summary>
+    public async Task<LocksFrame> ReadAsync(ServingNode serving, StoreView view, LockFilter filter, bool askLeader)
     {
-        var view = serving.Store.Current;
-        var (count, waiting, locks) = new LockReader(view).Read();
+        var (count, waiting, matching, locks) = new LockReader(view).Read(filter);
         string[] leases = [.. locks.SelectMany(held => held.Queue).Select(entry => entry.Lease?.Id).OfType<string>().Distinct()];
         var (left, problem) = leases.Length == 0 ? ([], null)
             : askLeader ? await AskLeaderAsync(serving, leases)
@@ -26,7 +26,7 @@ internal sealed class LockFeed(TimeProvider time)
 
         return new(
             "locks", time.GetUtcNow().ToUnixTimeMilliseconds(), view.Revision.Value, view.Stat(LeaseId.Directory).Length,
-            count, waiting, problem, [.. locks.Select(WithRemainingTime)]);
+            count, waiting, matching, problem, [.. locks.Select(WithRemainingTime)]);
     }
 
     private static LeaseInfo? AddRemaining(LeaseInfo? lease, Dictionary<string, int> left) =>

@@ -14,17 +14,34 @@ internal sealed class LockReader(StoreView view)
     private const int TextMax = 256;
     private const string Elections = LockQueueFiles.EscapedElectionPrefix;
 
-    /// <summary>Returns the totals and the first locks: contended locks first, then ordered by name.</summary>
-    public (int Count, int Waiting, IReadOnlyList<LockInfo> Shown) Read()
+    /// <summary>Returns the totals and the first matching locks: contended locks first, then ordered by name.</summary>
+    public (int Count, int Waiting, int Matching, IReadOnlyList<LockInfo> Shown) Read(LockFilter filter)
     {
         var queues = ListQueues(LockFile.Locks).Concat(ListQueues(LockFile.Semaphores)).ToList();
-        var shown = queues
+        var matching = queues.FindAll(queue => Matches(queue, filter));
+        var shown = matching
             .OrderByDescending(queue => queue.Waiting > 0)
             .ThenBy(queue => queue.Path, StringComparer.Ordinal)
             .Take(LocksMax);
         var others = new[] { LockFile.Locks, LockFile.Semaphores }
             .Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
-        return (queues.Count + others, queues.Sum(queue => queue.Waiting ?? 0), [.. shown.Select(Describe)]);
+        return (queues.Count + others, queues.Sum(queue => queue.Waiting ?? 0), matching.Count, [.. shown.Select(Describe)]);
+    }
+
+    private bool Matches(Queue queue, LockFilter filter)
+    {
+        if (filter.Search is { } text && !DoozerPath.Unescape(queue.Directory).Contains(text, StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        return !filter.OnlyProblems || queue.Waiting > 0 || ListEntries(queue).Any(file => view.LeaseOf(file.Path).IsNone);
+    }
+
+    private IEnumerable<DoozerEntry> ListEntries(Queue queue)
+    {
+        var shared = queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path));
+        return ListFirst(queue.Path).Concat(shared).Select(path => view.GetEntry(path)).OfType<DoozerEntry>();
     }
 
     private IEnumerable<Queue> ListQueues(string directory) => view.List(directory, null, CountedMax).Names
@@ -51,11 +68,9 @@ internal sealed class LockReader(StoreView view)
 
     private LockInfo Describe(Queue queue)
     {
-        var directory = queue.Path[(queue.Path.LastIndexOf('/') + 1)..];
+        var directory = queue.Directory;
         var isElection = queue.Waiting is not null && directory.StartsWith(Elections, StringComparison.Ordinal);
-        var paths = ListFirst(queue.Path).Concat(queue.Waiting is null ? [] : ListFirst(LockQueueFiles.SharedBelow(queue.Path)));
-        var files = LockQueueFiles.Decode(paths.Select(path => view.GetEntry(path)).OfType<DoozerEntry>(), file => file.Path)
-            .Take(EntriesMax).ToList();
+        var files = LockQueueFiles.Decode(ListEntries(queue), file => file.Path).Take(EntriesMax).ToList();
         return new(
             DoozerPath.Unescape(isElection ? directory[Elections.Length..] : directory),
             queue.Waiting is null ? "semaphore" : isElection ? "election" : "lock",
@@ -108,5 +123,8 @@ internal sealed class LockReader(StoreView view)
     /// <param name="Path">The lock's directory.</param>
     /// <param name="Count">The number of holders and waiters.</param>
     /// <param name="Waiting">The number of waiters, or null for a semaphore.</param>
-    private sealed record Queue(string Path, int Count, int? Waiting);
+    private sealed record Queue(string Path, int Count, int? Waiting)
+    {
+        public string Directory => Path[(Path.LastIndexOf('/') + 1)..];
+    }
 }

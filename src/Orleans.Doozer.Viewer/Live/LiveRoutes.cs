@@ -24,7 +24,7 @@ internal sealed partial class LiveRoutes(
     private int _sockets;
 
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/live", ServeAsync).WithMetadata(AccessRequirement.Subscribe);
+        routes.MapGet("/api/live", ServeAsync).WithMetadata(AccessRequirement.ReadFeeds);
 
     private async Task ServeAsync(HttpContext context)
     {

@@ -22,4 +22,13 @@ internal static class PageExtensions
     /// <summary>Waits until a JavaScript function in the page returns true.</summary>
     public static Task<IJSHandle> UntilAsync(this IPage page, string function, object? argument = null) =>
         page.WaitForFunctionAsync(function, argument);
+
+    /// <summary>Saves a screenshot in the folder that DOOZER_SCREENSHOTS names, if it is set.</summary>
+    public static async Task SaveScreenshotAsync(this IPage page, string name)
+    {
+        if (Environment.GetEnvironmentVariable("DOOZER_SCREENSHOTS") is { Length: > 0 } folder)
+        {
+            await page.ScreenshotAsync(new() { Path = Path.Combine(Path.GetFullPath(folder, Programs.Root), $"{name}.png") });
+        }
+    }
 }

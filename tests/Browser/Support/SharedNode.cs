@@ -14,13 +14,16 @@ public class SharedNode : IAsyncLifetime
     /// <summary>Gets the secret that grants read access, or null if reading needs no sign-in.</summary>
     protected virtual string? ReadOnly => null;
 
+    /// <summary>Gets further options of doozerd.</summary>
+    protected virtual string[] Options => [];
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     /// <summary>Returns a site for the node, with no page open. Without a browser, skips the test and starts nothing.</summary>
     internal async Task<Site> VisitAsync(Browser browser)
     {
         Browser.Require();
-        _servers ??= await Servers.StartAsync(Nodes, ReadWrite, ReadOnly, options: []);
+        _servers ??= await Servers.StartAsync(Nodes, ReadWrite, ReadOnly, Options);
         return new(browser, _servers, ownsServers: false);
     }
 

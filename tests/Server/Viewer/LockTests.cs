@@ -59,6 +59,26 @@ public sealed class LockTests(OneNode one)
         Assert.DoesNotContain((await site.GetJsonAsync("/api/locks")).GetProperty("locks").EnumerateArray(), found => Text(found, "path") == "/lock/none");
     }
 
+    [Theory]
+    [InlineData("search=FILTERED%2F", "filtered/contended filtered/held filtered/unleased")]
+    [InlineData("search=filtered%2F&problems=true", "filtered/contended filtered/unleased")]
+    [InlineData("search=filtered%2Fheld&problems=true", "")]
+    public async Task Locks_Filtered_ListsAndCountsTheMatches(string query, string names)
+    {
+        await using var site = await Site.StartAsync(one.Node);
+        await using var lease = await one.Cluster.Client.TakeLeaseAsync(TimeSpan.FromMinutes(1));
+        var entry = LockFile.Format(Since, "db1");
+        await one.Cluster.Client.Transaction().Append("/lock/filtered%2Fheld", entry, lease.Id).CommitAsync();
+        await one.Cluster.Client.Transaction().Append("/lock/filtered%2Fcontended", entry, lease.Id)
+            .Append("/lock/filtered%2Fcontended", entry, lease.Id).CommitAsync();
+        await site.SetAsync("/lock/filtered%2Funleased/0000000000000001", "2026-12-17T21:00:00Z db1");
+
+        var frame = await site.GetJsonAsync($"/api/locks?{query}");
+
+        var locks = frame.GetProperty("locks").EnumerateArray().Select(found => Text(found, "name")).ToList();
+        Assert.Equal((names, locks.Count), (string.Join(' ', locks), frame.GetProperty("matching").GetInt32()));
+    }
+
     private static string Describe(JsonElement found) =>
         $"{Text(found, "name")} {Text(found, "kind")} {(found.TryGetProperty("waiting", out var waiting) ? waiting : "-")}: "
         + string.Join(", ", found.GetProperty("queue").EnumerateArray().Select(place => $"{Text(place, "state")} {Text(place, "owner")}"));

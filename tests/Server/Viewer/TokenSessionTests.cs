@@ -33,6 +33,8 @@ public sealed class TokenSessionTests(OneNode one)
         AssertShowsOnlyShop(await socket.ReceiveAsync("events"));
         await socket.SendAsync(new { type = "feeds", on = new List<string> { "locks" } });
         Assert.Equal("token", (await socket.ReceiveAsync("error", "locks")).GetProperty("code").GetString());
+        using var locks = await site.GetAsync("/api/locks?search=a");
+        await AccessTests.RequireRefusalAsync(locks, HttpStatusCode.Forbidden, "token");
         using var foreign = await site.GetAsync($"/api/file?path={_root}/billing/Rate");
         await AccessTests.RequireRefusalAsync(foreign, HttpStatusCode.Forbidden, "token");
 
@@ -87,11 +89,23 @@ public sealed class TokenSessionTests(OneNode one)
         Assert.DoesNotContain("billing", reply.GetRawText(), StringComparison.Ordinal);
     }
 
-    private async Task<Site> SignInAsync()
+    [Fact]
+    public async Task Locks_TokenMayReadTheFeed_CanSearchThem()
+    {
+        await using var site = await SignInAsync(reads: "/**");
+        await site.SetAsync($"/lock/{Name}/0000000000000001", "2026-12-17T21:00:00Z db1");
+
+        var found = await site.GetJsonAsync($"/api/locks?search={Name}");
+
+        Assert.Equal(Name, found.GetProperty("locks").EnumerateArray().Single().GetProperty("name").GetString());
+    }
+
+    private async Task<Site> SignInAsync(params string[] reads)
     {
         var site = await Site.StartWithSecretsAsync(one.Node);
         var token = AccessToken.Create(Name, ClusterIdentity.FromSecret(ClusterSecret.Create()));
-        await site.SetAsync(AccessEntry.PathOf(Name), new AccessEntry(token.Key, [], [$"{_root}/shop/**"], Operates: false).ToString());
+        var entry = new AccessEntry(token.Key, [.. reads], [$"{_root}/shop/**"], Operates: false);
+        await site.SetAsync(AccessEntry.PathOf(Name), entry.ToString());
         Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(token.ToString()));
         return site;
     }

@@ -4,7 +4,7 @@
 import { openDialog } from '../lib/dialog.js';
 import { fill, h, set, setText } from '../lib/dom.js';
 import { visible } from '../lib/visible.js';
-import { canOpen } from './pages.js';
+import { createNavigation } from './navigation.js';
 import { createStatus } from './status.js';
 import { createStoreSelector } from './store-selector.js';
 import { createThemeButton } from './theme-button.js';
@@ -12,29 +12,21 @@ import { mark } from './mark.js';
 
 /** @typedef {import('../main.js').App} App */
 
-const PAGES = [['overview', 'Overview'], ['tree', 'Tree'], ['events', 'Events'], ['locks', 'Locks'], ['jobs', 'Jobs'], ['services', 'Services'], ['tokens', 'Tokens'], ['space', 'Space'], ['cluster', 'Cluster'], ['paxos', 'Paxos'], ['charts', 'Charts']];
-
 /** @param {App} app @param {HTMLElement} header */
 export function createHeader(app, header) {
     const cluster = h('span', { class: 'cluster-name' });
-    const links = PAGES.map(([view, name]) => h('a', { href: view === 'overview' ? '/' : `/${view}`, class: 'nav-link' }, name));
     const account = h('div', { class: 'account' });
     fill(header,
         h('a', { href: '/', class: 'brand', 'aria-label': 'Doozer, open the overview' }, mark(), h('span', { class: 'brand-name' }, 'Doozer')),
         cluster,
         createStoreSelector(app),
-        h('nav', { class: 'nav', 'aria-label': 'Pages' }, ...links),
-        createStatus(app), createThemeButton(), account);
+        createStatus(app), createThemeButton(), account,
+        createNavigation(app));
 
-    app.router.current.follow((route) => {
-        const current = route.view === 'history' ? 'tree' : route.view;
-        links.forEach((link, i) => set(link, 'aria-current', PAGES[i][0] === current ? 'page' : null));
-    });
     app.session.current.follow((session) => {
         fill(cluster, session?.clusterName ? visible(session.clusterName) : '');
         set(cluster, 'title', session?.clusterId ? `Cluster ${session.clusterId}, store ${session.store}, node ${session.node}` : null);
         set(header, 'data-access', session?.access ?? 'none');
-        links.forEach((link, i) => set(link, 'hidden', !canOpen(session, PAGES[i][0])));
         drawAccount(app, account);
     });
 }

@@ -1,14 +1,17 @@
 // @ts-check
 // The jobs as they are now, for as long as somebody looks.
 
+import { findAll } from '../../api/find-all.js';
 import { ApiError } from '../../api/http.js';
 import { GLOB, JobModel } from './job-model.js';
 
-/** Two files for each job. */
-const FILES_MAX = 1000;
+/** The longest value that the API returns as JSON. */
+const VALUE_BYTES = 65_536;
 
 export class JobFeed {
     model = new JobModel();
+    /** Whether the store has more jobs than the page reads. */
+    isPartial = false;
     #unwatch = () => {};
     #on = false;
 
@@ -40,13 +43,13 @@ export class JobFeed {
     async #begin() {
         this.#unwatch();
         await this.guard(async () => {
-            const { at, files } = await this.app.http.get('/api/find', { glob: GLOB, limit: FILES_MAX });
-            const values = await Promise.all(files.map((/** @type {{ path: string }} */ { path }) => this.app.http.get('/api/file', { path, revision: at })));
+            const { at, files, more } = await findAll(this.app.http, { glob: GLOB, valueBytes: VALUE_BYTES });
             if (!this.#on) {
                 return;
             }
             this.model.clear();
-            values.forEach(({ path, revision, value }) => this.model.take(path, revision, value));
+            this.isPartial = more;
+            files.forEach(({ path, revision, value }) => this.model.take(path, revision, value ?? null));
             this.#unwatch();
             this.#unwatch = this.app.live.watch(this.name, { glob: GLOB, from: at + 1, mode: 'latest' }, {
                 events: ({ events }) => void this.#take(events),

@@ -4,6 +4,7 @@
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
+import { ListFilter } from '../../lib/list-filter.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
 import { confirmForce } from './force-dialog.js';
@@ -27,13 +28,16 @@ class JobsView {
     #timer;
     /** @type {Set<string>} */
     #pinned = new Set();
+    /** The names of the jobs in the page's address. @type {string[]} */
+    #linked = [];
 
     summary = h('p', { 'data-testid': 'jobs-summary' }, 'Loading the jobs.');
     problem = h('p', { class: 'notice warning', hidden: true });
+    filter = new ListFilter('Search by name', 'Only jobs that need attention', () => this.#draw());
     head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
     table = h('table', { class: 'plain' });
     card = h('div', { class: 'card jobs', hidden: true }, this.table);
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.card);
+    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.filter.element, this.card, this.filter.rest);
 
     /** @param {App} app */
     constructor(app) {
@@ -43,7 +47,11 @@ class JobsView {
 
     /** @param {import('../../shell/router.js').Route} route */
     show({ query }) {
-        query.getAll('job').forEach((name) => this.#open.add(name));
+        this.#linked = query.getAll('job');
+        this.#linked.forEach((name) => this.#open.add(name));
+        if (this.#linked.length > 0) {
+            this.filter.clear();
+        }
         this.feed.start();
     }
 
@@ -95,16 +103,21 @@ class JobsView {
         // Jobs with problems come first. They stay there, so that a row does not move away while the user repairs its job.
         problems.forEach(({ job }) => this.#pinned.add(job.name));
         jobs.sort((left, right) => Number(this.#pinned.has(right.job.name)) - Number(this.#pinned.has(left.job.name)));
+
+        // A job that a link names precedes them, because the list renders only its first rows.
+        jobs.sort((left, right) => Number(this.#linked.includes(right.job.name)) - Number(this.#linked.includes(left.job.name)));
         if (jobs.length === 0) {
             fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
             fill(this.summary, plural(jobs.length, 'job'),
-                problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`);
+                problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`,
+                this.feed.isPartial && '; the store has further jobs, which "doozer jobs" lists');
         }
         const canWrite = this.app.session.current.value?.access === 'write';
-        set(this.card, 'hidden', jobs.length === 0);
+        const shown = this.filter.select(jobs, ({ job }) => job.name, ({ status }) => status.problem !== '');
+        set(this.card, 'hidden', shown.length === 0);
         this.head.remove();
-        arrange(this.table, this.#rows, jobs, ({ job }) => job.path, () => this.#createRow(),
+        arrange(this.table, this.#rows, shown, ({ job }) => job.path, () => this.#createRow(),
             (row, { job, status }) => row.draw(job, status, { now, canWrite, isOpen: this.#open.has(job.name) }));
         this.table.prepend(this.head);
 

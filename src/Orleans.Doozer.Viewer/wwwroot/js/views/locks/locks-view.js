@@ -4,9 +4,11 @@
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
+import { ListFilter } from '../../lib/list-filter.js';
 import { visible } from '../../lib/visible.js';
 import { confirmFree } from './free-dialog.js';
 import { LockCard } from './lock-card.js';
+import { LockSearch } from './lock-search.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -19,28 +21,48 @@ class LocksView {
     #cards = new Map();
     #unfollow = () => {};
     #shown = false;
+    /** The feed's latest frame. @type {LocksFrame | null} */
+    #unfiltered = null;
 
     summary = h('p', { 'data-testid': 'locks-summary' }, 'Loading the locks.');
     problem = h('p', { class: 'notice warning', hidden: true });
     cards = h('div', { class: 'locks' });
-    more = h('p', { class: 'quiet', hidden: true });
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Locks'), this.summary), this.problem, this.cards, this.more);
+    filter = new ListFilter('Search by name', 'Only locks with waiters or without a lease', () => this.#update());
+    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Locks'), this.summary), this.problem, this.filter.element, this.cards, this.filter.rest);
 
     /** @param {App} app */
     constructor(app) {
         this.app = app;
+        this.search = new LockSearch(app.http, this.filter, (frame) => this.#draw(frame), (message) => this.#report(`The search failed: ${message}`));
     }
 
     show() {
         if (!this.#shown) {
             this.#shown = true;
-            this.#unfollow = this.app.live.feed('locks', (frame) => this.#draw(frame));
+            this.#unfollow = this.app.live.feed('locks', (frame) => {
+                this.#unfiltered = frame;
+                this.#update();
+            });
         }
     }
 
     hide() {
         this.#shown = false;
         this.#unfollow();
+    }
+
+    #update() {
+        if (this.filter.isActive) {
+            void this.search.refresh();
+        } else if (this.#unfiltered) {
+            this.#draw(this.#unfiltered);
+        }
+    }
+
+    /** @param {string} problem */
+    #report(problem) {
+        set(this.problem, 'hidden', problem === '');
+        fill(this.problem, visible(problem));
     }
 
     /** @param {LocksFrame} frame */
@@ -50,12 +72,9 @@ class LocksView {
         } else {
             fill(this.summary, `${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`);
         }
-        set(this.problem, 'hidden', frame.problem === undefined);
-        fill(this.problem, 'The remaining lease times are unknown: ', visible(frame.problem ?? ''));
+        this.#report(frame.problem === undefined ? '' : `The remaining lease times are unknown: ${frame.problem}`);
         arrange(this.cards, this.#cards, frame.locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
-        const hidden = frame.count - frame.locks.length;
-        set(this.more, 'hidden', hidden <= 0);
-        fill(this.more, `${plural(hidden, 'more lock')}: `, h('a', { href: '/tree' }, 'the tree'), ' has all of them. Locks with waiters are listed first.');
+        this.filter.count(frame.locks.length, this.filter.isActive ? frame.matching : frame.count);
     }
 }
 

@@ -1,9 +1,11 @@
 // @ts-check
 // The services in discovery, with the address, owner and age of their instances.
 
+import { findAll } from '../../api/find-all.js';
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment, plural } from '../../lib/format.js';
+import { ListFilter } from '../../lib/list-filter.js';
 import { link } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
 import { formatLabel } from '../../lib/value-format.js';
@@ -15,19 +17,23 @@ import { PolledPage } from '../polled-page.js';
  * @typedef {import('../../types.js').FindAnswer} FindAnswer
  */
 
-const ADDRESSES_MAX = 1000;
+const WILDCARD_HOSTS = ['0.0.0.0', '[::]'];
 
 class AddressRow {
     address = h('a', { class: 'lock-name', 'data-testid': 'instance' });
     owner = h('td', { 'data-testid': 'instance-owner' });
     age = h('td', { 'data-testid': 'instance-age' });
-    element = h('tr', {}, h('td', { class: 'code' }, this.address), this.owner, this.age);
+    problem = h('p', { class: 'notice warning', 'data-testid': 'instance-problem' });
+    element = h('tr', {}, h('td', {}, h('span', { class: 'code' }, this.address), this.problem), this.owner, this.age);
 
     /** @param {FoundFile} file */
     draw(file) {
         const text = file.encoding === 'text' ? visibleText(file.value ?? '') : '(not text)';
         set(this.address, 'href', link('tree', file.path));
         setText(this.address, formatLabel(file) ?? (file.truncated ? `${text}...` : text));
+        const problem = findProblem(file);
+        set(this.problem, 'hidden', problem === '');
+        setText(this.problem, problem);
         setText(this.owner, visibleText(file.author ?? 'Unknown'));
         setText(this.age, file.time === undefined ? 'Unknown' : about(Math.max(Date.now() - file.time, 0)));
         set(this.age, 'title', file.time !== undefined && `Announced at ${moment(file.time)}`);
@@ -45,10 +51,14 @@ class ServiceCard {
         h('div', { class: 'lock-head' }, this.name, this.count),
         h('table', { class: 'plain instances' }, tableHead('Address', 'Owner', 'Age'), this.addresses));
 
-    /** @param {[string, FoundFile[]]} service The name of the service's directory, and its files. */
-    draw([directory, files]) {
+    /**
+     * @param {string} directory
+     * @param {FoundFile[]} files The files to show.
+     * @param {FoundFile[]} all
+     */
+    draw(directory, files, all) {
         fill(this.name, visible(nameOf(directory)));
-        setText(this.count, plural(new Set(files.map(instanceOf)).size, 'instance'));
+        setText(this.count, plural(new Set(all.map(instanceOf)).size, 'instance'));
         arrange(this.addresses, this.#rows, files, (file) => file.path, () => new AddressRow(), (row, file) => row.draw(file));
     }
 }
@@ -59,6 +69,27 @@ class ServiceCard {
  * @returns {string}
  */
 const instanceOf = (file) => file.path.replace(/(\/[0-9a-f]{32})-\d+$/, '$1');
+
+/**
+ * @param {FoundFile} file
+ * @returns {string}
+ */
+const directoryOf = (file) => file.path.split('/')[2];
+
+/**
+ * Explains why .NET clients ignore an address (ServiceAddress.FindProblem), or returns an empty string.
+ * @param {FoundFile} file
+ * @returns {string}
+ */
+function findProblem(file) {
+    const text = file.value ?? '';
+    const address = file.encoding === 'text' && URL.canParse(text) ? new URL(text) : null;
+    if (!address?.hostname) {
+        return 'Clients ignore this entry, because it is not a URL with a host.';
+    }
+    const isWildcard = address.port === '0' || WILDCARD_HOSTS.includes(address.hostname);
+    return isWildcard ? 'Clients ignore this entry, because its host or port is a wildcard.' : '';
+}
 
 /**
  * @param {string} directory
@@ -80,17 +111,33 @@ function nameOf(directory) {
 export function create(app) {
     /** @type {Map<string, ServiceCard>} */
     const cards = new Map();
+    /** @type {FindAnswer | null} */
+    let found = null;
+    const filter = new ListFilter('Search by service, address or owner', 'Only invalid addresses', draw);
     const page = new PolledPage('Services', async (signal) => {
-        /** @type {FindAnswer} */
-        const found = await app.http.get('/api/find', { glob: '/service/**', values: 'true', limit: ADDRESSES_MAX }, signal);
-        const services = [...Map.groupBy(found.files, (file) => file.path.split('/')[2])];
-        arrange(page.content, cards, services, ([name]) => name, () => new ServiceCard(), (card, service) => card.draw(service));
-        if (services.length === 0) {
+        found = await findAll(app.http, { glob: '/service/**' }, signal);
+        draw();
+    });
+    page.content.before(filter.element);
+    page.content.after(filter.rest);
+    return page;
+
+    function draw() {
+        if (found === null) {
+            return;
+        }
+        const services = Map.groupBy(found.files, directoryOf);
+        const shown = filter.select(
+            found.files,
+            (file) => [nameOf(directoryOf(file)), file.value, file.author].join('\n'),
+            (file) => findProblem(file) !== '');
+        arrange(page.content, cards, [...Map.groupBy(shown, directoryOf)], ([directory]) => directory, () => new ServiceCard(),
+            (card, [directory, files]) => card.draw(directory, files, services.get(directory) ?? []));
+        if (services.size === 0) {
             fill(page.summary, 'No service is announced. An application announces itself with ', h('code', {}, 'AnnounceDoozerEndpoint'), '.');
             return;
         }
-        const rest = found.more ? `; only the first ${plural(found.files.length, 'address', 'addresses')} are shown` : '';
-        fill(page.summary, plural(services.length, 'service'), rest);
-    });
-    return page;
+        const addresses = plural(found.files.length, 'address', 'addresses');
+        fill(page.summary, plural(services.size, 'service'), found.more ? `; only the first ${addresses} are read` : `, ${addresses}`);
+    }
 }

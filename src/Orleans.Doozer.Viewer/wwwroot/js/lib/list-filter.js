@@ -1,0 +1,88 @@
+// @ts-check
+// The search field and the problem filter of a list. It also bounds the number of entries that the list renders.
+
+import { h, set, setText } from './dom.js';
+import { integer } from './format.js';
+import { icon } from './icons.js';
+
+const PAGE_ENTRIES = 100;
+
+export class ListFilter {
+    #limit = PAGE_ENTRIES;
+    #search = h('input', { type: 'search', class: 'filter', spellcheck: 'false', autocomplete: 'off', 'data-testid': 'search' });
+    #problems = h('input', { type: 'checkbox', 'data-testid': 'only-problems' });
+    #count = h('span', { 'data-testid': 'list-count' });
+    #more = h('button', { type: 'button', class: 'button small', hidden: true }, 'Show more');
+
+    /** The line below the list, which counts the entries if not all are shown. */
+    rest = h('p', { class: 'list-rest', hidden: true }, this.#count, this.#more);
+
+    /**
+     * @param {string} searchLabel Names the texts that the search covers.
+     * @param {string} problemsLabel Names the entries that have a problem.
+     * @param {() => void} changed
+     */
+    constructor(searchLabel, problemsLabel, changed) {
+        set(this.#search, 'placeholder', searchLabel);
+        set(this.#search, 'aria-label', searchLabel);
+        this.element = h('div', { class: 'list-filter', role: 'search' },
+            h('label', { class: 'filter-box' }, icon('search'), this.#search),
+            h('label', { class: 'list-filter-problems' }, this.#problems, problemsLabel));
+        this.element.addEventListener('input', () => {
+            this.#limit = PAGE_ENTRIES;
+            changed();
+        });
+        this.#more.addEventListener('click', () => {
+            this.#limit += PAGE_ENTRIES;
+            changed();
+        });
+    }
+
+    /** @returns {string} */
+    get search() {
+        return this.#search.value.trim();
+    }
+
+    /** @returns {boolean} */
+    get onlyProblems() {
+        return this.#problems.checked;
+    }
+
+    /** @returns {boolean} */
+    get isActive() {
+        return this.search !== '' || this.onlyProblems;
+    }
+
+    clear() {
+        this.#search.value = '';
+        this.#problems.checked = false;
+    }
+
+    /**
+     * Returns the entries to render, and counts the others.
+     * @template T
+     * @param {T[]} entries
+     * @param {(entry: T) => string} textOf
+     * @param {(entry: T) => boolean} hasProblem
+     * @returns {T[]}
+     */
+    select(entries, textOf, hasProblem) {
+        const search = this.search.toLowerCase();
+        const { onlyProblems } = this;
+        const matching = entries.filter((entry) => textOf(entry).toLowerCase().includes(search) && (!onlyProblems || hasProblem(entry)));
+        const shown = matching.slice(0, this.#limit);
+        this.count(shown.length, matching.length);
+        set(this.#more, 'hidden', shown.length === matching.length);
+        return shown;
+    }
+
+    /**
+     * @param {number} shown
+     * @param {number} matching
+     */
+    count(shown, matching) {
+        const isEmptyResult = this.isActive && matching === 0;
+        set(this.rest, 'hidden', shown === matching && !isEmptyResult);
+        setText(this.#count, isEmptyResult ? 'Nothing matches.' : `Showing ${integer(shown)} of ${integer(matching)}.`);
+    }
+}
