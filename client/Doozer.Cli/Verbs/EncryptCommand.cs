@@ -38,7 +38,7 @@ internal sealed class EncryptCommand : Verb
         Give the application the keys first. Without its key, a value is lost.
 
         Each write is a compare-and-set, and the command can be repeated. Active grains do not
-        notice it, except on silos of Preview 9 or earlier and after a migration to another silo.
+        notice it if their silos run this version, except after a migration to another silo.
         Ephemeral files are skipped, and so are the files that Doozer itself must read: /ctl,
         locks, jobs, services, reminders, membership and /keys.
 

@@ -19,7 +19,7 @@ configMapGenerator:
     literals:
       - CLUSTER_DOMAIN=cluster.local
       - DOOZER_VOTERS=3
-      # Remove this while any node runs Preview 7 or earlier; see docs/operations/upgrade.md.
+      # Before you upgrade a cluster that lacks this setting, read "Self-replacement" in .github/CHANGELOG.md.
       - DOOZER_REPLACE_DAMAGED=true
 # Kubernetes cannot change the volumes of an existing StatefulSet. Without a storage class, it uses the default one.
 patches:
