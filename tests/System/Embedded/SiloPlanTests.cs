@@ -120,6 +120,7 @@ public sealed class SiloPlanTests
     [InlineData("Orleans:Doozer:DataDirectory:0=a", true)]
     [InlineData("Orleans:Doozer:Peers=a,", true)]
     [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=a", false)]
+    [InlineData("ORLEANS_DOOZER_HISTORY=1000 Orleans:DoozerHistoryBytes=1", false)]
     [InlineData("DOOZER_DATA=a Orleans:Doozer:DataDirectory=b", false)]
     [InlineData("DOOZER_SECRET=a DOOZER_SECRET_FILE=a DOOZER_URI=a DOCKER_DATA=a ConnectionStrings:doozer=a", false)]
     [InlineData("DOOZER_PEERS_SERVICE_HOST=a ORLEANS_DOOZER_PEERS_PORT=tcp://a:1", false)]

@@ -13,6 +13,9 @@ internal static class DoubtfulSettings
     private static readonly string[] PeerAliases = ["DOOZERATTACH", "ORLEANSDOOZERATTACH", "ORLEANSPEERS"];
     private static readonly string[] OwnPrefixes = ["ORLEANS", "DOOZER"];
 
+    // Applications that size the history in code have their own keys with such names, and a wrong size selects no other store.
+    private static readonly string[] SoughtKeys = [.. SiloSection.Keys.Except([nameof(SiloSection.HistoryBytes)])];
+
     public static IEnumerable<string> Find(SiloSection settings) => OfShapes(settings).Concat(OfStrayKeys(settings));
 
     private static IEnumerable<string> OfShapes(SiloSection settings)
@@ -119,7 +122,7 @@ internal static class DoubtfulSettings
 
     // A leading digit belongs to the name of another section, as in Store2:Peers beside Store:Peers.
     private static string? FindKey(string name) => name is [var first, ..] && char.IsLetter(first)
-        ? Array.Find(SiloSection.Keys, key => Spelling.EditDistance(name, Spelling.Normalize(key)) <= 1)
+        ? Array.Find(SoughtKeys, key => Spelling.EditDistance(name, Spelling.Normalize(key)) <= 1)
         : null;
 
     private static string WithoutIndex(string path) =>
