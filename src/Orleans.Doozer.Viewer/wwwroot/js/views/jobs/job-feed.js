@@ -2,7 +2,7 @@
 // The jobs as they are now, for as long as somebody looks.
 
 import { findAll } from '../../api/find-all.js';
-import { ApiError } from '../../api/http.js';
+import { ApiError, isAborted } from '../../api/http.js';
 import { GLOB, JobModel } from './job-model.js';
 
 /** The longest value that the API returns as JSON. */
@@ -14,6 +14,7 @@ export class JobFeed {
     isPartial = false;
     #unwatch = () => {};
     #on = false;
+    #loading = new AbortController();
 
     /** @param {import('../../main.js').App} app @param {string} name @param {() => void} changed @param {(problem: string) => void} tell */
     constructor(app, name, changed, tell) {
@@ -37,13 +38,16 @@ export class JobFeed {
 
     stop() {
         this.#on = false;
+        this.#loading.abort();
         this.#unwatch();
     }
 
     async #begin() {
+        this.#loading.abort();
+        this.#loading = new AbortController();
         this.#unwatch();
         await this.guard(async () => {
-            const { at, files, more } = await findAll(this.app.http, { glob: GLOB, valueBytes: VALUE_BYTES });
+            const { at, files, more } = await findAll(this.app.http, { glob: GLOB, valueBytes: VALUE_BYTES }, this.#loading.signal);
             if (!this.#on) {
                 return;
             }
@@ -79,6 +83,9 @@ export class JobFeed {
             await act();
             this.tell('');
         } catch (error) {
+            if (isAborted(error)) {
+                return;
+            }
             if (!(error instanceof ApiError)) {
                 throw error;
             }
