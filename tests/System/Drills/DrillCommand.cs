@@ -58,6 +58,7 @@ internal sealed class DrillCommand
         var seed = options.Value<int?>("--seed", "Repeats the random choices of an earlier run.");
         var hosts = options.Value<Hosts?>("--host", "The host and its features, such as embedded,secret,routing.");
         var doozerd = options.File("--doozerd", "The doozerd to run; the one that was built unless given.");
+        var onlySilos = options.Value<bool>("--silos", "Lets the seed choose only among the drill's silos.");
         return Apply(row) with { Seed = seed };
 
         Drill Apply(Drill drill)
@@ -65,6 +66,11 @@ internal sealed class DrillCommand
             if (hosts is not null)
             {
                 drill = HostChoice.Pin(drill, hosts.Value);
+            }
+            else if (onlySilos)
+            {
+                Require.That((drill.Hosts & Hosts.Silos) != 0, $"'{drill.Name}' runs only on doozerd. Remove --silos.");
+                drill = drill with { Hosts = drill.Hosts & ~Hosts.Doozerd };
             }
             else if (doozerd is not null && drill.Hosts.HasFlag(Hosts.Doozerd))
             {

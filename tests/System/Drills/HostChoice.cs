@@ -4,17 +4,19 @@ namespace Orleans.Doozer.SystemTests.Drills;
 internal static class HostChoice
 {
     private const Hosts AllPrograms = Hosts.Doozerd | Hosts.Silos;
+    private static readonly Hosts[] Features = [Hosts.Secret, Hosts.Routing, Hosts.SecondStore, Hosts.Encryption];
 
     public static Hosts Choose(Drill drill, Random random)
     {
         var programs = Array.FindAll([Hosts.Doozerd, Hosts.Embedded, Hosts.Individual], each => drill.Hosts.HasFlag(each));
 
-        // The name takes part, so that one seed spreads the drills over the hosts. The number of draws is constant, so that
-        // --host does not change the choices that follow.
-        var hosts = programs[(random.Next(6) + drill.Name.Sum(letter => letter)) % programs.Length] | drill.Required;
-        foreach (var feature in (Hosts[])[Hosts.Secret, Hosts.Routing, Hosts.SecondStore, Hosts.Encryption])
+        // The name takes part, so that one seed spreads the drills over the hosts and features. The number of draws is
+        // constant, so that --host does not change the choices that follow.
+        var name = drill.Name.Sum(letter => letter);
+        var hosts = programs[(random.Next(6) + name) % programs.Length] | drill.Required;
+        foreach (var (bit, feature) in Features.Index())
         {
-            if (random.Next(2) == 0)
+            if ((random.Next(2) + (name >> bit)) % 2 == 0)
             {
                 hosts |= drill.Hosts & feature;
             }

@@ -14,11 +14,17 @@ internal static partial class Catalog
         ]),
         Order = Sequence.Shuffled,
         IsDone = After.Rounds(options.Rounds()),
-        Checks = [Check.KeepsIdsAsync],
+        Checks = [Check.KeepsIdsAsync, KnowsALeaderAsync],
     };
 
     public static Injection Freeze { get; } =
         Injection.Of("freeze", (_, victim) => victim.Process.Signal("STOP"), (_, victim) => victim.Process.Signal("CONT"));
+
+    public static async Task KnowsALeaderAsync(DrillRun run)
+    {
+        using var client = run.Cluster.Connect(run.Cluster.Storage[0]);
+        Require.That(await client.StatusAsync() is { Leader.Length: > 0 }, "the first node knows no leader");
+    }
 }
 
 internal sealed class Revisions : Workload

@@ -92,11 +92,10 @@ internal static partial class Catalog
     public static Drill Damage(DrillOptions options)
     {
         var files = new Files();
-        var isEmbedded = options.Value<bool>("--embedded", "Run only embedded silos.");
         return new("damage", "Damages the journals of nodes that replace themselves.")
         {
             // The individual calls have no setting for the replacement.
-            Hosts = isEmbedded ? Hosts.Recommended : Hosts.Recommended | Hosts.Doozerd,
+            Hosts = Hosts.Recommended | Hosts.Doozerd,
             Required = Hosts.SecondStore,
             Setup = new() { Node = new() { ReplacesDamaged = true } },
             Workloads = [new SecondStore { Patience = TimeSpan.Zero }, new Registers(), files, new Calls()],

@@ -46,7 +46,8 @@ internal static class Recover
             "all processes serve, and exactly their silos are members");
     }
 
-    private static void Restart(DrillRun run, Member silo)
+    /// <summary>Starts a silo that has exited. Its eviction must be the reason, and only a victim may be evicted.</summary>
+    public static void Restart(DrillRun run, Member silo)
     {
         Require.That(silo.Process.Log.Contains(EvictedLine, StringComparison.Ordinal), $"{silo} exited without being evicted");
         if (!run.Round.Victims.Contains(silo))

@@ -60,7 +60,7 @@ internal sealed class Partitions(Grains grains)
         run.Measure("exit after the last port healed", took);
         await victim.EndAsync();
         CheckUnheard(run, victim, returned);
-        victim.Start();
+        Recover.Restart(run, victim);
     }
 
     private async Task BlockInboundAsync(DrillRun run)
