@@ -9,9 +9,6 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy retryPolicy, NodePicker nodes, string? cluster)
 {
-    /// <summary>The allowance for a long poll's round trip, in addition to its wait.</summary>
-    public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1.5);
-
     // A watch that starts further back first catches up separately, so that the shared stream does not replay that history.
     private const int MaxAttachLag = 1000;
     private readonly Lock _lock = new();
@@ -110,7 +107,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
         }
 
         var wait = options.WatchWait;
-        while (await connection.FollowAsync(wait, wait + Margin, options.PageSize).ConfigureAwait(false))
+        while (await connection.FollowAsync(wait, node.PollTimeout(wait), options.PageSize).ConfigureAwait(false))
         {
             lock (_lock)
             {

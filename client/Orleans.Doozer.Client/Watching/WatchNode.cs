@@ -17,7 +17,14 @@ namespace Orleans.Doozer;
 internal sealed class WatchNode(
     string id, Func<IWatchChannel> watches, ChannelPool channels, RetryPolicy retryPolicy, TimeSpan silence)
 {
+    /// <summary>The longest allowance for a long poll's round trip, in addition to its wait.</summary>
+    public static readonly TimeSpan Margin = TimeSpan.FromSeconds(1.5);
+
     private const int SmallPageBytes = 16 << 10;
+
+    // A watch must resume within 5 s of a lost reply. Orleans loses replies when it closes a connection, which it does 10 s
+    // after a silo has restarted at the same address.
+    private static readonly TimeSpan LostReplyLimit = TimeSpan.FromSeconds(4.5);
 
     // No stream has this id, so every node answers immediately.
     private static readonly WatchStreamRequest ProbeRequest = new(Guid.Empty, TimeSpan.Zero, 1);
@@ -38,6 +45,9 @@ internal sealed class WatchNode(
 
     /// <summary>Gets the current period of silence before a probe.</summary>
     public TimeSpan Silence => _isQuick && _hasCaughtUp ? retryPolicy.ProbeTimeout(0) : silence;
+
+    /// <summary>Returns the timeout of a long poll. Its round trip has at least the time of a probe, up to the margin.</summary>
+    public TimeSpan PollTimeout(TimeSpan wait) => wait + Min(Margin, Max(Silence, LostReplyLimit - wait));
 
     /// <summary>Measures the round trip of a request that has just been sent, unless the node is known to be quick.</summary>
     public Task<T> Measure<T>(Task<T> request) => _isQuick ? request : MeasureAsync(request);
@@ -129,6 +139,8 @@ internal sealed class WatchNode(
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     /// <exception cref="TimeoutException">The probe failed, and nothing else has arrived in the meantime.</exception>
     private async Task ProbeAsync<T>(Task<T> call, PageClock? pushed, CancellationToken cancellationToken)

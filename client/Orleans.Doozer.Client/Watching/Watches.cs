@@ -177,7 +177,7 @@ internal sealed class Watches(DoozerClientOptions options, RetryPolicy retryPoli
         try
         {
             var call = node.Watches.Wait(request, cancellationToken);
-            var timeout = request.MaxWait + WatchMultiplexer.Margin;
+            var timeout = node.PollTimeout(request.MaxWait);
             return await node.WaitAsync(call, timeout, pushed: null, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception) when (RetryPolicy.IsTransient(exception, cancellationToken))

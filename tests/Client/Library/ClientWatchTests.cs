@@ -35,13 +35,33 @@ public sealed class ClientWatchTests
         var silence = new DoozerClientOptions().SilenceTimeout;
         await _time.PassAsync(silence);
         await _time.PassAsync(silence, 2);
-        await _time.PassAsync(TimeSpan.FromMilliseconds(50) + WatchMultiplexer.Margin - (2 * silence));
+        await _time.PassAsync(TimeSpan.FromMilliseconds(50) + WatchNode.Margin - (2 * silence));
 
         Assert.Equal(["/d/f@10", "/d/f@15"], await watch);
 
         Assert.Equal([10L, 14, 14, 14], _store.Changes.Select(change => change.Change.Added.Single().From.Value).Take(4));
         Assert.Equal(["default/A", "default/B"], _store.Changes.Select(change => change.Key).Take(2));
         Assert.Equal(4, _store.Changes.Take(4).Select(change => change.Change.Stream).Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Watch_HealthyNodeLosesTheReplyToAPoll_ResumesWithinFiveSeconds()
+    {
+        var options = new DoozerClientOptions();
+        var client = _store.CreateClient(_time, options);
+        _store.OnFollow = [() => new TaskCompletionSource<WatchStreamReply>().Task, () => StreamReply(11, 1, "/d/f@10")];
+        var start = _time.GetTimestamp();
+
+        var change = client.WatchAsync("/d/*", new Revision(10)).FirstAsync().AsTask();
+        for (var probe = 1; probe <= 7; probe++)
+        {
+            await _time.PassAsync(options.SilenceTimeout, probe);
+        }
+
+        await _time.PassAsync(options.WatchWait - (6 * options.SilenceTimeout));
+
+        Assert.Equal(10, (await _time.RunAsync(change)).Revision.Value);
+        Assert.InRange(_time.GetElapsedTime(start).TotalSeconds, 4.6, 4.9);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class GatewayLossTests
             {
             }
         });
-        await _time.WaitForTimerAsync(new DoozerClientOptions().WatchWait + WatchMultiplexer.Margin);
+        await _time.WaitForTimerAsync(new DoozerClientOptions().WatchWait + WatchNode.Margin);
 
         _connection.OnGatewayLost();
 
