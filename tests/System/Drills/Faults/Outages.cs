@@ -48,7 +48,13 @@ internal static class Outages
         var keepDown = Inject.Kill with { Repair = (_, _) => { } };
         await Fault.InjectAsync(run, Briefly, [(keepDown, victims[0]), .. returning.Select(silo => (Inject.Kill, silo))]);
         await run.PollAsync(() => returning.TrueForAll(silo => silo.Process.ServingSince is not null), "a majority has started");
-        run.Round.MajorityReturned = returning.Max(silo => silo.Process.ServingSince);
+        var returned = returning.Max(silo => silo.Process.ServingSince)!.Value;
+        run.Round.MajorityReturned = returned;
+
+        // The majority must serve without that victim, whose startup would also take the shared CPU from the election.
+        var callers = run.Cluster.All.FindAll(member => member.IsRunning);
+        await run.PollAsync(
+            () => callers.TrueForAll(caller => caller.Events(DrillEventKind.Change, returned).Any()), "the majority serves");
         victims[0].Start();
     }
 
