@@ -64,7 +64,7 @@ internal sealed class WatchConnection
     /// <summary>
     /// Receives the pages of one request, once the first update is applied. Returns false if the stream is lost.
     /// </summary>
-    public async Task<bool> FollowAsync(TimeSpan wait, TimeSpan timeout, int limit)
+    public async Task<bool> FollowAsync(TimeSpan wait, int limit)
     {
         try
         {
@@ -81,7 +81,7 @@ internal sealed class WatchConnection
                 pushed.Record();
                 Receive(page, sent);
             });
-            var call = Node.WaitAsync(poll, timeout, pushed, CancellationToken.None);
+            var call = Node.WaitAsync(poll, Node.PollTimeout(wait), pushed, CancellationToken.None);
             if (await Task.WhenAny(call, _failed.Task).ConfigureAwait(false) != call)
             {
                 call.Abandon();

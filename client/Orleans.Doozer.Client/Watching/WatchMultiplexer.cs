@@ -106,8 +106,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             _groups.AddAllTo(connection);
         }
 
-        var wait = options.WatchWait;
-        while (await connection.FollowAsync(wait, node.PollTimeout(wait), options.PageSize).ConfigureAwait(false))
+        while (await connection.FollowAsync(options.WatchWait, options.PageSize).ConfigureAwait(false))
         {
             lock (_lock)
             {

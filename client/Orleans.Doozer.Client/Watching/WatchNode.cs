@@ -47,7 +47,11 @@ internal sealed class WatchNode(
     public TimeSpan Silence => _isQuick && _hasCaughtUp ? retryPolicy.ProbeTimeout(0) : silence;
 
     /// <summary>Returns the timeout of a long poll. Its round trip has at least the time of a probe, up to the margin.</summary>
-    public TimeSpan PollTimeout(TimeSpan wait) => wait + Min(Margin, Max(Silence, LostReplyLimit - wait));
+    public TimeSpan PollTimeout(TimeSpan wait)
+    {
+        var roundTrip = _isQuick ? retryPolicy.ProbeTimeout(0) : silence;
+        return wait + Min(Margin, Max(roundTrip, LostReplyLimit - wait));
+    }
 
     /// <summary>Measures the round trip of a request that has just been sent, unless the node is known to be quick.</summary>
     public Task<T> Measure<T>(Task<T> request) => _isQuick ? request : MeasureAsync(request);

@@ -309,6 +309,21 @@ public sealed class ClientWatchTests
     }
 
     [Fact]
+    public void PollTimeout_SlowNodeAnswersQuicklyAgain_ShrinksButOutlastsTheWaitForALostPage()
+    {
+        var time = new FakeTimeProvider();
+        var wait = new DoozerClientOptions().WatchWait;
+        var node = new WatchNode(
+            "A", () => new HeldChanges(), FakeStore.CreateChannels(time), new(new(), new(), time), TimeSpan.FromSeconds(3));
+        Assert.Equal(wait + WatchNode.Margin, node.PollTimeout(wait));
+
+        node.RecordRoundTrip(time.GetTimestamp());
+
+        Assert.Equal(TimeSpan.FromSeconds(4.6), node.PollTimeout(wait));
+        Assert.True(wait + OrderedPages.GapTimeout < node.PollTimeout(wait));
+    }
+
+    [Fact]
     public async Task Stream_ReplyOvertakesAChangeAcknowledgement_WaitsForTheAcknowledgement()
     {
         var (time, channel) = (new FakeTimeProvider(), new HeldChanges());
@@ -317,11 +332,11 @@ public sealed class ClientWatchTests
             _ => { },
             (_, _, _) => { });
         connection.Add("/a", new(5));
-        await connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10).WaitAsync(TestTimes.Hang);
+        await connection.FollowAsync(TestTimes.Hang, 10).WaitAsync(TestTimes.Hang);
         connection.Add("/b", new(1));
         await channel.SecondChange.Task.WaitAsync(TestTimes.Hang);
 
-        var following = connection.FollowAsync(TestTimes.Hang, TestTimes.Hang, 10);
+        var following = connection.FollowAsync(TestTimes.Hang, 10);
 
         Assert.False(following.IsCompleted);
         channel.Answer.SetResult(new(default, []));

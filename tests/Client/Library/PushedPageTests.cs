@@ -29,7 +29,7 @@ public sealed class PushedPageTests : IWatchChannel
     [Fact]
     public async Task Pages_KeepArrivingBeyondTheTimeout_AreDispatchedAtOnceWithoutAProbe()
     {
-        var (following, push) = await FollowAsync(timeout: 2 * Silence);
+        var (following, push) = await FollowAsync(wait: TimeSpan.Zero);
 
         for (var next = 1; next <= 10; next++)
         {
@@ -48,7 +48,7 @@ public sealed class PushedPageTests : IWatchChannel
     [Fact]
     public async Task Node_FallsSilentAfterAPage_IsProbedOneSilenceAfterThatPage()
     {
-        var (following, push) = await FollowAsync(timeout: 10 * Silence);
+        var (following, push) = await FollowAsync(wait: 10 * Silence);
         _time.Advance(Half);
         push(Page(1));
 
@@ -65,7 +65,7 @@ public sealed class PushedPageTests : IWatchChannel
     [Fact]
     public async Task Probe_FailsBehindAPage_KeepsTheStream()
     {
-        var (following, push) = await FollowAsync(timeout: 10 * Silence);
+        var (following, push) = await FollowAsync(wait: 10 * Silence);
         _time.Advance(Silence);
         await _probed.Task.WaitAsync(TestTimes.Hang);
 
@@ -80,7 +80,7 @@ public sealed class PushedPageTests : IWatchChannel
     [Fact]
     public async Task Pages_OvertakeAnAcknowledgment_WaitForItInOrder()
     {
-        var (following, push) = await FollowAsync(timeout: TestTimes.Hang);
+        var (following, push) = await FollowAsync(wait: TestTimes.Hang);
         _connection.Add("/b", new(1));
         await _secondChange.Task.WaitAsync(TestTimes.Hang);
 
@@ -125,11 +125,11 @@ public sealed class PushedPageTests : IWatchChannel
     private static WatchStreamReply Page(long next, long update = 1) => new(default, [], new(next), update);
 
     /// <summary>Opens the stream, and returns once its request waits.</summary>
-    private async Task<(Task<bool> Following, Action<WatchStreamReply> Push)> FollowAsync(TimeSpan timeout)
+    private async Task<(Task<bool> Following, Action<WatchStreamReply> Push)> FollowAsync(TimeSpan wait)
     {
         _connection.Add("/a", new(1));
         await _opened.Task.WaitAsync(TestTimes.Hang);
-        var following = _connection.FollowAsync(timeout, timeout, limit: 10);
+        var following = _connection.FollowAsync(wait, limit: 10);
         return (following, await _push.Task.WaitAsync(TestTimes.Hang));
     }
 

@@ -5,8 +5,11 @@ namespace Orleans.Doozer;
 /// <summary>Restores the order of the pages that a node pushes for one request. The node limits their number.</summary>
 internal sealed class OrderedPages(Action<WatchStreamReply> onPushed, TimeProvider time) : IDisposable
 {
-    /// <summary>The time for which a page may still arrive after a later page or the reply has overtaken it.</summary>
-    public static readonly TimeSpan GapTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// The time for which a page may still arrive after a later page or the reply has overtaken it. It ends before the poll
+    /// times out, which would blame the node and request pushes again.
+    /// </summary>
+    public static readonly TimeSpan GapTimeout = TimeSpan.FromSeconds(0.5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, WatchStreamReply> _early = [];
