@@ -7,6 +7,7 @@ import { GLOB, JobModel } from './job-model.js';
 
 /** The longest value that the API returns as JSON. */
 const VALUE_BYTES = 65_536;
+const RELOAD_PAUSE_MS = 5000;
 
 export class JobFeed {
     model = new JobModel();
@@ -58,11 +59,21 @@ export class JobFeed {
             this.#unwatch = this.app.live.watch(this.name, { glob: GLOB, from: at + 1, mode: 'latest' }, {
                 events: ({ events }) => void this.#take(events),
                 skipped: () => {},
-                tooLate: () => void this.#begin(),
+                tooLate: () => this.#reloadLater(),
                 error: (message) => this.tell(message),
             });
             this.changed();
         });
+    }
+
+    /** A short history can lose the watch's first revision during every load, so the loads must not follow each other. */
+    #reloadLater() {
+        const { signal } = this.#loading;
+        setTimeout(() => {
+            if (!signal.aborted) {
+                void this.#begin();
+            }
+        }, RELOAD_PAUSE_MS);
     }
 
     /** @param {any[]} events */
