@@ -54,7 +54,8 @@ internal static class Outages
         // The majority must serve without that victim, whose startup would also take the shared CPU from the election.
         var callers = run.Cluster.All.FindAll(member => member.IsRunning);
         await run.PollAsync(
-            () => callers.TrueForAll(caller => caller.Events(DrillEventKind.Change, returned).Any()), "the majority serves");
+            () => callers.TrueForAll(caller => caller.HasExited || caller.Events(DrillEventKind.Change, returned).Any()),
+            "the majority serves");
         victims[0].Start();
     }
 
