@@ -21,6 +21,7 @@ public sealed class ServedDirectoryTests
         await cluster.ServeAsync("doozerd $SILO --stores default,state", Hosts);
         Assert.Contains("3 of 3 voters", await cluster.ShellAsync("doozer status --wait"), StringComparison.Ordinal);
         await cluster.ShellAsync("printf one | doozer add /copied; printf two | doozer --store state add /copied");
+        await Wait.UntilAsync(() => cluster.Logs.Any(HasMovedRegister), "doozerd spreads the register of a new cluster");
         var log = cluster.Logs.First();
         var voters = await cluster.ShellAsync(VoterChanges);
         await cluster.StopServersAsync();
@@ -86,12 +87,13 @@ public sealed class ServedDirectoryTests
         Assert.Equal(voters, await cluster.ShellAsync(VoterChanges));
         Assert.Equal("onetwo", await cluster.ShellAsync("doozer get /written; doozer --store state get /written"));
         await cluster.ShellAsync("printf three | doozer --store state add /served");
+
+        // The register's version proves nothing, because the silos move it themselves if their voter is on another host.
+        Assert.DoesNotContain(cluster.Logs, HasMovedRegister);
         await cluster.StopServersAsync();
 
         await cluster.StartSilosAsync(Hosts);
         Assert.Equal("three", await cluster.ShellAsync("doozer --store state get /served"));
-        var register = cluster.Silos[0].Services.GetRequiredService<Clustering.RegisterNode>();
-        Assert.Equal(1, (await register.ReadAsync()).AcceptorsVersion);
     }
 
     [Fact]
@@ -113,6 +115,8 @@ public sealed class ServedDirectoryTests
         Assert.Contains("silos of the application are still running", cluster.Logs.Single(), StringComparison.Ordinal);
         await cluster.StopServersAsync();
     }
+
+    private static bool HasMovedRegister(string log) => log.Contains("membership register is stored on", StringComparison.Ordinal);
 
     private static string SizeOf(double bytes) => bytes >= 1 << 30
         ? FormattableString.Invariant($"{bytes / (1 << 30):0.#}GiB")
