@@ -4,6 +4,7 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 
 /// <summary>Searches lists of 5,000 entries. They have a node of their own, because they would hide other tests' entries.</summary>
 [Collection(OneBrowser.Name)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SearchTests(Browser browser, SearchTests.CrowdedNode node) : IClassFixture<SearchTests.CrowdedNode>
 {
     private const int Entries = 5000;
