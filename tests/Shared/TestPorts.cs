@@ -48,22 +48,23 @@ internal static class TestPorts
         return [.. ports];
     }
 
+    /// <summary>
+    /// Waits until nothing listens on the ports. A closed listener stays open while another thread starts a child process, which
+    /// has a copy of every socket until it loads its program.
+    /// </summary>
+    public static Task UntilFreeAsync(IEnumerable<int> ports) =>
+        Wait.UntilAsync(() => ports.All(IsFree), $"nothing listens on the ports {string.Join(", ", ports)}");
+
     private static bool TryLock(int[] ports)
     {
         var locks = new List<Socket>();
         foreach (var port in ports)
         {
-            var address = new IPEndPoint(IPAddress.Loopback, port);
             var udp = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
             locks.Add(udp);
-            try
-            {
-                // Take the lock first, because probing a port would briefly take it from the test that owns it.
-                udp.Bind(address);
-                using var listener = new TcpListener(address);
-                listener.Start();
-            }
-            catch (SocketException)
+
+            // Take the lock first, because probing a port would briefly take it from the test that owns it.
+            if (!TryBind(udp, port) || !IsFree(port))
             {
                 locks.ForEach(taken => taken.Dispose());
                 return false;
@@ -72,5 +73,25 @@ internal static class TestPorts
 
         Locks.AddRange(locks);
         return true;
+    }
+
+    // The probe does not listen, so a child process that has a copy of it does not block the port.
+    private static bool IsFree(int port)
+    {
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        return TryBind(probe, port);
+    }
+
+    private static bool TryBind(Socket socket, int port)
+    {
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 }

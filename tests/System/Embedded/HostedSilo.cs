@@ -13,6 +13,9 @@ namespace Orleans.Doozer.SystemTests.Embedded;
 /// <summary>An application in this process that calls <c>UseEmbeddedDoozer</c>, with the warnings that Doozer logs.</summary>
 internal sealed class HostedSilo : IAsyncDisposable
 {
+    private static readonly int[] PortOffsets =
+        [NodePorts.WebOffset, NodePorts.SiloOffset, NodePorts.RegisterOffset, NodePorts.GatewayOffset];
+
     private readonly WarningLog _log = new();
     private IHost? _host;
     private bool _isRunning;
@@ -56,8 +59,10 @@ internal sealed class HostedSilo : IAsyncDisposable
 
     private IHost Application => _host ??= Builder.Build();
 
-    public static int[] TakePorts(int count) =>
-        TestPorts.Take(count, NodePorts.WebOffset, NodePorts.SiloOffset, NodePorts.RegisterOffset, NodePorts.GatewayOffset);
+    public static int[] TakePorts(int count) => TestPorts.Take(count, PortOffsets);
+
+    /// <summary>Lists every port that a node with this client port may listen on.</summary>
+    public static IEnumerable<int> PortsOf(int port) => PortOffsets.Select(offset => port + offset).Prepend(port);
 
     public void Set(string key, string value) => Builder.Configuration.AddInMemoryCollection([new(key, value)]);
 

@@ -30,6 +30,7 @@ internal sealed class StartRunner(HostKind host, string first) : IDisposable
         var peers = each.Peer == PeerKind.None ? [] : _ports;
         var setup = new NodeSetup(port, Copy(each.From, each.Name), peers, each.IsDoubtful, each.ReplacesDamaged);
         await ChangeAsync(each.Change, setup.Directory);
+        await TestPorts.UntilFreeAsync(_ports.SelectMany(HostedSilo.PortsOf));
         await using var peer = await StartPeerAsync(each.Peer, each.Name);
         await using var node = StartedNode.Start(host, setup);
         var expected = each.ResultIn(host);
