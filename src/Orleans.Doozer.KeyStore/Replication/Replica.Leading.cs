@@ -152,7 +152,7 @@ public sealed partial class Replica
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
     private bool MayIdle() => _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive
-        && _options.Voters.AllowsHeartbeatInterval(_options.Times.RestMs);
+        && VoterOptions.IsLongEnough(_options.Voters.SilenceMs, _options.Times.RestMs);
 
     private Heartbeat CreateHeartbeat() =>
         new(_proposer.Ballot, Applied, _schedule!.Latest.From, _machine!.ChainHash, _leases.Round);

@@ -50,8 +50,8 @@ public sealed record VoterOptions
     public long SuccessorSteadyMs => 5 * SteadyMs;
 
     /// <summary>
-    /// Determines whether <see cref="SilenceMs"/> is long enough for an interval between heartbeats. Otherwise, healthy nodes
-    /// look unresponsive before each heartbeat, so they lose their votes or never get one.
+    /// Determines whether a value of <see cref="SilenceMs"/> is long enough for an interval between heartbeats. Otherwise,
+    /// healthy nodes look unresponsive before each heartbeat, so they lose their votes or never get one.
     /// </summary>
-    internal bool AllowsHeartbeatInterval(long intervalMs) => SilenceMs == 0 || SilenceMs >= 1.5 * intervalMs;
+    public static bool IsLongEnough(double silenceMs, long intervalMs) => silenceMs == 0 || silenceMs >= 1.5 * intervalMs;
 }

@@ -1,4 +1,5 @@
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Runtime.Directories;
 
@@ -14,7 +15,6 @@ internal sealed class ObserverSink(long request, IPageObserver observer, MemoryA
     : IDisposable
 {
     public const int MaxPages = 32;
-    public const int MaxPageBytes = 4096;
     private const int MessageBytes = 512;
     private readonly Lock _lock = new();
     private long _reservedBytes;
@@ -33,7 +33,7 @@ internal sealed class ObserverSink(long request, IPageObserver observer, MemoryA
 
         // A large page must be a reply, which waits for its share of the transfer budget.
         var bytes = page.Events.Sum(ChangeBuffer.BytesOf);
-        if (bytes > MaxPageBytes || !TryReserve(MessageBytes + bytes))
+        if (bytes > TransferBudget.SmallBytes || !TryReserve(MessageBytes + bytes))
         {
             return false;
         }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Options;
 using Orleans.Doozer;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Hosting;
 
@@ -58,7 +59,7 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
             "the Name of the placement policy must have 1 to 256 characters",
         { Pulse.Ticks: < 0 } => "Pulse must not be negative; zero disables it (doozerd: --pulse)",
         { VoterTimeout: var timeout, Times.HeartbeatMs: var heartbeatMs }
-            when timeout != TimeSpan.Zero && timeout.TotalMilliseconds < 1.5 * heartbeatMs =>
+            when !VoterOptions.IsLongEnough(timeout.TotalMilliseconds, heartbeatMs) =>
             "VoterTimeout must be at least one and a half times Times.HeartbeatMs, or healthy voters lose their votes",
         _ => options.Times.Describe(),
     };

@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Directories;
+using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 
@@ -24,7 +25,7 @@ public sealed class ObserverSinkTests : IPageObserver
     {
         using var sink = new ObserverSink(1, this, new(long.MaxValue), CancellationToken.None);
 
-        Assert.False(sink.TrySend(Page(ObserverSink.MaxPageBytes)));
+        Assert.False(sink.TrySend(Page(TransferBudget.SmallBytes)));
         Assert.Empty(_sent);
     }
 
