@@ -10,6 +10,7 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
     private const int Callers = 64;
     private const int ReloadedGrains = 3_000;
     private const int Grains = 20_000;
+    private static readonly TimeSpan ReadingInterval = TimeSpan.FromSeconds(1);
 
     public Dictionary<string, double> Results { get; } = [];
 
@@ -46,15 +47,31 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
 
         var allocated = GC.GetTotalAllocatedBytes();
         var paused = GC.GetTotalPauseDuration();
-        var run = await CallForAsync(duration.TotalSeconds, Callers, WriteNextAsync);
+        var load = CallForAsync(duration.TotalSeconds, Callers, WriteNextAsync);
+        var meanMemory = await AverageMemoryAsync(load);
+        var run = await load;
         Results["Sustained writes/s"] = run.Rate;
         Results["Sustained, p99 (ms)"] = run.Latency.P99;
         Results["Sustained, longest (ms)"] = run.Latency.Max;
         Results["Sustained, allocated for each write (kB)"] = (GC.GetTotalAllocatedBytes() - allocated) / 1000.0 / run.Count;
         Results["Sustained, time in collections (%)"] = 100 * (GC.GetTotalPauseDuration() - paused) / run.Elapsed;
         Results["Sustained, RSS of the three silos (MiB)"] = UsageMeter.ReadMemoryMb(Environment.ProcessId);
+        Results["Sustained, mean RSS of the three silos (MiB)"] = meanMemory;
 
         Task WriteNextAsync(int caller, long call) => writeAsync(call % Grains);
+    }
+
+    /// <summary>Averages the RSS during a load. The heap shrinks with each full collection, so single readings vary.</summary>
+    private async Task<double> AverageMemoryAsync(Task load)
+    {
+        var readings = new List<double>();
+        do
+        {
+            await Task.WhenAny(load, Task.Delay(ReadingInterval, cancellationToken));
+            readings.Add(UsageMeter.ReadMemoryMb(Environment.ProcessId));
+        }
+        while (!load.IsCompleted);
+        return readings.Average();
     }
 
     private async Task MeasureStateAsync()
