@@ -101,8 +101,8 @@ public sealed class CompactionPolicyTests
         for (var cycle = 0; cycle < 2; cycle++)
         {
             Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 50));
-            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 62));
-            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, oldMiB: 63));
+            Assert.Empty(Run(checks: 1, allocatedMiB: 20, oldMiB: 74));
+            Assert.Equal([HeapAction.Collect], Run(checks: 3, allocatedMiB: 20, oldMiB: 75));
         }
     }
 
