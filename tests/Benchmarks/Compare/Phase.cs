@@ -16,6 +16,7 @@ internal sealed record Phase(string Name, Func<Round, Task> RunAsync)
         Reading("memory", round => round.RecordMemory("RSS of a node at start")) with { IsCold = true },
         Load("cold-write", new("Write, 1 client, first seconds", Workload.Write, 1) { Length = 1.5 }) with { IsCold = true },
         Load("writes", new("Writes, 256 clients", Workload.Write, 256) { WarmUp = 0.5, Length = 1.5 }),
+        Optional("write-cost", new("Writes, 256 clients, with their cost", Workload.Write, 256) { Length = 2.5, HasCpu = true }),
         Load("reads", new("Linearizable reads, 256 clients", Workload.Read, 256) { WarmUp = 0.25 }),
         Load("locks", new("Lock and unlock, 64 clients", Workload.Lock, 64) { WarmUp = 0.5 }),
         Optional("hot-lock", new("Lock and unlock, 16 contenders", Workload.Lock, 16) { WarmUp = 0.5, Options = ["--hot"] }),
