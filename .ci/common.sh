@@ -71,7 +71,13 @@ has_tool() { [ -e "$1" ] || command -v "$1" >/dev/null; }
 # build PROGRAM:PACKAGE... builds the solution while it installs these tools, and those of the native build and the second tier.
 build() {
   [ "$(id -u)" = 0 ] || fail "$0 needs root, because its tests create network namespaces and mount disks; run it with sudo"
-  start tools require_tools chromium:chromium ip:iproute2 cc:gcc /usr/include/stdio.h:libc6-dev ps:procps strace:strace "$@"
+
+  # The headless shell needs less CPU time than the full browser, but Ubuntu has no package for it.
+  local browser=chromium
+  if grep -qx ID=debian /etc/os-release; then
+    browser=chromium-headless-shell
+  fi
+  start tools require_tools "$browser:$browser" ip:iproute2 cc:gcc /usr/include/stdio.h:libc6-dev ps:procps strace:strace "$@"
   dotnet build Orleans.Doozer.sln -c Release -v q || fail "the build failed"
   finish tools || fail "a required tool is missing; see above"
 }
@@ -86,9 +92,10 @@ pack() {
 }
 
 # publish PROJECT compiles a program to native code. It uses the libraries that are already built, which tests may be reading.
-# The debug symbols are not part of the published file, and are slow to write.
+# The debug symbols are not part of the published file, and are slow to write. Most of the compilation has one thread, which
+# gets priority over the tests beside it. Otherwise it would finish last, while the other processor is idle.
 publish() {
-  dotnet publish "$1" -c Release -r linux-x64 -p:BuildProjectReferences=false -p:NativeDebugSymbols=false \
+  nice -n -5 dotnet publish "$1" -c Release -r linux-x64 -p:BuildProjectReferences=false -p:NativeDebugSymbols=false \
     -o "$work/programs" -v q
 }
 

@@ -5,7 +5,9 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 /// <summary>One Chromium instance for all tests. It uses the installed browser and downloads nothing.</summary>
 public sealed class Browser : IAsyncLifetime
 {
-    private static readonly string[] Candidates = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+    // The headless shell has the same engine, but builds no window for each context.
+    private static readonly string[] Candidates =
+        ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 
     private static readonly string[] Arguments =
     [
