@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace Orleans.Doozer.Migration.Tests;
 
 /// <summary>Follows the migration guide with its sample, Redis, doozerd and three secured embedded silos.</summary>
-[Trait(Tier.Name, Tier.Ci)]
+[Trait(Tier.Name, Tier.Scheduled)]
 [Collection(nameof(RedisFixture))]
 public sealed class SampleTests(RedisFixture servers, ITestOutputHelper output) : IDisposable
 {

@@ -15,6 +15,7 @@ public sealed class ServedDirectoryTests
     private static readonly GrainId Cart = GrainId.Parse("cart/k7");
 
     [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Directories_CreatedByDoozerdAndRepairedByTheRunbook_KeepAllData()
     {
         await using var cluster = new ServedCluster(hasSecret: true) { ConfigureStore = store => store.Stores.Add("state") };

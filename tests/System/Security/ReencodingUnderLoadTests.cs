@@ -10,7 +10,7 @@ using Orleans.Storage;
 namespace Orleans.Doozer.SystemTests.Security;
 
 /// <summary>Runs <c>doozer encrypt</c> beside three silos whose grains persist their state in every way that Orleans offers.</summary>
-[Trait(Tier.Name, Tier.Ci)]
+[Trait(Tier.Name, Tier.Scheduled)]
 public sealed class ReencodingUnderLoadTests : IAsyncLifetime
 {
     // The busy grains write during a command. The idle ones stay active across it, so it always overtakes their ETags.
