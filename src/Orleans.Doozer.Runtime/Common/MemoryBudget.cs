@@ -15,6 +15,9 @@ internal sealed class MemoryBudget
     /// <summary>The size of Orleans' grain directory caches in a silo that hosts only the store.</summary>
     public const int DirectoryCacheEntries = 10_000;
 
+    /// <summary>The size up to which a message needs no share of the memory for transfers.</summary>
+    public const int SmallMessageBytes = 4096;
+
     private const long MiB = 1 << 20;
 
     // An application's silo keeps Orleans' default of a million entries, whose tables are allocated at startup.

@@ -1,5 +1,4 @@
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Runtime.Directories;
 
@@ -33,7 +32,7 @@ internal sealed class ObserverSink(long request, IPageObserver observer, MemoryA
 
         // A large page must be a reply, which waits for its share of the transfer budget.
         var bytes = page.Events.Sum(ChangeBuffer.BytesOf);
-        if (bytes > TransferBudget.SmallBytes || !TryReserve(MessageBytes + bytes))
+        if (bytes > MemoryBudget.SmallMessageBytes || !TryReserve(MessageBytes + bytes))
         {
             return false;
         }

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Transfers;
 internal sealed class TransferBudget(long heap, TimeProvider time)
 {
     /// <summary>The size up to which a message needs no reservation.</summary>
-    public const int SmallBytes = 4096;
+    public const int SmallBytes = MemoryBudget.SmallMessageBytes;
 
     /// <summary>Gets the budget of this process. Its listeners have separate hosts, but share one heap.</summary>
     public static TransferBudget Process { get; } = new(ProcessLimits.Memory, TimeProvider.System);

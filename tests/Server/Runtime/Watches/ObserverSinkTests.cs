@@ -1,6 +1,5 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Directories;
-using Orleans.Doozer.Runtime.Transfers;
 
 namespace Orleans.Doozer.Runtime.Tests.Watches;
 
@@ -25,7 +24,7 @@ public sealed class ObserverSinkTests : IPageObserver
     {
         using var sink = new ObserverSink(1, this, new(long.MaxValue), CancellationToken.None);
 
-        Assert.False(sink.TrySend(Page(TransferBudget.SmallBytes)));
+        Assert.False(sink.TrySend(Page(MemoryBudget.SmallMessageBytes)));
         Assert.Empty(_sent);
     }
 
