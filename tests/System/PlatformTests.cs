@@ -21,8 +21,10 @@ public sealed class PlatformTests
 
         Assert.Equal(IPAddress.Loopback.MapToIPv6(), await ConnectAsync());
         v4.Stop();
+        await TestPorts.UntilFreeAsync([port]);
         Assert.Equal(IPAddress.IPv6Loopback, await ConnectAsync());
         v6.Stop();
+        await Wait.UntilAsync(async () => await Record.ExceptionAsync(ConnectAsync) is not null, "the listener is closed");
         Assert.Equal(SocketError.ConnectionRefused, (await Assert.ThrowsAsync<SocketException>(ConnectAsync)).SocketErrorCode);
 
         async Task<IPAddress> ConnectAsync()

@@ -17,11 +17,13 @@ internal sealed class HostedSilo : IAsyncDisposable
         [NodePorts.WebOffset, NodePorts.SiloOffset, NodePorts.RegisterOffset, NodePorts.GatewayOffset];
 
     private readonly WarningLog _log = new();
+    private readonly int _port;
     private IHost? _host;
     private bool _isRunning;
 
     public HostedSilo(int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null, string? secret = null)
     {
+        _port = port;
         Uri = $"doozer:?ca=127.0.0.1:{port}";
         Set("Orleans:Doozer:Address", $"127.0.0.1:{port}");
         Set("Orleans:Doozer:DataDirectory", directory);
@@ -70,6 +72,7 @@ internal sealed class HostedSilo : IAsyncDisposable
 
     public async Task StartAsync()
     {
+        await TestPorts.UntilFreeAsync(PortsOf(_port));
         await Task.Run(() => Application.StartAsync()).WaitAsync(TestTimes.Hang);
         _isRunning = true;
     }
