@@ -65,7 +65,7 @@ public sealed class ServedDirectoryTests
     [Fact]
     public async Task Directories_OfSilosThatChoseOneVoter_KeepTheirVotesWhileANewStoreGetsThree()
     {
-        await using var cluster = new ServedCluster(hasSecret: false)
+        await using var cluster = new ServedCluster(hasSecret: true)
         {
             ConfigureStore = store =>
             {
