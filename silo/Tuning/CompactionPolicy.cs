@@ -29,7 +29,7 @@ internal sealed class CompactionPolicy(int quietChecks, long electionTimeoutMs)
     // An idle node allocates about a tenth of this between two checks.
     private const long BusyBytes = 1 << 20;
 
-    // Without this limit, the runtime lets the old generation double. Half of it would save 3% of the RSS under load, but cost 3%
+    // Without this limit, the runtime lets the old generation double. Half of it would save 5% of the RSS under load, but cost 3%
     // more CPU time for each write.
     private const long MaxGrowthBytes = 24 << 20;
 
