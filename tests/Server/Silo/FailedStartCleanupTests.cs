@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Runtime.Transfers;
@@ -36,6 +37,10 @@ public sealed class FailedStartCleanupTests
 
         Assert.Equal(servicesStarted, stopped.Task.IsCompleted);
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(TestTimes.Hang);
-        await TestPorts.UntilFreeAsync(ports);
+        foreach (var port in ports)
+        {
+            using var client = new TcpClient();
+            await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
+        }
     }
 }
