@@ -6,6 +6,8 @@ namespace Orleans.Doozer.SystemTests.Drills;
 /// <param name="resource">The scarce resource: size, memory or disk.</param>
 internal sealed class Capacity(string resource) : Workload
 {
+    private const int WarningPercent = 80;
+
     private List<StoreAccess> _stores = [];
     private IDoozerLock[] _locks = [];
     private Volumes _volumes = null!;
@@ -60,6 +62,8 @@ internal sealed class Capacity(string resource) : Workload
 
         return $"the limit of {resource} warned first, kept the locks, and had a way out";
     }
+
+    private static bool IsWarning(string text) => text.Contains("is nearly full", StringComparison.Ordinal);
 
     private static async Task RequireGrowthAsync(GrowingData data, long bytes, string when)
     {
@@ -132,6 +136,8 @@ internal sealed class Capacity(string resource) : Workload
     /// <summary>Approaches the limit in steps until the status and the log warn. Returns the limit of all stores.</summary>
     private async Task<long> FillUntilWarningAsync(GrowingData data)
     {
+        // Stores share a node's memory and disk, so a leader that lags in another store still counts the data deleted there.
+        await Run.UntilAsync(HasRoomAsync, "the earlier deletes end the warning");
         var logged = Cluster.Storage.ToDictionary(node => node, node => node.Process.Log.Length);
         while (true)
         {
@@ -139,7 +145,7 @@ internal sealed class Capacity(string resource) : Workload
             var status = await _volumes.ReadStatusAsync();
             var capacity = status.Stores.Select(store => store.Capacity!).MaxBy(store => store.Percent)!;
             var limit = capacity.LimitBytes * (resource == "size" ? _stores.Count : 1);
-            if (capacity.Percent < 80)
+            if (capacity.Percent < WarningPercent)
             {
                 await RequireGrowthAsync(data, (long)(limit * (93 - capacity.Percent) / 100 / data.Cost), "before the warning");
                 continue;
@@ -152,8 +158,12 @@ internal sealed class Capacity(string resource) : Workload
                 () => logged.Any(before => IsWarning(before.Key.Process.Log[before.Value..])), "a node logs the warning");
             return limit;
         }
+    }
 
-        static bool IsWarning(string text) => text.Contains("is nearly full", StringComparison.Ordinal);
+    private async Task<bool> HasRoomAsync()
+    {
+        var status = await _volumes.ReadStatusAsync();
+        return status.Stores.All(store => store.Capacity is { Percent: < WarningPercent }) && !status.Notices.Any(IsWarning);
     }
 
     private async Task<string> FillAsync(GrowingData data, long limit)
