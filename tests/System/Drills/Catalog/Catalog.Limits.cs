@@ -73,7 +73,6 @@ internal static partial class Catalog
                 Start = Hold.None,
                 Workloads = [capacity],
                 Order = (run, _) => capacity.ListSteps(run),
-                Recovery = Hold.None,
             };
         }
     }

@@ -137,7 +137,7 @@ internal sealed class Capacity(string resource) : Workload
     private async Task<long> FillUntilWarningAsync(GrowingData data)
     {
         // Stores share a node's memory and disk, so a leader that lags in another store still counts the data deleted there.
-        await Run.UntilAsync(HasRoomAsync, "the earlier deletes end the warning");
+        await Run.UntilAsync(HasRoomAsync, "the earlier deletes clear the warning");
         var logged = Cluster.Storage.ToDictionary(node => node, node => node.Process.Log.Length);
         while (true)
         {
