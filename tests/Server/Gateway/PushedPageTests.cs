@@ -105,9 +105,7 @@ public sealed class PushedPageTests : IDisposable
     public async Task Follow_TokenIsUnconfirmed_LetsItsGateCheckEachPage()
     {
         var revisions = await WatchAsync(["1", "2"]);
-        using var key = RSA.Create();
-        using var certificate = new CertificateRequest("CN=token", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
-            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        using var certificate = CreateClientCertificate();
         _session.UnconfirmedToken = new(_session, certificate, "token", TimeProvider.System);
         var call = new FollowCall { Stream = Stream, Limit = 1, Credit = 64 };
 
@@ -115,6 +113,15 @@ public sealed class PushedPageTests : IDisposable
 
         Assert.Equal(revisions[0], response.Rev);
         Assert.False(_sent.Reader.TryRead(out _));
+    }
+
+    /// <summary>Returns a certificate as a node receives it, without the private key, which Wine could not attach.</summary>
+    private static X509Certificate2 CreateClientCertificate()
+    {
+        using var key = RSA.Create();
+        var request = new CertificateRequest("CN=token", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        var signer = X509SignatureGenerator.CreateForRSA(key, RSASignaturePadding.Pkcs1);
+        return request.Create(request.SubjectName, signer, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1), [1]);
     }
 
     /// <summary>Writes values, and opens a stream that starts with the first of them.</summary>
