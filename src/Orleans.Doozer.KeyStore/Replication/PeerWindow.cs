@@ -17,7 +17,10 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
 {
     // Beyond this number, small requests are sent only at the pace of probes.
     private const int MaxSmallRequests = 256;
-    private const int MaxOvertakenFetches = 3;
+
+    // The reply to a fetch or a prepare is a page of batches, which the peer may queue on a stalled connection. Each kind has
+    // its own allowance, because lost fetches must not prevent an election.
+    private const int MaxOvertakenPages = 3;
     private const int BatchOverheadBytes = 256;
     private const long RoundTripLifetimeMs = 60_000;
 
@@ -27,6 +30,7 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     private readonly SortedDictionary<Slot, Accept> _deferred = [];
     private readonly OvertakenRequests _overtakenBatches = new();
     private readonly OvertakenRequests _overtakenFetches = new();
+    private readonly OvertakenRequests _overtakenPrepares = new();
     private long _batchBytes;
     private int _smallRequests;
     private (Ballot Ballot, Slot Slot) _newestBatch;
@@ -49,13 +53,13 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
             return AdmitBatch(accept, limitBytes, nowMs);
         }
 
-        var earlierCopy = request switch
+        var isWithheld = request switch
         {
-            Fetch => _fetch.Sequence,
-            Prepare => _prepareSequence,
-            _ => 0,
+            Fetch => _fetch.Sequence > _acknowledged || _overtakenFetches.HaveReached(MaxOvertakenPages, nowMs),
+            Prepare => _prepareSequence > _acknowledged || _overtakenPrepares.HaveReached(MaxOvertakenPages, nowMs),
+            _ => false,
         };
-        if (earlierCopy > _acknowledged || (request is Fetch && _overtakenFetches.HaveReached(MaxOvertakenFetches, nowMs)))
+        if (isWithheld)
         {
             return IsProbeDue(nowMs) ? Probe : null;
         }
@@ -123,18 +127,15 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
         _closedSequence = sequence;
         _overtakenBatches.Clear();
         _overtakenFetches.Clear();
+        _overtakenPrepares.Clear();
     }
 
     /// <summary>Frees a request. The earlier ones leave the window too, but count as overtaken.</summary>
     public void OnReply(Outgoing request, Message? reply, long nowMs)
     {
         _overtakenBatches.Remove(request.Sequence);
-        _overtakenFetches.Remove(request.Sequence);
-        if (IsOvertaken(_fetch.Sequence, request) && _fetch.Sequence > _acknowledged)
-        {
-            _overtakenFetches.Add(_fetch.Sequence, weight: 1, nowMs);
-        }
-
+        CountPages(_overtakenFetches, _fetch.Sequence, request, nowMs);
+        CountPages(_overtakenPrepares, _prepareSequence, request, nowMs);
         _acknowledged = Math.Max(_acknowledged, request.Sequence);
         _probes = null;
         while (_unacknowledged.TryPeek(out var oldest) && oldest.Sequence <= request.Sequence)
@@ -170,6 +171,16 @@ internal sealed class PeerWindow(NodeId peer, ReplicaOptions options)
     private static int SizeOf(AcceptedEntry entry) => entry.Batch.Length + BatchOverheadBytes;
 
     private bool IsOvertaken(long sequence, Outgoing answered) => sequence > _closedSequence && sequence < answered.Sequence;
+
+    /// <summary>Frees an answered request, and counts the newest request for a page if the reply has overtaken it.</summary>
+    private void CountPages(OvertakenRequests overtaken, long newestSequence, Outgoing answered, long nowMs)
+    {
+        overtaken.Remove(answered.Sequence);
+        if (newestSequence > _acknowledged && IsOvertaken(newestSequence, answered))
+        {
+            overtaken.Add(newestSequence, weight: 1, nowMs);
+        }
+    }
 
     private void RecordRoundTrip(long sampleMs, long nowMs)
     {

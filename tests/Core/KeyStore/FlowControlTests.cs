@@ -120,11 +120,17 @@ public sealed class FlowControlTests
     [InlineData(nameof(Accept), "timeout")]
     [InlineData(nameof(Fetch), "reply")]
     [InlineData(nameof(Fetch), "close")]
+    [InlineData(nameof(Prepare), "reply")]
+    [InlineData(nameof(Prepare), "close")]
+    [InlineData(nameof(Prepare), "timeout")]
     public void Admit_OnlyLaterRequestsAreAnswered_StopsRepeatingUntilTheEarlierOnesHaveLeft(string kind, string end)
     {
-        Message request = kind == nameof(Fetch)
-            ? new Fetch(new(1))
-            : new Accept(new(new(1), _proposer.Ballot, new byte[400_000]), Slot.Zero);
+        Message request = kind switch
+        {
+            nameof(Accept) => new Accept(new(new(1), _proposer.Ballot, new byte[400_000]), Slot.Zero),
+            nameof(Fetch) => new Fetch(new(1)),
+            _ => new Prepare(_proposer.Ballot, new(1)),
+        };
         var copies = new List<Outgoing>();
         for (var i = 0; i < 10; i++)
         {
@@ -147,6 +153,20 @@ public sealed class FlowControlTests
         }
 
         Assert.Same(request, Assert.Single(Send(request)).Message);
+    }
+
+    [Fact]
+    public void Admit_OvertakenFetchesHaveReachedTheirLimit_StillSendsAPrepare()
+    {
+        var fetch = new Fetch(new(1));
+        for (var i = 0; i < 3; i++)
+        {
+            Send(fetch);
+            Reply(Assert.Single(Send(Beat)), applied: 0);
+        }
+
+        Assert.IsType<HighestAcceptedQuery>(Assert.Single(Send(fetch)).Message);
+        Assert.IsType<Prepare>(Assert.Single(Send(new Prepare(_proposer.Ballot, new(1)))).Message);
     }
 
     [Fact]

@@ -78,6 +78,15 @@ public class SimulationTests
         Assert.Null(SimRun.Run(Seed, options: SimOptions.DrawLimitedResources(new(Seed))).Failure);
     }
 
+    /// <summary>In this run, elections keep failing on a stalled connection, and each promise carries a page of batches.</summary>
+    [Fact]
+    public void Replica_CampaignsOverAStalledConnection_BoundsThePromisesOfItsPeer()
+    {
+        const ulong Seed = 1798884279;
+
+        Assert.Null(SimRun.Run(Seed, options: SimOptions.DrawLimitedResources(new(Seed))).Failure);
+    }
+
     private static void RequirePasses(ulong seeds, SimOptions? options = null, ulong firstSeed = 1)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
