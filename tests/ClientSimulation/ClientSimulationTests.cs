@@ -14,6 +14,10 @@ public sealed class ClientSimulationTests
     [Fact]
     public Task LocalRead_QueuedBehindABurstAtAnIsolatedNode_Moves() => SweepAsync("--scenario Minority --from 9311797 --seeds 1");
 
+    [Fact]
+    public Task Client_SawOnlyTheHandshakeOfARestoredCluster_RejectsTheOldDisk() =>
+        SweepAsync("--scenario Connection --from 1798893922 --seeds 1");
+
     /// <summary>The second process starts at a later seed, so a run also must not depend on the runs before it.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]

@@ -24,8 +24,9 @@ internal sealed class ConnectionCheck(World world, TimeSpan callLimit, Func<Mode
     /// Records that calls may use a node. A client may only move forward: to a cluster that it has not left, whose revisions
     /// continue above those that it has seen, and that was recovered from its own or has replaced it.
     /// </summary>
-    public void Used(ModelNode node)
+    public void Used(ModelLink link)
     {
+        var node = link.Target;
         var cluster = node.Cluster;
         if (Cluster is not null && Cluster != cluster)
         {
@@ -41,6 +42,7 @@ internal sealed class ConnectionCheck(World world, TimeSpan callLimit, Func<Mode
 
         Cluster = cluster;
         Addresses.Add(node.Address);
+        Saw(link.Node.Revision.GetValueOrDefault());
     }
 
     public void Saw(Revision revision) => _seen = Math.Max(_seen, revision.Value);

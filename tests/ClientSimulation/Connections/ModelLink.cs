@@ -118,7 +118,7 @@ internal sealed class ModelLink(World world, ModelNode node, ConnectionCheck che
             return Task.FromException<T>(new NotSentException("the connection is closed"));
         }
 
-        check.Used(node);
+        check.Used(this);
         var reply = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var isSent = bug != InjectedBug.SentWriteReportedAsUnsent;
         _failPending.Add(() => reply.TrySetException(new ConnectionLostException(new("node", 1), "closed", isSent)));

@@ -76,7 +76,7 @@ internal sealed class ConnectionScenario(World world) : Scenario
             NullLogger.Instance,
             machine);
         transport.Connector.Reported += _ =>
-            Array.ForEach(transport.Connector.Links, link => _check.Used(((ModelLink)link).Target));
+            Array.ForEach(transport.Connector.Links, link => _check.Used((ModelLink)link));
         var options = new DoozerClientOptions { RequestTimeout = RequestTimeout, FrontDoors = settings.IsOnDemand ? 1 : 8 };
         var time = new BugInjector(world.Bug).ApplyToCallClock(machine);
         return (new(_ => transport, options, transport.Connection, time, transport, null), transport.ReconnectAsync);

@@ -34,8 +34,11 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
     /// <summary>Gets the actions that the host has yet to perform.</summary>
     public Queue<ConnectionAction> Actions { get; } = new();
 
-    /// <summary>Gets or sets the latest revision that the client has seen. The host sets it before each event.</summary>
-    public Revision SeenRevision { get; set; }
+    /// <summary>
+    /// Gets or sets the latest revision that the client has seen, in a reply or in the handshake of a node that it used. The host
+    /// sets it before each event, and it never decreases.
+    /// </summary>
+    public Revision SeenRevision { get; set => field = value > field ? value : field; }
 
     /// <summary>Starts to connect: once, or on demand whenever a call needs a new connection.</summary>
     /// <param name="excluded">The addresses to skip.</param>
@@ -175,6 +178,7 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
         foreach (var answer in settings.IsOnDemand ? held.Take(1) : held)
         {
             (answer.State, _lastUsed) = (EndpointState.Used, answer);
+            SeenRevision = answer.Node.Revision.GetValueOrDefault();
             Actions.Enqueue(new ConnectionAction.Use(answer));
             Discover(answer.Node);
         }
