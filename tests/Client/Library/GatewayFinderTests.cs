@@ -97,6 +97,18 @@ public sealed class GatewayFinderTests : IDisposable
         Assert.Empty(_log.Of("finder"));
     }
 
+    [Fact]
+    public async Task Find_ClientReadsNoRevisions_AcceptsEveryReplacement()
+    {
+        var finder = new GatewayFinder([new("a", "a")], clusterName: null, ProbeNode, _log.CreateLogger("finder"), _time);
+        foreach (var cluster in (string[])["one", "two", "three"])
+        {
+            Answer(cluster, "a");
+
+            Assert.Equal(cluster, (await finder.FindAsync(default)).ClusterId);
+        }
+    }
+
     /// <summary>Orleans reconnects automatically to a former gateway address.</summary>
     [Fact]
     public async Task Gateway_NowBelongsToAnotherCluster_IsRefused()

@@ -51,7 +51,7 @@ internal sealed class GatewayFinder : IGatewayListProvider
 
     /// <summary>Gets or sets the function that reads a replacement cluster's revision. By default, any passes.</summary>
     public Func<string, ClusterTable, Task<Revision>> GetRevisionAsync { get; set; } =
-        static (_, _) => Task.FromResult(new Revision(long.MaxValue));
+        static (_, _) => Task.FromResult(ClusterPin.AnyRevision);
 
     public TimeSpan MaxStaleness => RefreshPeriod;
 

@@ -3,6 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>Pins a client to one cluster, so that its writes never go to two. It performs no I/O.</summary>
 internal sealed class ClusterPin(string? requiredName)
 {
+    /// <summary>The revision that a client reports for a replacement if it reads none, and accepts every replacement.</summary>
+    public static readonly Revision AnyRevision = new(long.MaxValue);
+
     private const string Split = "the addresses lead to several clusters, which do not share data";
     private const string Remedy = "list the addresses of only one cluster";
 

@@ -178,7 +178,11 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
         foreach (var answer in settings.IsOnDemand ? held.Take(1) : held)
         {
             (answer.State, _lastUsed) = (EndpointState.Used, answer);
-            SeenRevision = answer.Node.Revision.GetValueOrDefault();
+            if (answer.Node.Revision is { } revision && revision != ClusterPin.AnyRevision)
+            {
+                SeenRevision = revision;
+            }
+
             Actions.Enqueue(new ConnectionAction.Use(answer));
             Discover(answer.Node);
         }
