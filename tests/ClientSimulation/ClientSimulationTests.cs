@@ -5,7 +5,7 @@ namespace Orleans.Doozer.ClientSimulation;
 public sealed class ClientSimulationTests
 {
     private const string FaultScenarios =
-        "PartitionedHolder LostProbe BusyWatch LostQuorum Minority "
+        "PartitionedHolder LostProbe BusyWatch UnreliablePush LostQuorum Minority "
         + "JobStaleClock JobFailover JobDaylightSaving JobRetry Recipes Operator Semaphore";
 
     [Fact]

@@ -39,6 +39,8 @@ public sealed class InjectedBugTests
         [InjectedBug.AdditionRepeated] = (nameof(RecipeCheck), "the counter is"),
         [InjectedBug.PageEndsTransaction] = (nameof(StateCheck), "saw a part of the transaction"),
         [InjectedBug.PushedPagesIgnored] = (nameof(WatchCheck), "instead of"),
+        [InjectedBug.PageNumbersIgnored] = (nameof(WatchCheck), "instead of"),
+        [InjectedBug.PageCountIgnored] = (nameof(WatchCheck), "instead of"),
         [InjectedBug.OwnEntryNotVerified] = (nameof(GrantCheck), "was deleted while it waited"),
         [InjectedBug.BarrierIgnoresLostLease] = (nameof(Scenario), "still blocked at a barrier"),
         [InjectedBug.PausedRunNotRepeated] = (nameof(TurnCheck), "is still pending"),

@@ -9,6 +9,7 @@ namespace Orleans.Doozer.ClientSimulation;
 /// </summary>
 internal sealed class BugInjector(InjectedBug bug)
 {
+    private readonly Dictionary<long, int> _arrivedPages = [];
     private int _streams;
 
     /// <summary>Returns the scenario that exposes a bug.</summary>
@@ -21,6 +22,7 @@ internal sealed class BugInjector(InjectedBug bug)
         InjectedBug.DeadlineNeverExpires or InjectedBug.ClosedConnectionNotReported or InjectedBug.SentWriteReportedAsUnsent
             or InjectedBug.ClusterIdIgnored => ScenarioName.Connection,
         InjectedBug.PushedPagesIgnored => ScenarioName.BusyWatch,
+        InjectedBug.PageNumbersIgnored or InjectedBug.PageCountIgnored => ScenarioName.UnreliablePush,
         InjectedBug.RoutesNeverSpread => ScenarioName.PinnedRoutes,
         InjectedBug.ProbeNeedsNoMajority => ScenarioName.Minority,
         InjectedBug.RetriesUnlimited => ScenarioName.SlowLink,
@@ -117,8 +119,24 @@ internal sealed class BugInjector(InjectedBug bug)
             ? request with { From = new(request.From.Value - 1) }
             : request;
 
-    public WatchStreamReply Apply(WatchStreamReply reply) =>
-        bug == InjectedBug.PageEndsTransaction ? reply with { CompleteThrough = new(reply.Next.Value - 1) } : reply;
+    public WatchStreamReply Apply(WatchStreamReply reply) => bug switch
+    {
+        InjectedBug.PageEndsTransaction => reply with { CompleteThrough = new(reply.Next.Value - 1) },
+        InjectedBug.PageCountIgnored => reply with { Pushed = 0 },
+        _ => reply,
+    };
+
+    public WatchStreamReply ApplyOnArrival(long request, WatchStreamReply page)
+    {
+        if (bug != InjectedBug.PageNumbersIgnored)
+        {
+            return Apply(page) with { Pushed = page.Pushed };
+        }
+
+        var number = _arrivedPages.GetValueOrDefault(request);
+        _arrivedPages[request] = number + 1;
+        return page with { Pushed = number };
+    }
 
     public Action<WatchStreamReply> Apply(Action<WatchStreamReply> onPushed) => page =>
     {

@@ -77,6 +77,12 @@ internal enum InjectedBug
     /// <summary>The client reads only the last page of each request, and drops those that the node pushes before it.</summary>
     PushedPagesIgnored,
 
+    /// <summary>The client passes on the pages that are pushed over Orleans in the order of their arrival.</summary>
+    PageNumbersIgnored,
+
+    /// <summary>The client accepts a reply without waiting for the pages that were pushed before it.</summary>
+    PageCountIgnored,
+
     /// <summary>A lock's waiter assumes that its own entry still exists.</summary>
     OwnEntryNotVerified,
 

@@ -7,7 +7,9 @@ namespace Orleans.Doozer.ClientSimulation;
 internal sealed class PinnedTransport(World world, Machine client, int channels, bool isRoutingSilo)
     : IStoreTransport, IPinnedRoutes
 {
-    private readonly Transport _nodes = new(world, client, new(world.Bug));
+    private readonly Transport _nodes =
+        new(world, client, new(world.Bug), pushes: isRoutingSilo ? null : new(world, client, new(world.Bug)));
+
     private readonly Dictionary<int, (Node Node, Machine Process)> _pins = [];
     private int _turn = world.Random.Next(world.Nodes.Length);
 

@@ -21,6 +21,7 @@ internal enum ScenarioName
     Operator,
     Handover,
     BusyWatch,
+    UnreliablePush,
     Minority,
     Semaphore,
     SemaphoreCost,
@@ -58,6 +59,7 @@ internal abstract class Scenario
         ScenarioName.PartitionedHolder => new PartitionedHolderScenario(world),
         ScenarioName.LostProbe => new LostProbeScenario(world),
         ScenarioName.BusyWatch => new BusyWatchScenario(world),
+        ScenarioName.UnreliablePush => new UnreliablePushScenario(world),
         ScenarioName.LostQuorum => new LostQuorumScenario(world),
         ScenarioName.Connection => new ConnectionScenario(world),
         ScenarioName.PinnedRoutes => new PinnedRoutesScenario(world),
@@ -76,6 +78,9 @@ internal abstract class Scenario
         ScenarioName.SemaphoreCost => new SemaphoreCostScenario(world),
         _ => throw new ArgumentOutOfRangeException(nameof(name)),
     };
+
+    /// <summary>Returns whether the application processes receive pushed pages as over Orleans, or else as over TCP.</summary>
+    public virtual bool PushesOverOrleans(int seed) => int.IsOddInteger(seed);
 
     /// <summary>Starts the application processes, and schedules the faults and the call of <see cref="World.Heal"/>.</summary>
     public abstract void Start();

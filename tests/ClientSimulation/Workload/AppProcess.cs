@@ -16,8 +16,9 @@ internal sealed class AppProcess : IDisposable
         (_world, Machine, Options, Bugs) = (world, machine, bugs.Apply(options), bugs);
         (options.Owner, options.Author, options.FrontDoors) = (machine.Name, machine.Name, world.Nodes.Length);
         world.Note($"{machine.Name} starts: lease {options.LeaseTime}, request timeout {options.RequestTimeout}");
+        var pushes = world.PushesOverOrleans ? new OrleansPushes(world, machine, bugs) : null;
         Client = bugs.Apply(new DoozerClient(
-            _ => new Transport(world, machine, bugs), options, new ClusterConnection(), machine,
+            _ => new Transport(world, machine, bugs, pushes: pushes), options, new ClusterConnection(), machine,
             ownedResource: null, loggers: null));
     }
 

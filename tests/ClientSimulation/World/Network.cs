@@ -6,6 +6,8 @@ internal sealed class Network(World world)
     /// <summary>The probability that a client's request or reply is lost, and that it is delayed by seconds.</summary>
     public double Trouble { get; set; }
 
+    public PageFaults PageFaults { get; } = new(world);
+
     /// <summary>The node that reaches no other node. Clients still reach it.</summary>
     public Node? Partitioned { get; private set; }
 
@@ -56,6 +58,10 @@ internal sealed class Network(World world)
         _ = AnswerAsync(client, node, call, Trouble, reply);
         return reply.Task;
     }
+
+    /// <summary>Sends a client a message that has no reply, after a delay.</summary>
+    public void SendOneWay(Machine client, TimeSpan delay, Action receive) =>
+        world.Scheduler.After(delay, () => Deliver(client, client, Trouble, receive));
 
     private async Task AnswerAsync<T>(
         Machine from, NodeProcess to, Func<NodeProcess, Task<T>> call, double trouble, TaskCompletionSource<T> reply)

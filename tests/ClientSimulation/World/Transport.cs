@@ -5,9 +5,11 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>Connects a client to the nodes' real request handlers, as the store and watch grains do.</summary>
-internal sealed class Transport(World world, Machine client, BugInjector bugs, LimitedLink? link = null) : IStoreTransport
+internal sealed class Transport(
+    World world, Machine client, BugInjector bugs, LimitedLink? link = null, OrleansPushes? pushes = null) : IStoreTransport
 {
-    private readonly Channel[] _channels = [.. world.Nodes.Select(node => new Channel(world, client, () => node, bugs, link))];
+    private readonly Channel[] _channels =
+        [.. world.Nodes.Select(node => new Channel(world, client, () => node, bugs, link) { Pushes = pushes })];
 
     public IStoreChannel this[int index] => _channels[index % _channels.Length];
 
@@ -20,6 +22,9 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         // The credit is small, so that pushed pages often alternate with requests.
         private const int Credit = 4;
         private Node? _node;
+
+        /// <summary>The client's observer, or null if the nodes push pages as the client port does.</summary>
+        public OrleansPushes? Pushes { get; init; }
 
         /// <summary>The size of the writes that wait for their replies.</summary>
         protected int PendingBytes { get; private set; }
@@ -98,10 +103,24 @@ internal sealed class Transport(World world, Machine client, BugInjector bugs, L
         public Task<WatchStreamReply> Follow(WatchStreamRequest request, CancellationToken cancellationToken) =>
             Call(to => ReadPageAsync(to, request, sink: null));
 
+        public Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed) =>
+            Pushes?.Observer.FollowAsync(request, FollowOverOrleansAsync, bugs.Apply(onPushed))
+                ?? FollowOverTcpAsync(request, onPushed);
+
+        private Task<WatchStreamReply> FollowOverOrleansAsync(WatchStreamRequest request) => Call(async to =>
+        {
+            if (IsReleased || request.Observer.IsDefault)
+            {
+                return await ReadPageAsync(to, request, sink: null);
+            }
+
+            return bugs.Apply(await to.Store.Streams.PushAsync(request, Pushes!, leaving: default, default));
+        });
+
         /// <summary>
         /// Lets the node push pages as the client port does. A page or a reply never overtakes an earlier page.
         /// </summary>
-        public async Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
+        private async Task<WatchStreamReply> FollowOverTcpAsync(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
         {
             var pushed = 0;
             var delivered = Task.CompletedTask;

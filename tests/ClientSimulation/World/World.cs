@@ -46,6 +46,8 @@ internal sealed class World
 
     public ConsensusTimes Times => _scenario.Times;
 
+    public bool PushesOverOrleans => _scenario.PushesOverOrleans(Seed);
+
     public Network Network { get; }
 
     public Node[] Nodes { get; }
