@@ -8,7 +8,7 @@ internal static class TestCluster
     /// <summary>Gets a lease TTL that outlasts every test, so that only a release frees a lock.</summary>
     public static TimeSpan LongLease { get; } = TimeSpan.FromHours(1);
 
-    // xUnit has no fixture that classes in different collections can share, so these three clusters start on first use and run
+    // xUnit has no fixture that classes in different collections can share, so these clusters start on first use and run
     // until the process exits.
 
     /// <summary>Gets the cluster whose default store test classes use concurrently.</summary>
@@ -19,6 +19,9 @@ internal static class TestCluster
 
     /// <summary>Gets the cluster of <see cref="IsolatedStoreTest"/>, whose partitions need elections.</summary>
     public static Lazy<Task<DoozerTestCluster>> WithElections { get; } = new(() => Task.Run(() => StartWithElectionsAsync(3)));
+
+    /// <summary>Gets the cluster of the tests that need no second node.</summary>
+    public static Lazy<Task<DoozerTestCluster>> OneNode { get; } = new(() => Task.Run(() => StartAsync(1)));
 
     /// <summary>Starts a cluster whose leader changes only by a handover.</summary>
     public static Task<DoozerTestCluster> StartAsync(

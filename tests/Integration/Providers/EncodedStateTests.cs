@@ -58,9 +58,35 @@ public sealed class EncodedStateTests(SingleNode shared) : IClassFixture<SingleN
         Assert.Equal([error.Message], _log.Of(typeof(DoozerGrainStorage).FullName!));
     }
 
+    [Fact]
+    public async Task State_SerializerFailsInAnEncryptingStorage_ReportsOnlyTheType()
+    {
+        var storage = Storage(Codec, encrypt: true);
+        await shared.Client.CreateAsync(Path, "hunter2 x");
+        var secret = new GrainState<Exception>(new FormatException("hunter2"));
+
+        var read = await Assert.ThrowsAsync<OrleansException>(() => storage.ReadStateAsync(Name, Grain, new GrainState<Cart>()));
+        var write = await Assert.ThrowsAsync<OrleansException>(() => storage.WriteStateAsync(Name, Grain, secret));
+
+        Assert.DoesNotContain("hunter2", $"{read} {write}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task State_EncryptedWithoutAKey_IsNotWritten()
+    {
+        var storage = Storage(new(() => null), encrypt: true);
+        var state = new GrainState<Cart>(new());
+
+        var error = await Assert.ThrowsAsync<OrleansException>(() => storage.WriteStateAsync(Name, Grain, state));
+
+        Assert.Contains(EncryptionKeys.FileVariable, error.Message, StringComparison.Ordinal);
+        Assert.Null(await shared.Client.GetAsync(Path));
+    }
+
+    // The serializer adds two bytes.
     [Theory]
-    [InlineData(false, false, 760 << 10, null)]
-    [InlineData(false, false, 770 << 10, "as stored")]
+    [InlineData(false, false, (768 << 10) - 3, null)]
+    [InlineData(false, false, (768 << 10) - 2, "as stored")]
     [InlineData(false, true, 600 << 10, "as stored")]
     [InlineData(true, false, 4 << 20, null)]
     [InlineData(true, false, 13 << 20, "before compression")]

@@ -67,18 +67,25 @@ public sealed class FullStoreTests
         Assert.True(cluster.Node(0).Store.Status.HasTokens);
     }
 
-    [Theory]
-    [InlineData(85_000, true)]
-    [InlineData(95_000, false)]
-    public async Task State_ClearedInANearlyFullStore_LeavesATombstoneOnlyBelow90Percent(int bytes, bool leavesTombstone)
+    [Fact]
+    public async Task State_At85PercentOfTheNodesLimits_CausesAWarningAndLeavesATombstone()
     {
+        using var log = new LogLines();
         await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
-        var written = await cluster.Client.SetAsync("/grain/a", new byte[bytes], Revision.Clobber);
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = node.MaxValueBytes = 100_000);
+        var activators = cluster.GetService<IActivatorProvider>(0);
+        var time = TimeProvider.System;
+        var storage = new DoozerGrainStorage(cluster.Client, new("shop", "carts"), new CartSerializer(), activators, time)
+        {
+            Rejections = new("carts", log.CreateLogger("carts"), time),
+        };
+        var state = new GrainState<Cart>(new() { Note = new('n', 85_000) });
 
-        await new StateTombstones(cluster.Client, "test", TimeProvider.System).ClearAsync("/grain/a", written, null, default);
+        await storage.WriteStateAsync("cart", GrainId.Parse("cart/1"), state);
+        await storage.ClearStateAsync("cart", GrainId.Parse("cart/1"), state);
 
-        Assert.Equal(leavesTombstone, (await cluster.Client.StatAsync("/grain/a")).IsFile);
+        Assert.Contains("100000", Assert.Single(log.All), StringComparison.Ordinal);
+        Assert.Equal("(cleared)", (await cluster.Client.WalkAsync("/grain/**").SingleAsync()).Text);
     }
 
     [Fact]

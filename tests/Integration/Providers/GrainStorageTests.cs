@@ -6,80 +6,17 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Tests the Orleans grain storage contract.</summary>
+/// <summary>Tests the parts of the grain storage contract that <see cref="EtagTests"/> does not repeat on each route.</summary>
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleNode>
+public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleNode>, IDisposable
 {
     private const string Name = "cart";
     private static readonly GrainId Grain = GrainId.Parse("cart/1");
     private readonly string _service = shared.NewName();
     private readonly FakeTimeProvider _time = new();
+    private readonly LogLines _log = new();
 
-    [Fact]
-    public async Task State_WrittenAndRead_IsTheSameWithItsEtag()
-    {
-        var storage = Storage();
-        var state = await ReadAsync(storage);
-        Assert.Equal((null, false, 0), (state.ETag, state.RecordExists, state.State!.Items));
-        var etags = new List<string?> { state.ETag };
-        for (var i = 0; i < 3; i++)
-        {
-            // Writing the same state twice still produces a new ETag.
-            state.State!.Items = 1 + (i / 2);
-            await storage.WriteStateAsync(Name, Grain, state);
-            etags.Add(state.ETag);
-            var read = await ReadAsync(storage);
-            Assert.Equal((state.ETag, true, state.State!.Items), (read.ETag, read.RecordExists, read.State!.Items));
-        }
-
-        Assert.Equal(4, etags.Distinct().Count());
-    }
-
-    [Theory]
-    [InlineData(null)]
-    [InlineData("")]
-    [InlineData("1")]
-    [InlineData("1-cleared")]
-    [InlineData("-1")]
-    [InlineData("\"0x8DD21F5B0C2A1E0\"")]
-    [InlineData("99999999999999999999999")]
-    public async Task State_WrittenWithTheWrongEtag_IsUnchanged(string? etag)
-    {
-        var storage = Storage();
-        var state = New(5);
-        await storage.WriteStateAsync(Name, Grain, state);
-
-        var stale = New(6, etag);
-        var refused = await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, stale));
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.ClearStateAsync(Name, Grain, stale));
-
-        Assert.Contains("cart/1", refused.Message, StringComparison.Ordinal);
-        Assert.Equal((etag, 6), (stale.ETag, stale.State!.Items));
-        Assert.Equal((state.ETag, 5), ((await ReadAsync(storage)).ETag, (await ReadAsync(storage)).State!.Items));
-    }
-
-    [Fact]
-    public async Task State_Cleared_CannotBeRestoredWithAnOldEtag()
-    {
-        var storage = Storage();
-        var early = await ReadAsync(storage);
-        var state = New(5);
-        await storage.WriteStateAsync(Name, Grain, state);
-        var old = New(6, state.ETag);
-        await storage.ClearStateAsync(Name, Grain, state);
-        Assert.Equal((false, 0), (state.RecordExists, state.State!.Items));
-        Assert.NotEqual(old.ETag, state.ETag);
-
-        // One activation read no state, and the other read the state that has since been cleared.
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, early));
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, old));
-
-        var read = await ReadAsync(storage);
-        Assert.Equal((state.ETag, false, 0), (read.ETag, read.RecordExists, read.State!.Items));
-        await storage.ClearStateAsync(Name, Grain, read);
-        await storage.WriteStateAsync(Name, Grain, read);
-        Assert.True((await ReadAsync(storage)).RecordExists);
-    }
+    public void Dispose() => _log.Dispose();
 
     [Fact]
     public async Task State_WhoseClearedFileHasExpired_CanBeWrittenByItsActivation()
@@ -117,6 +54,26 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
     }
 
     [Fact]
+    public async Task Read_SerializerReturnsNull_GivesANewStateThatExists()
+    {
+        var revision = await shared.Client.CreateAsync(Storage().Files.Of(Grain, Name), "null");
+
+        var state = await ReadAsync(Storage());
+
+        Assert.Equal((revision.ToString(), true, 0), (state.ETag, state.RecordExists, state.State!.Items));
+    }
+
+    [Fact]
+    public async Task Etag_OfAClearedState_HasTheTextThatReleasedSilosParse()
+    {
+        var state = New(1);
+
+        await Storage().ClearStateAsync(Name, Grain, state);
+
+        Assert.Equal($"{(await shared.Client.StatAsync(Storage().Files.Of(Grain, Name))).Revision}-cleared", state.ETag);
+    }
+
+    [Fact]
     public async Task State_OfTwoMegabytes_IsRefusedWithAnAlternative()
     {
         var storage = Storage();
@@ -147,6 +104,7 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
         Assert.Contains("String is not a cart", write.Message, StringComparison.Ordinal);
         Assert.IsType<FormatException>(read.InnerException);
         Assert.IsType<NotSupportedException>(write.InnerException);
+        Assert.Equal(2, _log.All.Count(line => line.Contains(grain.ToString(), StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -177,36 +135,12 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
         }
     }
 
-    [Fact]
-    public async Task State_WithConcurrentWriters_LosesNoUpdate()
-    {
-        var storage = Storage();
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(async _ =>
-        {
-            while (true)
-            {
-                var state = await ReadAsync(storage);
-                state.State!.Items++;
-                try
-                {
-                    await storage.WriteStateAsync(Name, Grain, state);
-                    return;
-                }
-                catch (InconsistentStateException)
-                {
-                    // Another writer won the race.
-                }
-            }
-        }));
-
-        Assert.Equal(20, (await ReadAsync(storage)).State!.Items);
-    }
-
     private DoozerGrainStorage Storage() => new(
         shared.Client, new(_service, "carts"), new CartSerializer(),
         shared.Cluster.Nodes[0].Services.GetRequiredService<IActivatorProvider>(), _time)
     {
         Messages = shared.Cluster.GetService<Orleans.Serialization.Serializer>(0),
+        Rejections = new("carts", _log.CreateLogger("carts"), _time),
     };
 
     private static GrainState<Cart> New(int items, string? etag = null) => new() { State = new() { Items = items }, ETag = etag };
@@ -236,6 +170,11 @@ internal sealed class CartSerializer : IGrainStorageSerializer
 
     public T? Deserialize<T>(BinaryData input)
     {
+        if (input.ToString() == "null")
+        {
+            return default;
+        }
+
         var text = Encoding.UTF8.GetString(input).Split(' ', 2);
         return (T)(object)(text is [var items, var note]
             ? new Cart { Items = int.Parse(items, System.Globalization.CultureInfo.InvariantCulture), Note = note } : new());

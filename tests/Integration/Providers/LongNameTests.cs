@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Integration.Tests;
 using Orleans.Serialization.Serializers;
 
 namespace Orleans.Doozer.Providers.Tests;
@@ -33,7 +32,6 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
 
         Assert.Equal(states.ToHashSet(), listed.ToHashSet());
         Assert.Equal(states.Length, listed.Count);
-        Assert.Equal(encrypt, ValueCodec.IsEncrypted((await ReadRecordAsync())!.Value.Span));
     }
 
     [Fact]
@@ -91,17 +89,28 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
     }
 
     [Fact]
-    public async Task WriteAndClear_TokenCoversOnlyTheState_Succeed()
+    public async Task Write_LongId_LeavesItsLettersSearchableInTheRecord()
     {
-        await using var store = await (await TestCluster.Concurrent.Value).CreateStoreAsync();
-        var token = await store.CreateTokenAsync("shop", services: ["shop"], write: [$"{_files.Root}/*/cart"]);
-        var storage = Storage(client: store.Connect(token: token).Client);
-        var state = new GrainState<Cart>(new());
+        await Storage().WriteStateAsync("cart", LongGrain, new GrainState<Cart>(new()));
 
-        await storage.WriteStateAsync("cart", LongGrain, state);
-        await storage.ClearStateAsync("cart", LongGrain, state);
+        Assert.Equal($$"""{"grain":"cart/{{new string('я', 36)}}/\"+","state":"cart"}""", (await ReadRecordAsync())!.Text);
+    }
 
-        Assert.Equal("(cleared)", (await store.Client.WalkAsync($"{_files.Root}/**").SingleAsync()).Text);
+    [Theory]
+    [InlineData("{")]
+    [InlineData("[]")]
+    [InlineData("{}")]
+    [InlineData("doozer:jwe:damaged")]
+    [InlineData("""{"grain":"no ID","state":"cart"}""")]
+    [InlineData("""{"grain":"cart/another","state":"cart"}""")]
+    public async Task List_RecordIsDamagedOrOfAnotherGrain_ReturnsTheStateWithoutNames(string record)
+    {
+        var storage = Storage();
+        await storage.WriteStateAsync("cart", LongGrain, new GrainState<Cart>(new()));
+
+        await shared.Client.SetAsync((await ReadRecordAsync())!.Path, record, Revision.Clobber);
+
+        Assert.Equal(new(_files.Of(LongGrain, "cart"), null, null), await storage.ListAsync(default).SingleAsync());
     }
 
     private Task<DoozerEntry?> ReadRecordAsync() =>
@@ -114,9 +123,8 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
         await shared.Client.Transaction().Delete(lease.Path).CommitAsync();
     }
 
-    private DoozerGrainStorage Storage(bool encrypt = false, IDoozer? client = null) => new(
-        client ?? shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0),
-        new FakeTimeProvider())
+    private DoozerGrainStorage Storage(bool encrypt = false) => new(
+        shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0), new FakeTimeProvider())
     {
         Codec = ValueCodec.Create(EncryptionKeys.Parse(EncryptionKeys.Generate())),
         Encrypt = encrypt,

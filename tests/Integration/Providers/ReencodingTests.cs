@@ -58,16 +58,44 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
     }
 
     [Fact]
-    public async Task Write_AfterAnotherActivationWroteTheSameBytes_IsFenced()
+    public async Task Write_WithAnEarlierEtagOfTheSameHolder_IsNotTakenForAReencoding()
     {
-        var storage = Storage(NewFiles(), Encrypted);
-        var first = new GrainState<Cart>(CartOf(1));
-        await storage.WriteStateAsync(Name, Grain, first);
-        var second = new GrainState<Cart>(new());
-        await storage.ReadStateAsync(Name, Grain, second);
-        await storage.WriteStateAsync(Name, Grain, second);
+        var files = NewFiles();
+        var storage = Storage(files, Plain);
+        var state = new GrainState<Cart>(CartOf(1));
+        await storage.WriteStateAsync(Name, Grain, state);
+        var earlier = state.ETag;
+        state.State = CartOf(2);
+        await storage.WriteStateAsync(Name, Grain, state);
+        await ReencodeAsync(files, Encrypted, isDeclared: true);
 
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, first));
+        state.ETag = earlier;
+
+        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(Name, Grain, state));
+    }
+
+    [Fact]
+    public async Task Write_AnotherActivationRewritesTheReencodedStateMeanwhile_IsFenced()
+    {
+        var files = NewFiles();
+        var state = new GrainState<Cart>(CartOf(1));
+        await Storage(files, Plain).WriteStateAsync(Name, Grain, state);
+        var path = files.Of(Grain, Name);
+        var attempts = 0;
+
+        await Assert.ThrowsAsync<InconsistentStateException>(() =>
+            new StateWriter(shared.Client, Codecs[0]).WriteAsync(new(path, Grain, Name), state, WriteLateAsync, default));
+
+        async Task<TransactionResult> WriteLateAsync(Revision expected)
+        {
+            attempts++;
+            if (attempts <= 2)
+            {
+                await ReencodeAsync(files, Encrypted, isDeclared: attempts == 1);
+            }
+
+            return await shared.Client.If(path).IsAt(expected).Delete(path).CommitAsync();
+        }
     }
 
     [Fact]

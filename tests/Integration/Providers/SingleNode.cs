@@ -5,9 +5,11 @@ using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>One in-memory node shared by the tests of a class. Each application uses unique names.</summary>
+/// <summary>One in-memory node shared by the tests of the providers. Each application uses unique names.</summary>
 public sealed class SingleNode : IAsyncLifetime
 {
+    private static int _fixtures;
+    private readonly int _fixture = Interlocked.Increment(ref _fixtures);
     private int _names;
 
     public DoozerTestCluster Cluster { get; private set; } = null!;
@@ -15,11 +17,11 @@ public sealed class SingleNode : IAsyncLifetime
     public IDoozer Client => Cluster.Client;
 
     /// <summary>A name that no other test uses.</summary>
-    public string NewName() => $"test-{Interlocked.Increment(ref _names)}";
+    public string NewName() => $"test-{_fixture}-{Interlocked.Increment(ref _names)}";
 
-    public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(nodes: 1);
+    public async Task InitializeAsync() => Cluster = await TestCluster.OneNode.Value;
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public Task DisposeAsync() => Task.CompletedTask;
 
     internal DoozerReminderTable Reminders(string service) => Reminders(Client, service);
 

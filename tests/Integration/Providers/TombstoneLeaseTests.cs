@@ -1,0 +1,66 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace Orleans.Doozer.Providers.Tests;
+
+/// <summary>Tests which tombstones share a lease.</summary>
+public sealed class TombstoneLeaseTests
+{
+    private readonly ScriptedCommits _store = ScriptedCommits.Create();
+    private readonly FakeTimeProvider _time = new();
+    private readonly StateTombstones _tombstones;
+
+    public TombstoneLeaseTests() => _tombstones = new(_store.Client, "owner", _time);
+
+    [Fact]
+    public async Task Clear_LeaseHasOnlyAnHourLeft_GrantsAnother()
+    {
+        var first = await ClearAsync();
+        _time.Advance(TimeSpan.FromHours(1) - TimeSpan.FromSeconds(1));
+        Assert.Equal(first, await ClearAsync());
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.NotEqual(first, await ClearAsync());
+    }
+
+    [Theory]
+    [InlineData(false, 5_000)]
+    [InlineData(true, 2_500)]
+    public async Task Clear_LeaseHas5000Files_GrantsAnother(bool hasRecords, int states)
+    {
+        var names = hasRecords ? new NameRecord("/names", default) : null;
+        var first = await ClearAsync(names);
+        for (var i = 1; i < states; i++)
+        {
+            Assert.Equal(first, await ClearAsync(names));
+        }
+
+        Assert.NotEqual(first, await ClearAsync(names));
+    }
+
+    [Fact]
+    public async Task Clear_AfterAConflict_DoesNotUseTheLeaseThatWasNotGranted()
+    {
+        _store.Succeeds = false;
+
+        Assert.NotEqual(await ClearAsync(), await ClearAsync());
+    }
+
+    [Fact]
+    public async Task Clear_WithTheSharedLeaseFails_IsRepeatedOnlyIfTheLeaseHasEnded()
+    {
+        var first = await ClearAsync();
+
+        _store.Failures.Enqueue(new DoozerOutcomeUnknownException("lost"));
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => ClearAsync());
+
+        _store.Failures.Enqueue(new(DoozerErrorCode.LeaseEnded, "revoked"));
+        Assert.NotEqual(first, await ClearAsync());
+    }
+
+    private async Task<LeaseId> ClearAsync(NameRecord? names = null)
+    {
+        await _tombstones.ClearAsync("/state", new(5), names, CancellationToken.None);
+        return _store.Commits[^1].Then[^1].Lease;
+    }
+}
