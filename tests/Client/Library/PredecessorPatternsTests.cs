@@ -40,4 +40,16 @@ public sealed class PredecessorPatternsTests
         Assert.Empty(names.Except(matches));
         Assert.InRange(matches.Length, places, maxMatches);
     }
+
+    [Theory]
+    [InlineData(16, "12345", "12346", "12357")]
+    [InlineData(17, "1234*", "1235*")]
+    [InlineData(1000, "1234*", "1235*")]
+    [InlineData(1001, "12*")]
+    public void Choose_FartherBack_IsCoarser(int waiters, params string[] patterns) =>
+        Assert.Equal(patterns, PredecessorPatterns.Choose(["12345", "12346", "12357"], waiters));
+
+    [Fact]
+    public void Cover_AForeignFileHasAShortName_MatchesItToo() =>
+        Assert.Equal(["0*"], PredecessorPatterns.Cover(["00", "00011", "00012"], maxCount: 2));
 }

@@ -75,4 +75,50 @@ public sealed class ValidityTests
 
         Assert.DoesNotContain(true, await all.WaitAsync(TestTimes.Hang));
     }
+
+    [Fact]
+    public void Child_OfALostLeaseOrConfirmedTooLongAgo_IsLostImmediately()
+    {
+        var time = new VirtualTime();
+        var old = time.GetTimestamp();
+        time.Advance(TimeSpan.FromSeconds(9));
+        var lease = new Validity(TimeSpan.FromSeconds(8), time.GetTimestamp(), time);
+
+        Assert.True(lease.CreateChild(old).Lost.IsCancellationRequested);
+        Assert.False(lease.Lost.IsCancellationRequested);
+        lease.Expire();
+        Assert.True(lease.CreateChild(time.GetTimestamp()).Lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Confirm_AfterTheStoreReportedTheLoss_IsIgnored()
+    {
+        var time = new VirtualTime();
+        var validity = new Validity(TimeSpan.FromSeconds(8), time.GetTimestamp(), time);
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        validity.Expire();
+        validity.Confirm(time.GetTimestamp());
+
+        Assert.Equal(TimeSpan.FromSeconds(3), validity.Age);
+    }
+
+    [Fact]
+    public void Expire_ACallbackOfALockIsOverdue_ReportsAStallUntilItReturns()
+    {
+        var time = new VirtualTime();
+        var stalls = new StallMonitor(time, _ => { });
+        var held = new Validity(null, time.GetTimestamp(), time, stalls: stalls).CreateChild(time.GetTimestamp());
+        string? stall = null;
+        held.Lost.Register(() =>
+        {
+            time.Advance(StallMonitor.CallbackLimit);
+            stall = stalls.Describe();
+        });
+
+        held.Expire();
+
+        Assert.NotNull(stall);
+        Assert.Null(stalls.Describe());
+    }
 }
