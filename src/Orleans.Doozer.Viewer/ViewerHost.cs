@@ -193,6 +193,7 @@ public sealed class ViewerHost : IAsyncDisposable
             KeepAliveInterval = TimeSpan.FromSeconds(15),
             KeepAliveTimeout = TimeSpan.FromSeconds(15),
         });
+        app.UseMiddleware<DenialAudit>();
         app.UseMiddleware<AccessGuard>();
         app.UseMiddleware<TransferLimiter>();
         var services = app.Services;

@@ -65,7 +65,7 @@ internal static class StoreWriter
         var address = $"{context.Connection.RemoteIpAddress}";
         return new(serving.Store.NewRequestId(), transaction)
         {
-            By = token is null ? $"{address} in the web UI" : $"{address} with the access token '{token}'",
+            By = DenialAudit.IdentityOf(context),
             Author = token is null ? AuthorName.OfWebUi(address) : AuthorName.OfToken(token),
         };
     }
