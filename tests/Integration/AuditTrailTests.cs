@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Integration.Tests;
 
@@ -25,7 +26,19 @@ public sealed class AuditTrailTests
         {
         }
 
-        Assert.Equal([$"Orleans client night shift changed at revision {revision}: Set /ctl/motto"], log.Of(Category));
+        var otherwise = await cluster.Client.CommitAsync(new(
+            [new("/f", CompareKind.At, Revision.Missing)], [new(WriteKind.Set, "/f")], [new(WriteKind.Delete, "/ctl/motto")]));
+        var store = cluster.Node(0).Store;
+        var write = new WriteRequest(store.NewRequestId(), WriteKind.Set, "/ctl/motto", default, Revision.Clobber);
+        var byToken = await store.WriteAsTokenAsync("admin", write with { By = "admin" });
+
+        Assert.Equal(
+            [
+                $"Orleans client night shift changed at revision {revision}: Set /ctl/motto",
+                $"Orleans client night shift changed at revision {otherwise.Revision}: Delete /ctl/motto",
+                $"admin changed at revision {byToken.Revision}: Set /ctl/motto",
+            ],
+            log.Of(Category));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Integration.Tests;
 
@@ -12,21 +13,27 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
     private IClusterClient External => shared.Cluster.ClusterClient;
 
     [Fact]
-    public async Task Acceptor_ExternalClient_IsRefused()
-    {
-        var acceptor = External.GetGrain<IAcceptorGrain>(KeyOf(0));
-        var error = await Assert.ThrowsAsync<DoozerException>(
-            () => acceptor.Prepare(OwnEnvelope(), new Prepare(new Ballot(1000, shared.Cluster.Node(1).Id), new Slot(1))));
-        Assert.Equal(DoozerErrorCode.AccessDenied, error.Code);
-        Assert.True((await shared.Client.NopAsync()).IsFile);
-    }
+    public async Task PeerCalls_FromAnExternalClient_AreAllRefused() => Assert.All(
+        await CallEachPeerMethodAsync(External, OwnEnvelope()), error => Assert.Equal(DoozerErrorCode.AccessDenied, error.Code));
 
     [Fact]
-    public async Task KeyStore_ExternalClient_IsRefused()
+    public async Task PeerCalls_FromAnotherCluster_AreAllRefused() => Assert.All(
+        await CallEachPeerMethodAsync(shared.Cluster.GetService<IGrainFactory>(1), new("another", shared.Cluster.Node(1).Id)),
+        error => Assert.Contains("'another'", error.Message, StringComparison.Ordinal));
+
+    [Fact]
+    public async Task Write_ClaimsTheAuthorOfAToken_IsNotChargedToIt()
     {
-        var store = External.GetGrain<IKeyStoreGrain>(KeyOf(0));
-        var error = await Assert.ThrowsAsync<DoozerException>(() => store.Propose(OwnEnvelope(), new ProposeRequest([])));
-        Assert.Equal(DoozerErrorCode.AccessDenied, error.Code);
+        var store = External.GetGrain<IStoreGrain>("default");
+        var directory = SharedCluster.NewDirectory();
+        WriteRequest Claim(string name) =>
+            new(default, WriteKind.Set, $"{directory}/{name}", default, Revision.Clobber) { Author = "token:shop" };
+
+        await store.Write(Claim("alone"), CancellationToken.None);
+        await store.WriteAll([Claim("batched")]);
+
+        var files = await shared.Client.WalkAsync($"{directory}/*").ToListAsync();
+        Assert.Equal([false, false], files.Select(file => AuthorName.IsOfToken(file.Author!)));
     }
 
     /// <summary>Orleans forwards a client's cancellation through an internal grain extension.</summary>
@@ -107,14 +114,6 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
     }
 
     [Fact]
-    public async Task Acceptor_OtherCluster_IsRefused()
-    {
-        var acceptor = shared.Cluster.GetService<IGrainFactory>(1).GetGrain<IAcceptorGrain>(KeyOf(0));
-        var foreign = new Envelope("another", shared.Cluster.Node(1).Id);
-        await Assert.ThrowsAsync<DoozerException>(() => acceptor.HighestAccepted(foreign, new HighestAcceptedQuery(1)));
-    }
-
-    [Fact]
     public async Task NodeGrains_CalledFromEverywhere_LiveOnTheirNodeOnly()
     {
         for (var from = 0; from < 3; from++)
@@ -164,6 +163,23 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
 
         Assert.Equal(code, error.Code);
         Assert.Contains("path starts with a slash", error.Message, StringComparison.Ordinal);
+    }
+
+    // A null argument stands for the default value, which suffices because the refusal precedes its use.
+    private Task<DoozerException[]> CallEachPeerMethodAsync(IGrainFactory grains, Envelope envelope)
+    {
+        (Type Contract, string Key)[] peers =
+        [
+            (typeof(IAcceptorGrain), KeyOf(0)),
+            (typeof(IKeyStoreGrain), KeyOf(0)),
+            (typeof(IHeartbeatGrain), GrainPeers.HeartbeatKeyOf(shared.Cluster.Node(0).Id)),
+        ];
+        return Task.WhenAll(
+            from peer in peers
+            let grain = grains.GetGrain(peer.Contract, peer.Key)
+            from method in peer.Contract.GetMethods()
+            let rest = new object?[method.GetParameters().Length - 1]
+            select Assert.ThrowsAsync<DoozerException>(() => (Task)method.Invoke(grain, [envelope, .. rest])!));
     }
 
     private string KeyOf(int node) => NodeGrainKeys.Create("default", shared.Cluster.Node(node).Id.Value);

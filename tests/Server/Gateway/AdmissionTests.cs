@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -23,7 +22,7 @@ public sealed class AdmissionTests
         var token = Add(host.Store, "shop");
         var revision = host.Store.Set("/config/a", "v");
         host.Store.OnRead = LoseMajority;
-        await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(token));
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
 
         Assert.False((await client.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
         Same(Answer(rev: revision, value: "v"), await client.CallAsync(Get("/config/a", revision)));
@@ -52,8 +51,8 @@ public sealed class AdmissionTests
                 options.IsOrleansPeer = _ => protectsOrleans;
             },
             listen: options => options.UseTls(_cluster));
-        await using var member = await ConnectAsync(host, _cluster);
-        await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop")));
+        await using var member = await host.ConnectAsync(_cluster);
+        await using var shop = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop")));
 
         Assert.Equal(protectsOrleans, !(await member.CallAsync(Set("/a", "v"))).HasErrCode);
         Assert.StartsWith("permission denied", (await shop.CallAsync(Set("/b", "v"))).ErrDetail, StringComparison.Ordinal);
@@ -65,7 +64,7 @@ public sealed class AdmissionTests
         await using var host = await StartAsync(_cluster);
         var token = Add(host.Store, "shop");
         host.Store.OnRead = LoseMajority;
-        await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(token));
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
         await client.CallAsync(Ask(DoozerVerb.Status));
         await client.SendAsync(Wait("/config/*", host.Store.Current.Revision.Value + 1));
         await host.Store.Watching.UntilAsync(2);
@@ -85,7 +84,7 @@ public sealed class AdmissionTests
         {
             await File.WriteAllTextAsync(file, Secret);
             await using var host = await StartAsync(ClusterIdentity.FromSecretFile(file, time));
-            await using var client = await ConnectAsync(host, _cluster);
+            await using var client = await host.ConnectAsync(_cluster);
             var next = ClusterSecret.Create();
 
             await ChangeAsync($"{next}\n{Secret}");
@@ -111,8 +110,8 @@ public sealed class AdmissionTests
     public async Task Token_LacksPermission_ErrorNamesThePermission()
     {
         await using var host = await StartAsync(_cluster);
-        await using var reader = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "ro", reads: ["/config/**"])));
-        await using var writer = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "rw", writes: ["/lock/shop/**", "/queue/0000000000000000"])));
+        await using var reader = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "ro", reads: ["/config/**"])));
+        await using var writer = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "rw", writes: ["/lock/shop/**", "/queue/0000000000000000"])));
 
         async Task RequireAsync(RawClient client, string expected, Request request) =>
             Assert.Equal($"permission denied: the access token {expected}", (await client.CallAsync(request)).ErrDetail);
@@ -137,9 +136,9 @@ public sealed class AdmissionTests
     public async Task Lease_OfAnotherClient_CanBeRevokedOnlyByAnOperator()
     {
         await using var host = await StartAsync(_cluster);
-        await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
-        await using var monitor = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "mon", ["/**"], ["/lock/mon/**"])));
-        await using var operate = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "ops", operates: true)));
+        await using var shop = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
+        await using var monitor = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "mon", ["/**"], ["/lock/mon/**"])));
+        await using var operate = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "ops", operates: true)));
         for (var lease = 1; lease <= 3; lease++)
         {
             Assert.False((await shop.CallAsync(Commit(new TransactionWrite
@@ -167,8 +166,8 @@ public sealed class AdmissionTests
     public async Task Leases_MemberListsAll_ReturnsOnlyItsOwn()
     {
         await using var host = await StartAsync(_cluster);
-        await using var shop = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
-        await using var monitor = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "mon", ["/**"])));
+        await using var shop = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop", writes: ["/lock/shop/**"])));
+        await using var monitor = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "mon", ["/**"])));
         host.Store.Set(new LeaseId(1).Path, "60000 me [token shopping]");
         host.Store.Set(new LeaseId(2).Path, "60000 me");
         host.Store.Set(new LeaseId(3).Path, "60000 me [token shop]");
@@ -194,10 +193,71 @@ public sealed class AdmissionTests
 
         foreach (var token in new[] { old, next })
         {
-            await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(token));
+            await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
             Assert.False((await client.CallAsync(Get("/config/a"))).HasErrCode);
             Assert.Contains(old.Key, (await client.CallAsync(Get(AccessEntry.PathOf("shop")))).Value.ToStringUtf8(), StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Token_RemovedOrNarrowed_ClosesItsIdleConnection(bool isRenewed, bool isRemoved)
+    {
+        await using var host = await StartAsync(_cluster);
+        Add(host.Store, "shop");
+        var token = AccessToken.Create("shop", _cluster);
+        var path = isRenewed ? AccessEntry.RenewedPathOf("shop") : AccessEntry.PathOf("shop");
+        host.Store.Set(path, new AccessEntry(token.Key, [], ["/config/**"], false).ToString());
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
+        Assert.False((await client.CallAsync(Get("/config/a"))).HasErrCode);
+
+        if (isRemoved)
+        {
+            host.Store.Delete(path);
+        }
+        else
+        {
+            host.Store.Set(path, new AccessEntry(token.Key, ["/config/b"], [], false).ToString());
+        }
+
+        Assert.Null(await ReceiveAsync(client));
+    }
+
+    [Fact]
+    public async Task Token_NarrowedWhileTheNodeHadNoMajority_IsRejectedByItsConfirmation()
+    {
+        await using var host = await StartAsync(_cluster);
+        var token = Add(host.Store, "shop");
+        host.Store.OnRead = LoseMajority;
+
+        // The watch that would close the connection is late.
+        host.Store.OnWatch = _ => new TaskCompletionSource().Task;
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
+        await client.CallAsync(Ask(DoozerVerb.Status));
+
+        host.Store.Set(AccessEntry.PathOf("shop"), new AccessEntry(token.Key, ["/config/b"], [], false).ToString());
+        host.Store.OnRead = null;
+
+        Assert.True((await client.CallAsync(Set("/config/a", "v"))).HasErrCode);
+        Assert.True((await client.CallAsync(Get("/config/a"))).HasErrCode);
+    }
+
+    [Fact]
+    public async Task Token_ConnectedBeforeTheNodeHadData_GetsNothingAfterward()
+    {
+        await using var host = await StartAsync(_cluster);
+        var token = Add(host.Store, "shop");
+        host.Store.HasJoined = false;
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
+        await client.CallAsync(Ask(DoozerVerb.Status));
+
+        host.Store.HasJoined = true;
+
+        Assert.True((await client.CallAsync(Get("/ctl/name", rev: 0))).HasErrCode);
+        Assert.True((await client.CallAsync(Set("/other", "v"))).HasErrCode);
     }
 
     /// <summary>A token's permissions are recorded in the store that issued it and do not apply to other stores.</summary>
@@ -205,7 +265,7 @@ public sealed class AdmissionTests
     public async Task Token_SelectsAnotherStore_ErrorExplainsTheRestriction()
     {
         await using var host = await GatewayHost.StartAsync(options => options.OtherStores.Add("other"), listen: options => options.UseTls(_cluster));
-        await using var client = await ConnectAsync(host, ClusterIdentity.FromToken(Add(host.Store, "shop")));
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop")));
 
         Assert.Contains("access tokens are valid in the store 'default' only", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
     }
@@ -264,7 +324,7 @@ public sealed class AdmissionTests
         var clients = new List<RawClient>();
         for (var i = 0; i < 8; i++)
         {
-            clients.Add(await ConnectAsync(host, identities[i % 2]));
+            clients.Add(await host.ConnectAsync(identities[i % 2]));
             Assert.False((await clients[i].CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
         }
 
@@ -286,9 +346,9 @@ public sealed class AdmissionTests
             options.Use(next => connection => nameless.ServeAsync(connection, next, known));
             options.UseTls(_cluster);
         });
-        await using var first = await ConnectAsync(host, _cluster);
+        await using var first = await host.ConnectAsync(_cluster);
         Assert.False((await first.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
-        await using var second = await ConnectAsync(host, _cluster);
+        await using var second = await host.ConnectAsync(_cluster);
 
         var refusal = await second.CallAsync(Get("/a"));
 
@@ -302,13 +362,6 @@ public sealed class AdmissionTests
     private static Task LoseMajority(DoozerRead read, CancellationToken cancellationToken) => read.Consistency == ReadConsistency.Linearizable
         ? Task.FromException(new DoozerUnavailableException("no majority"))
         : Task.CompletedTask;
-
-    private static async Task<RawClient> ConnectAsync(GatewayHost host, ClusterIdentity identity)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(host.Address);
-        return new(socket, await Handshake.AsClientAsync(new NetworkStream(socket), identity, "localhost", CancellationToken.None));
-    }
 
     /// <summary>Receives the next response, or null if the connection is closed or reset.</summary>
     private static async Task<Response?> ReceiveAsync(RawClient client, params Request[] requests)

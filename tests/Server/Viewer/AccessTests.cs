@@ -73,29 +73,46 @@ public sealed class AccessTests(OneNode one)
         Assert.Contains(expected, new AccessPolicy(options, null!, null!, null!).RemedyFor(needed), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Secrets_BothSet_EachGrantsItsOwnAccessLevel()
+    /// <summary>The rows are those of "Web UI access" in the manual.</summary>
+    [Theory]
+    [InlineData("", "local", "")]
+    [InlineData("cluster", "cluster", "cluster")]
+    [InlineData("rw", "local rw", "rw")]
+    [InlineData("ro", "ro", "")]
+    [InlineData("cluster rw", "cluster rw", "rw")]
+    [InlineData("cluster ro", "cluster ro", "cluster")]
+    [InlineData("rw ro", "rw ro", "rw")]
+    [InlineData("cluster rw ro", "rw ro", "rw")]
+    public async Task Access_ByTheNodesSecrets_IsAsDocumented(string configured, string readers, string writers)
     {
-        await using var site = await Site.StartWithSecretsAsync(one.Node);
-        var path = one.NewDirectory() + "/x";
-        using (var anonymous = await site.GetAsync("/api/tree"))
+        var secret = ClusterSecret.Create();
+        var names = configured.Split(' ');
+        await using var site = await Site.StartAsync(one.Node, options =>
         {
-            await RequireRefusalAsync(anonymous, HttpStatusCode.Unauthorized, "signIn");
-        }
+            options.Cluster = names.Contains("cluster") ? ClusterIdentity.FromSecret(secret) : null;
+            options.ReadWriteSecret = names.Contains("rw") ? "rw" : null;
+            options.ReadOnlySecret = names.Contains("ro") ? "ro" : null;
+        });
+        (string Name, (string, string) Header)[] callers =
+        [
+            ("local", ("Accept", "*/*")),
+            ("proxied", ("X-Forwarded-For", "192.0.2.1")),
+            ("forwarded", ("Forwarded", "for=192.0.2.1")),
+            ("cluster", ("Authorization", $"Bearer {secret}")),
+            ("rw", ("Authorization", "Bearer rw")),
+            ("ro", ("Authorization", "Bearer ro")),
+        ];
+        Assert.Equal(readers.Split(' ').Contains("local"), (await site.GetSessionAsync()).TryGetProperty("node", out _));
 
-        Assert.False((await site.GetSessionAsync()).TryGetProperty("node", out _));
-        Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(Site.ReadSecret));
-        await site.GetJsonAsync("/api/tree");
-        var body = new { revision = 0, encoding = "text", value = "x" };
-        using (var put = await site.SendAsync(HttpMethod.Put, $"/api/file?path={path}", body))
+        foreach (var (name, header) in callers)
         {
-            await RequireRefusalAsync(put, HttpStatusCode.Forbidden, "readOnly");
-        }
+            using var read = await site.GetAsync("/api/tree", header);
+            using var write = await site.SendAsync(HttpMethod.Put, $"/api/raw?path={one.NewDirectory()}&revision=0", "", header);
 
-        Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(Site.WriteSecret));
-        using var written = await site.SendAsync(HttpMethod.Put, $"/api/file?path={path}", body);
-        Assert.Equal(HttpStatusCode.OK, written.StatusCode);
-        Assert.Equal("write", (await site.GetSessionAsync()).GetProperty("access").GetString());
+            Assert.Equal(
+                (name, readers.Split(' ').Contains(name), writers == name),
+                (name, read.IsSuccessStatusCode, write.IsSuccessStatusCode));
+        }
     }
 
     [Fact]
@@ -270,6 +287,7 @@ public sealed class AccessTests(OneNode one)
         Assert.Equal("write", (await site.GetSessionAsync()).GetProperty("access").GetString());
         using var page = await site.ConnectAsync();
         await page.ReceiveAsync("hello");
+        using var bearer = await site.ConnectAsync(bearer: old);
 
         File.WriteAllText(file, $"{next}\n{old}");
         time.Advance(TimeSpan.FromSeconds(1));
@@ -278,6 +296,7 @@ public sealed class AccessTests(OneNode one)
         File.WriteAllText(file, next);
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(4401, await page.ReceiveCloseAsync());
+        Assert.Equal(4401, await bearer.ReceiveCloseAsync());
         Assert.Equal("none", (await site.GetSessionAsync()).GetProperty("access").GetString());
         using (var program = await site.GetAsync("/api/tree", ("Authorization", $"Bearer {old}")))
         {

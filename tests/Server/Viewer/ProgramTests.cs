@@ -13,13 +13,12 @@ public sealed class ProgramTests(OneNode one)
     private static readonly (string, string) Member = ("Authorization", $"Bearer {Site.WriteSecret}");
 
     [Fact]
-    public async Task AccessToken_OfATeam_GrantsAccessOnlyToItsFiles()
+    public async Task AccessToken_OfATeam_WritesAndWatchesItsFiles()
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var directory = one.NewDirectory();
         var token = AccessToken.Create($"team{directory[1..]}", ClusterIdentity.FromSecret(ClusterSecret.Create()));
         await site.SetAsync(AccessEntry.PathOf(token.Name), new AccessEntry(token.Key, [], [$"{directory}/**"], Operates: false).ToString());
-        await site.SetAsync("/other", "not theirs");
         var team = ("Authorization", $"Bearer {token}");
 
         var created = await CallAsync(site, HttpMethod.Put, $"/api/raw?path={directory}/x&revision=0", team, "new");
@@ -30,21 +29,6 @@ public sealed class ProgramTests(OneNode one)
         await CallAsync(site, HttpMethod.Get, $"/api/events?glob={directory}/**&wait=1&from={created.GetProperty("revision")}", team);
         var lease = (await CallAsync(site, HttpMethod.Post, "/api/lease?seconds=30", team)).GetProperty("lease").GetString();
         await CallAsync(site, HttpMethod.Put, $"/api/raw?path={directory}/lock&revision=0&lease={lease}", team, "mine");
-
-        foreach (var address in new[] { "/api/file?path=/other", "/api/raw?path=/other", "/api/history?path=/other", "/api/tree?path=/other", "/api/find?glob=/**", "/api/events", "/api/changes", "/api/compare?path=/&revision=1", "/api/cluster", "/api/locks" })
-        {
-            using var refused = await site.GetAsync(address, team);
-            await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Forbidden, "token");
-        }
-
-        using (var refused = await site.SendAsync(HttpMethod.Put, "/api/raw?path=/other&revision=0", null, team))
-        {
-            await AccessTests.RequireRefusalAsync(refused, HttpStatusCode.Forbidden, "token");
-        }
-
-        await site.DeleteAsync(AccessEntry.PathOf(token.Name));
-        using var gone = await site.GetAsync($"/api/file?path={directory}/x", team);
-        await AccessTests.RequireRefusalAsync(gone, HttpStatusCode.Unauthorized, "signIn");
     }
 
     [Fact]

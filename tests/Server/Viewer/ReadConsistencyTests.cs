@@ -28,6 +28,8 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         "/api/history?path=/app/x",
         "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
         "/api/locks?",
+        "/api/log?path=/app",
+        "/api/space?path=/app",
     ];
 
     public async Task InitializeAsync()
@@ -139,6 +141,8 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     [InlineData("/api/tree?path=/app")]
     [InlineData("/api/find?glob=/app/**")]
     [InlineData("/api/history?path=/app/x")]
+    [InlineData("/api/log?path=/app")]
+    [InlineData("/api/space?path=/app")]
     [InlineData("/api/changes?limit=9")]
     [InlineData("/api/changes?glob=/app/**")]
     [InlineData("/api/compare?path=/app&revision=6", HttpStatusCode.Unauthorized)] // The revision check reads first.

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Tests.Support;
 
@@ -12,37 +11,6 @@ public sealed class TokenSessionTests(OneNode one)
     private readonly string _root = one.NewDirectory();
 
     private string Name => $"ada{_root[1..]}";
-
-    [Fact]
-    public async Task Session_OfAToken_ShowsOnlyItsFilesAndEndsWhenItIsRevoked()
-    {
-        await using var site = await SignInAsync();
-        var first = await site.SetAsync($"{_root}/billing/Rate", "hidden");
-        await site.SetAsync($"{_root}/shop/Rate", "5");
-
-        foreach (var address in new[] { $"tree?path={_root}", "find?glob=/**&values=true", "changes", $"events?from={first}" })
-        {
-            AssertShowsOnlyShop(await site.GetJsonAsync($"/api/{address}"));
-        }
-
-        Assert.Equal(1, (await site.GetJsonAsync("/api/tree")).GetProperty("entries").EnumerateArray().Single().GetProperty("length").GetInt32());
-        using var socket = await site.ConnectAsync();
-        await socket.SendAsync(new { type = "tree", directories = new[] { _root, $"{_root}/billing" }, from = first, values = true });
-        AssertShowsOnlyShop(await socket.ReceiveAsync("tree"));
-        await socket.SendAsync(new { type = "watch", id = "all", glob = "/**", from = first });
-        AssertShowsOnlyShop(await socket.ReceiveAsync("events"));
-        await socket.SendAsync(new { type = "feeds", on = new List<string> { "locks" } });
-        Assert.Equal("token", (await socket.ReceiveAsync("error", "locks")).GetProperty("code").GetString());
-        using var locks = await site.GetAsync("/api/locks?search=a");
-        await AccessTests.RequireRefusalAsync(locks, HttpStatusCode.Forbidden, "token");
-        using var foreign = await site.GetAsync($"/api/file?path={_root}/billing/Rate");
-        await AccessTests.RequireRefusalAsync(foreign, HttpStatusCode.Forbidden, "token");
-
-        await site.DeleteAsync(AccessEntry.PathOf(Name));
-
-        Assert.Equal(4401, await socket.ReceiveCloseAsync());
-        Assert.False((await site.GetSessionAsync()).GetProperty("signedIn").GetBoolean());
-    }
 
     [Fact]
     public async Task Restore_FileBecameADirectory_PutsTheFileBackInTheTokensName()
@@ -81,12 +49,6 @@ public sealed class TokenSessionTests(OneNode one)
         var text = await response.Content.ReadAsStringAsync();
         Assert.Contains($"token=\"{Name}\"", text, StringComparison.Ordinal);
         Assert.Equal(showsOthers, text.Contains($"{Name}-other", StringComparison.Ordinal));
-    }
-
-    private static void AssertShowsOnlyShop(JsonElement reply)
-    {
-        Assert.Contains("shop", reply.GetRawText(), StringComparison.Ordinal);
-        Assert.DoesNotContain("billing", reply.GetRawText(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,7 +4,9 @@ using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Runtime;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Viewer.Tests.Support;
@@ -17,13 +19,13 @@ internal sealed class Site : IAsyncDisposable
     private readonly ViewerHost _host;
     private readonly HttpClient _client;
     private readonly CookieContainer _cookies = new();
-    private readonly DoozerTestNode _node;
+    private readonly IStoreNode _store;
     private string _csrf = "";
 
-    private Site(ViewerHost host, ViewerNode shown, DoozerTestNode node)
+    private Site(ViewerHost host, ViewerNode shown)
     {
         _host = host;
-        _node = node;
+        _store = shown.State.Serving!.Store;
         Shown = shown;
 #pragma warning disable CA5359 // The test has just created this self-signed certificate.
         _client = new HttpClient(new SocketsHttpHandler
@@ -41,13 +43,19 @@ internal sealed class Site : IAsyncDisposable
 
     public CookieCollection Cookies => _cookies.GetAllCookies();
 
-    public static async Task<Site> StartAsync(DoozerTestNode node, Action<DoozerViewerOptions>? configure = null, TimeProvider? time = null)
+    public static Task<Site> StartAsync(
+        DoozerTestNode node, Action<DoozerViewerOptions>? configure = null, TimeProvider? time = null) =>
+        StartAsync(node.Services, ["default"], configure, time);
+
+    public static async Task<Site> StartAsync(
+        IServiceProvider silo, string[] stores, Action<DoozerViewerOptions>? configure, TimeProvider? time = null,
+        Action<ILoggingBuilder>? logging = null)
     {
         var options = new DoozerViewerOptions { Address = new(IPAddress.Loopback, 0), SendTimeout = TestTimes.Hang };
         configure?.Invoke(options);
         var shown = new ViewerNode();
-        shown.Serve(node.Services);
-        return new(await ViewerHost.StartAsync(shown, options, time: time ?? new ExtendedTimeouts()), shown, node);
+        shown.ServeStores(silo, stores);
+        return new(await ViewerHost.StartAsync(shown, options, logging, time ?? new ExtendedTimeouts()), shown);
     }
 
     public static Task<Site> StartWithSecretsAsync(DoozerTestNode node, Action<DoozerViewerOptions>? configure = null, TimeProvider? time = null) =>
@@ -114,7 +122,7 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>Opens the page's socket.</summary>
     /// <param name="origin">The Origin header. Defaults to this site.</param>
     /// <param name="receiveBuffer">The kernel's receive buffer size in bytes. The default is several megabytes.</param>
-    public async Task<PageSocket> ConnectAsync(string? origin = null, int? receiveBuffer = null)
+    public async Task<PageSocket> ConnectAsync(string? origin = null, int? receiveBuffer = null, string? bearer = null)
     {
         var socket = new ClientWebSocket();
         using var handler = new HttpMessageInvoker(new SocketsHttpHandler
@@ -122,6 +130,11 @@ internal sealed class Site : IAsyncDisposable
             CookieContainer = _cookies,
             ConnectCallback = (context, cancellationToken) => OpenAsync(context.DnsEndPoint, receiveBuffer, cancellationToken),
         });
+        if (bearer is not null)
+        {
+            socket.Options.SetRequestHeader("Authorization", $"Bearer {bearer}");
+        }
+
         socket.Options.CollectHttpResponseDetails = true;
         socket.Options.SetRequestHeader("Origin", origin ?? Address.GetLeftPart(UriPartial.Authority));
         try
@@ -166,8 +179,8 @@ internal sealed class Site : IAsyncDisposable
 
     private async Task<long> WriteAsync(WriteKind kind, string path, byte[] value)
     {
-        var request = new WriteRequest(_node.Store.NewRequestId(), kind, path, value, Revision.Clobber);
-        var reply = await _node.Store.WriteAsync(request, CancellationToken.None);
+        var request = new WriteRequest(_store.NewRequestId(), kind, path, value, Revision.Clobber);
+        var reply = await _store.WriteAsync(request, CancellationToken.None);
         Assert.Equal(DoozerErrorCode.None, reply.Error);
         return reply.Revision.Value;
     }

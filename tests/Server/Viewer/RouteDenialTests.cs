@@ -1,0 +1,315 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
+using Orleans.Doozer.Security;
+using Orleans.Doozer.Viewer.Tests.Support;
+
+namespace Orleans.Doozer.Viewer.Tests;
+
+/// <summary>Sends a request for each HTTP route as every caller that must be denied, and as one that must be served.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class RouteDenialTests : TenantSiteTest
+{
+    private const string Audit = "Orleans.Doozer.Audit";
+    private static readonly LeaseId OwnLease = new(1);
+    private static readonly LeaseId OtherLease = new(2);
+
+    private static readonly string[] PublicRoutes =
+    [
+        "/livez", "/readyz", "/api", "/api/session", "/api/{**name}", "/{**name}", "/", "/tree/{**path}", "/history/{**path}",
+        "/events", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos", "/space", "/charts", "/signin",
+    ];
+
+    // A row has a method, an address and a body. DIR is a tenant's directory, REV its file's revision, and LEASE its lease.
+    // NEW is a change that the token may make.
+    private static readonly Dictionary<string, Rule> Rows = new()
+    {
+        ["GET /api/file?path=DIR/a"] = Rule.OwnFiles,
+        ["GET /api/file?path=DIR/a&revision=REV"] = Rule.OwnFiles,
+        ["GET /api/raw?path=DIR/a"] = Rule.OwnFiles,
+        ["GET /api/raw?path=DIR/a&revision=REV"] = Rule.OwnFiles,
+        ["GET /api/tree?path=DIR&values=true"] = Rule.OwnFiles,
+        ["GET /api/tree?path=DIR&revision=REV"] = Rule.OwnFiles,
+        ["GET /api/space?path=DIR"] = Rule.OwnFiles,
+        ["GET /api/history?path=DIR/a"] = Rule.OwnFiles,
+        ["GET /api/log?path=DIR"] = Rule.OwnFiles,
+        ["GET /api/compare?path=DIR&revision=6&values=true"] = Rule.OwnFiles,
+        ["GET /api/compare?path=DIR&since=0"] = Rule.OwnFiles,
+        ["GET /api/find?glob=DIR/*&values=true"] = Rule.Search,
+        ["GET /api/find?glob=DIR/*&revision=REV"] = Rule.Search,
+        ["GET /api/changes?glob=DIR/*"] = Rule.Search,
+        ["GET /api/events?glob=DIR/*"] = Rule.Search,
+        ["GET /api/events?glob=DIR/*&from=1&wait=60"] = Rule.Search,
+        ["GET /api/changes"] = Rule.Search,
+        ["GET /api/events"] = Rule.Search,
+        ["GET /api/tree"] = Rule.Filtered,
+        ["GET /api/tree?offset=1&revision=REV"] = Rule.Filtered,
+        ["GET /api/tree?after=d"] = Rule.Filtered,
+        ["GET /api/space"] = Rule.Filtered,
+        ["GET /api/space?path=/**"] = Rule.Filtered,
+        ["GET /api/tokens"] = Rule.Filtered,
+        ["GET /api/filter?text=a"] = Rule.AnyToken,
+        ["GET /metrics"] = Rule.AnyToken,
+        ["GET /api/cluster"] = Rule.NoToken,
+        ["GET /api/series"] = Rule.NoToken,
+        ["GET /api/locks"] = Rule.NoToken,
+        ["GET /api/live"] = Rule.Socket,
+        ["PUT /api/file?path=DIR/a {'revision':REV,'encoding':'text','value':'new'}"] = Rule.OwnFiles,
+        ["PUT /api/raw?path=DIR/a&revision=REV 'new'"] = Rule.OwnFiles,
+        ["DELETE /api/file?path=DIR/a&revision=REV"] = Rule.OwnFiles,
+        ["POST /api/transaction {'changes':[NEW,{'path':'DIR/a','revision':REV,'value':'new'}]}"] = Rule.OwnFiles,
+        ["POST /api/transaction {'changes':[NEW,{'path':'DIR/a','revision':REV,'delete':true}]}"] = Rule.OwnFiles,
+        ["POST /api/transaction {'changes':[NEW],'checks':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
+        ["POST /api/restore {'revision':REV,'files':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
+        ["POST /api/lease"] = Rule.AnyToken,
+        ["PUT /api/lease?lease=LEASE"] = Rule.AnyToken,
+        ["DELETE /api/lease?lease=LEASE"] = Rule.OwnFiles,
+    };
+
+    public RouteDenialTests()
+    {
+        Store.Set(OwnLease.Path, "60000 worker [token shop]");
+        Store.Set(OtherLease.Path, "60000 worker [token other]");
+    }
+
+    /// <summary>The way in which a route treats an access token.</summary>
+    private enum Rule
+    {
+        /// <summary>It denies a request for another tenant's files.</summary>
+        OwnFiles,
+
+        /// <summary>It denies such a request to a program, and filters the result for a browser.</summary>
+        Search,
+
+        /// <summary>It always filters the result.</summary>
+        Filtered,
+
+        AnyToken,
+        NoToken,
+
+        /// <summary>It serves only a browser; see <see cref="FeedDenialTests"/>.</summary>
+        Socket,
+    }
+
+    public static TheoryData<string> All => [.. Rows.Keys];
+
+    public static TheoryData<string> Writes => [.. Rows.Keys.Where(IsWrite)];
+
+    [Fact]
+    public async Task Server_EachRoute_HasARowHereOrIsPublic()
+    {
+        await using var app = ViewerHost.Build(Site.Shown, new(), web => web.UseKestrelCore(), null, null);
+
+        var routes =
+            from route in ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).Cast<RouteEndpoint>()
+            where !PublicRoutes.Contains(route.RoutePattern.RawText)
+            from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["GET"]
+            where method != "HEAD"
+            select $"{method} {route.RoutePattern.RawText}";
+
+        Assert.Equal(routes.Order(), Rows.Keys.Select(row => string.Join(' ', row.Split(' ', '?')[..2])).Distinct().Order());
+    }
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task Request_WithoutValidCredentials_IsDenied(string row)
+    {
+        await Site.GetSessionAsync();
+        await AssertDeniedAsync("signIn", row, "/own");
+        await AssertDeniedAsync("signIn", row, "/own", Bearer("guess"));
+        Assert.Contains("127.0.0.1 in the web UI was refused: a wrong secret", Log.Of(Audit));
+        await AssertDeniedAsync("host", row, "/own", Bearer(Site.WriteSecret), ("Host", "other.example"));
+
+        await SignInAsync(Token);
+        var inSecondStore = row.Replace(" /", " /stores/second/", StringComparison.Ordinal);
+        await AssertDeniedAsync("token", inSecondStore, "/own", Bearer(Token));
+        await AssertDeniedAsync("token", inSecondStore, "/own");
+
+        // The node learns only from a quorum that the token was replaced by another of the same name.
+        Store.OnRead = (read, _) =>
+        {
+            if (read.Consistency == ReadConsistency.Linearizable)
+            {
+                Store.OnRead = null;
+                Store.Set(AccessEntry.PathOf(Token.Name), new AccessEntry("another", [], ["/**"], false).ToString());
+            }
+
+            return Task.CompletedTask;
+        };
+        using var replaced = await SendAsync(row, "/own");
+        Assert.Equal(HttpStatusCode.Unauthorized, replaced.StatusCode);
+        await AssertDeniedAsync("signIn", row, "/own", Bearer(Token));
+    }
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task Request_WithAToken_ReachesOnlyItsOwnFiles(string row)
+    {
+        var rule = Rows[row];
+        await SignInAsync(Token);
+        if (rule is Rule.Search or Rule.Filtered)
+        {
+            Assert.Contains(Hidden, await ReadAsync(row, "/owner", Bearer(Site.ReadSecret)), StringComparison.Ordinal);
+            Assert.DoesNotContain(Hidden, await ReadAsync(row, "/owner"), StringComparison.Ordinal);
+        }
+
+        if (rule is Rule.OwnFiles or Rule.NoToken)
+        {
+            await AssertDeniedAsync("token", row, "/owner");
+        }
+
+        if (rule is not (Rule.Filtered or Rule.AnyToken))
+        {
+            await AssertDeniedAsync("token", row, "/owner", Bearer(Token));
+        }
+
+        if (rule is Rule.NoToken)
+        {
+            await ReadAsync(row, "/own", Bearer(Site.ReadSecret));
+        }
+        else if (rule is not Rule.Socket)
+        {
+            var reply = await ReadAsync(row, "/own", rule is Rule.Search ? [] : [Bearer(Token)]);
+            Assert.DoesNotContain(Hidden, reply, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Writes))]
+    public async Task Write_ByAReaderOrAnotherSite_IsDenied(string row)
+    {
+        Permit(reads: ["/**"], writes: []);
+        await AssertDeniedAsync("readOnly", row, "/own", Bearer(Token));
+        await AssertDeniedAsync("readOnly", row, "/own", Bearer(Site.ReadSecret));
+        await SignInAsync(Site.ReadSecret);
+        await AssertDeniedAsync("readOnly", row, "/own");
+
+        await SignInAsync(Site.WriteSecret);
+        await AssertDeniedAsync("origin", row, "/own", ("Origin", "http://other.example"));
+        await AssertDeniedAsync("csrf", row, "/own", (ViewerHost.CsrfHeader, "wrong"));
+        await ReadAsync(row, "/own");
+    }
+
+    [Fact]
+    public async Task Write_TokenMayOnlyReadTheFileOrIsNoOperator_IsDenied()
+    {
+        Permit(reads: ["/**"], writes: ["/own/**", "/ctl/**"]);
+        foreach (var row in Rows.Keys.Where(row => IsWrite(row) && Rows[row] == Rule.OwnFiles && !Has(row, "checks")))
+        {
+            await AssertDeniedAsync("token", row, "/owner", Bearer(Token));
+            await AssertDeniedAsync(Has(row, "restore") ? "badRequest" : "token", row, "/ctl/own", Bearer(Token));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Writes))]
+    public async Task Write_Denied_IsAudited(string row)
+    {
+        await AssertDeniedAsync("readOnly", row, "/own", Bearer(Site.ReadSecret));
+        Assert.StartsWith("127.0.0.1 in the web UI was refused: a write", Assert.Single(Log.Of(Audit)), StringComparison.Ordinal);
+
+        using var response = await SendAsync(row, "/owner", Bearer(Token));
+
+        var lines = Log.Of(Audit).Count(line => Has(line, "127.0.0.1 with the access token 'shop' was refused: a write"));
+        Assert.Equal(Rows[row] == Rule.OwnFiles ? 1 : 0, lines);
+    }
+
+    [Fact]
+    public async Task Write_TokenHasAQuota_IsChargedToIt()
+    {
+        Store.Set(TokenLimits.PathOf(Token.Name), Encoding.UTF8.GetString(new TokenLimits(1).Encode()));
+        foreach (var row in Rows.Keys.Where(row => Has(row, "'new'") || Has(row, "restore")))
+        {
+            await AssertDeniedAsync("limit", row, "/own", Bearer(Token));
+        }
+    }
+
+    [Fact]
+    public async Task Lease_GrantedToAToken_IsRevokedByIt()
+    {
+        using var granted = JsonDocument.Parse(await ReadAsync("POST /api/lease", "/own", Bearer(Token)));
+
+        await ReadAsync($"DELETE /api/lease?lease={granted.RootElement.GetProperty("lease")}", "/own", Bearer(Token));
+    }
+
+    [Theory]
+    [InlineData("GET /api/log?path=DIR")]
+    [InlineData("GET /api/compare?path=DIR&revision=6")]
+    [InlineData("GET /api/find?glob=DIR/**")]
+    [InlineData("GET /api/changes?glob=DIR/**")]
+    [InlineData("GET /api/events?glob=DIR/**")]
+    [InlineData("POST /api/restore {'revision':6,'files':[{'path':'DIR/deep/missing','revision':0}]}")]
+    public async Task Request_TokenCoversOnlyTheTopOfTheDirectory_IsDenied(string row)
+    {
+        Permit(reads: ["/owner", "/owner/*"], writes: ["/own/**"]);
+
+        await AssertDeniedAsync("token", row, "/owner", Bearer(Token));
+    }
+
+    [Theory]
+    [InlineData(true, HttpStatusCode.OK)]
+    [InlineData(false, HttpStatusCode.Forbidden)]
+    public async Task LongPoll_PermissionIsWithdrawnWhileItWaits_SeesNoLaterWrite(bool isBrowser, HttpStatusCode status)
+    {
+        await SignInAsync(Token);
+        var poll = SendAsync("GET /api/events?glob=DIR/*&wait=60", "/own", isBrowser ? [] : [Bearer(Token)]);
+        await Store.Watching.UntilAsync(1);
+
+        Permit(reads: ["/elsewhere/**"], writes: []);
+        Store.Set("/own/a", Hidden);
+
+        using var response = await poll;
+        Assert.Equal(status, response.StatusCode);
+        Assert.DoesNotContain(Hidden, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    private static bool IsWrite(string row) => !row.StartsWith("GET", StringComparison.Ordinal);
+
+    private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
+
+    private async Task AssertDeniedAsync(string code, string row, string directory, params (string, string)[] headers)
+    {
+        var revision = Store.Current.Revision;
+        var status = code switch
+        {
+            "signIn" => HttpStatusCode.Unauthorized,
+            "badRequest" => HttpStatusCode.BadRequest,
+            "limit" => HttpStatusCode.RequestEntityTooLarge,
+            _ => HttpStatusCode.Forbidden,
+        };
+
+        using var response = await SendAsync(row, directory, headers);
+
+        var error = await AccessTests.RequireRefusalAsync(response, status, code);
+        Assert.DoesNotContain(Hidden, error.GetRawText(), StringComparison.Ordinal);
+        Assert.Equal(revision, Store.Current.Revision);
+        if (!IsWrite(row) && !Has(row, "/api/live"))
+        {
+            using var head = await SendAsync("HEAD" + row["GET".Length..], directory, headers);
+            Assert.Equal(status, head.StatusCode);
+        }
+    }
+
+    private async Task<string> ReadAsync(string row, string directory, params (string, string)[] headers)
+    {
+        using var response = await SendAsync(row, directory, headers);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
+        return text;
+    }
+
+    private Task<HttpResponseMessage> SendAsync(string row, string directory, params (string, string)[] headers)
+    {
+        var parts = new StringBuilder(row)
+            .Replace("NEW", "{'path':'/own/new','revision':0,'value':''}")
+            .Replace("DIR", directory)
+            .Replace("REV", Store.Current.Stat($"{directory}/a").Revision.ToString())
+            .Replace("LEASE", (directory == "/own" ? OwnLease : OtherLease).ToString())
+            .Replace('\'', '"')
+            .ToString().Split(' ');
+        object? body = parts is [_, _, var json] ? JsonSerializer.Deserialize<JsonElement>(json) : null;
+        return Site.SendAsync(new(parts[0]), parts[1], body, headers);
+    }
+}
