@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.TestingHost;
@@ -18,7 +17,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
         await using var cluster = await StartAsync();
         var watches = cluster.GetService<StoreHosts>(0).GetStore("default").Watches;
         var memory = watches.Directories.Services.Memory.PushedPages;
-        await using (var client = Connect(cluster, wait: TimeSpan.FromSeconds(1)))
+        await using (var client = PushedClient.Connect(cluster, wait: TimeSpan.FromSeconds(1)))
         {
             await WriteAndReceiveAsync(client, changes: 100);
         }
@@ -33,7 +32,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
     {
         _handlePage = _ => new TaskCompletionSource().Task;
         await using var cluster = await StartAsync();
-        await using var client = Connect(cluster, wait: TimeSpan.FromMilliseconds(500));
+        await using var client = PushedClient.Connect(cluster, wait: TimeSpan.FromMilliseconds(500));
         await WriteAndReceiveAsync(client, changes: 10);
         var dropped = _pushes;
 
@@ -48,7 +47,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
     {
         _handlePage = _ => throw new UnauthorizedAccessException();
         await using var cluster = await StartAsync();
-        await using var client = Connect(cluster, wait: TimeSpan.FromSeconds(1));
+        await using var client = PushedClient.Connect(cluster, wait: TimeSpan.FromSeconds(1));
 
         await WriteAndReceiveAsync(client, changes: 10);
 
@@ -68,7 +67,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
             }
         };
         await using var cluster = await StartAsync();
-        await using var client = Connect(cluster, wait: TimeSpan.FromSeconds(1));
+        await using var client = PushedClient.Connect(cluster, wait: TimeSpan.FromSeconds(1));
 
         await WriteAndReceiveAsync(client, changes: 40);
     }
@@ -95,24 +94,6 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
             Assert.True(await next.WaitAsync(TestTimes.Hang));
             Assert.Equal(revision, watch.Current.Revision);
         }
-    }
-
-    /// <summary>
-    /// Creates a client with the transport of a dedicated connection. A test cluster has no gateway port for one.
-    /// </summary>
-    private static DoozerClient Connect(DoozerTestCluster cluster, TimeSpan wait)
-    {
-        var grains = cluster.ClusterClient;
-        var options = new DoozerClientOptions { WatchWait = wait };
-        TestCluster.UseLongTimeouts(options);
-        var transport = new OrleansTransport(() => grains, options, clearsContext: true)
-        {
-            Pages = new(
-                observer => grains.CreateObjectReference<IPageObserver>(observer).GetGrainId(),
-                TimeProvider.System,
-                NullLogger.Instance),
-        };
-        return new(_ => transport, options, new ClusterConnection(), TimeProvider.System, null, null);
     }
 
     private Task<DoozerTestCluster> StartAsync() =>

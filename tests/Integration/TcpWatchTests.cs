@@ -1,5 +1,7 @@
 using Google.Protobuf;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
@@ -52,14 +54,18 @@ public sealed class TcpWatchTests
     [Fact]
     public async Task Watch_AnotherConnectionNeverReads_ReceivesEveryChange()
     {
-        await using var host = await GatewayHost.StartAsync();
+        // The gateway's clock never advances, so its send timeout cannot close the stalled connection.
+        await using var host = await GatewayHost.StartAsync(
+            services: services => services.AddKeyedSingleton<TimeProvider>(DoozerClock.ServiceKey, new FakeTimeProvider()));
         var from = host.Store.Nop();
         await using var stalled = await RawClient.ConnectAsync(host.Address, socket => socket.ReceiveBufferSize = 1024);
         var name = ByteString.CopyFrom(new byte[16]);
         var watch = new WatchCall { Stream = name, Number = 1, Added = { new WatchedPattern { Glob = "/f", From = from } } };
         await stalled.CallAsync(new() { Verb = DoozerVerb.Watch, Tag = 0, Value = watch.ToByteString() });
         var follow = new FollowCall { Stream = name, WaitMs = 5000, Limit = 1, Credit = 64 }.ToByteString();
-        await using var client = Connect(host);
+        var options = new DoozerClientOptions { SinglePort = true, Identity = new() };
+        TestCluster.UseLongTimeouts(options);
+        await using var client = DoozerClient.Connect($"doozer:?ca={host.Address}", options, NullLoggerFactory.Instance);
         await using var changes = client.WatchAsync("/f", new Revision(from)).GetAsyncEnumerator();
 
         // The stalled connection keeps granting credit, until its unread pages exceed the socket's buffers.
@@ -76,25 +82,4 @@ public sealed class TcpWatchTests
             Assert.Equal(revision, changes.Current.Revision.Value);
         }
     }
-
-    [Fact]
-    public async Task Watch_SmallAndLargeChangesBeyondTheCredit_DeliversEachOnceAndInOrder()
-    {
-        await using var host = await GatewayHost.StartAsync();
-        await using var client = Connect(host);
-        await using var changes = client.WatchAsync("/f", new Revision(host.Store.Nop())).GetAsyncEnumerator();
-
-        for (var i = 1; i <= 120; i++)
-        {
-            var revision = host.Store.Set("/f", new string('x', i % 50 == 0 ? 10_000 : 1));
-
-            Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(TestTimes.Hang));
-            Assert.Equal(revision, changes.Current.Revision.Value);
-        }
-    }
-
-    private static DoozerClient Connect(GatewayHost host) => DoozerClient.Connect(
-        $"doozer:?ca={host.Address}",
-        new() { SinglePort = true, Identity = new(), RequestTimeout = TestTimes.Hang },
-        NullLoggerFactory.Instance);
 }

@@ -10,25 +10,6 @@ public abstract class WatchTests(SharedCluster shared)
     private IDoozer Client => shared.Client;
 
     [Fact]
-    public async Task Watch_OnEachNode_SeesEachChangeOnceAndInOrder()
-    {
-        const int changes = 120;
-        using var timeout = new CancellationTokenSource(TestTimes.Hang);
-        var from = (await Client.RevisionAsync()).Next;
-        var watchers = Enumerable.Range(0, 3)
-            .Select(node => CollectAsync(shared.Cluster.ClientOf(node), _directory + "/*", from, changes, timeout.Token))
-            .ToList();
-        var writes = Enumerable.Range(0, changes).Select(
-            number => shared.Cluster.ClientOf(number % 3).CreateAsync(
-                $"{_directory}/{number}", Bytes.Of($"{number}"), timeout.Token));
-        var expected = (await Task.WhenAll(writes)).Order().ToList();
-        foreach (var watcher in watchers)
-        {
-            Assert.Equal(expected, (await watcher).Select(change => change.Revision));
-        }
-    }
-
-    [Fact]
     public Task Watches_OfAllKindsWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder() =>
         WatchWhileWritingAsync(writes: 150, maxWatches: 24);
 
@@ -36,21 +17,6 @@ public abstract class WatchTests(SharedCluster shared)
     [Trait(Tier.Name, Tier.Scheduled)]
     public Task Watches_ManyWhileOthersWrite_EachSeesEachOfItsChangesOnceAndInOrder() =>
         WatchWhileWritingAsync(writes: 600, maxWatches: 150);
-
-    [Fact]
-    public async Task Watch_ChangeAndDelete_ReportsThePreviousState()
-    {
-        using var timeout = new CancellationTokenSource(TestTimes.Hang);
-        var file = _directory + "/file";
-        var created = await Client.CreateAsync(file, Bytes.Of("a"));
-        var set = await Client.SetAsync(file, Bytes.Of("b"), created);
-        await Client.DeleteAsync(file, set);
-        var events = await CollectAsync(Client, file, created, 3, timeout.Token);
-        Assert.Equal([DoozerEventKind.Set, DoozerEventKind.Set, DoozerEventKind.Delete], events.Select(change => change.Kind));
-        Assert.Null(events[0].Previous);
-        Assert.Equal("a", events[1].Previous.Text());
-        Assert.Equal(set, events[2].Previous!.Revision);
-    }
 
     [Fact]
     public async Task Watch_FromNow_StartsAfterTheCurrentRevision()

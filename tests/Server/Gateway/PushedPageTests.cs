@@ -22,7 +22,8 @@ public sealed class PushedPageTests : IDisposable
 {
     private static readonly ByteString Stream = ByteString.CopyFrom(new byte[16]);
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-    private readonly TransferBudget _budget = new(128 << 20, new FakeTimeProvider());
+    private readonly FakeTimeProvider _time = new();
+    private readonly TransferBudget _budget;
     private readonly Channel<OutgoingResponse> _sent = Channel.CreateUnbounded<OutgoingResponse>();
     private readonly SingleNodeStore _store = new();
     private readonly Session _session;
@@ -30,6 +31,7 @@ public sealed class PushedPageTests : IDisposable
 
     public PushedPageTests()
     {
+        _budget = new(128 << 20, _time);
         var metrics = new GatewayMetrics(_services.GetRequiredService<IMeterFactory>());
         var guards = new GatewayGuards(new(), new(NullLoggerFactory.Instance), TimeProvider.System) { Transfers = _budget };
         _session = new(_store, new(), metrics, guards, client: null);
@@ -69,6 +71,29 @@ public sealed class PushedPageTests : IDisposable
         var revisions = await WatchAsync(["1", new('x', 2 * TransferBudget.SmallBytes), "3"]);
 
         Assert.Equal(revisions[..2], await FollowAsync(credit: 64));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(64)]
+    public async Task Follow_PageWaitsForMemory_IsReadAgainFromItsFirstChange(int credit)
+    {
+        _store.Set("/f", "before the watch");
+        var revisions = await WatchAsync(Enumerable.Repeat(new string('x', 2 * TransferBudget.SmallBytes), 5));
+        var call = new FollowCall { Stream = Stream, Limit = 2, Credit = credit };
+
+        Assert.Equal([revisions[1]], await CallWithoutMemoryAsync(DoozerVerb.Follow, call));
+        Assert.Equal([revisions[2]], await FollowAsync(credit: 0));
+    }
+
+    [Fact]
+    public async Task Transaction_ResponseWaitsForMemory_IsNotRepeatedLikeAPage()
+    {
+        var revision = _store.Set("/f", new('x', 2 * TransferBudget.SmallBytes));
+        var append = new TransactionWrite { Kind = (int)WriteKind.Append, Path = "/queue" };
+        var call = new TransactionCall { Then = { append }, Reads = { "/f" } };
+
+        Assert.Equal([revision + 1], await CallWithoutMemoryAsync(DoozerVerb.Transaction, call));
     }
 
     [Fact]
@@ -135,6 +160,26 @@ public sealed class PushedPageTests : IDisposable
 
     private Task<List<long>> FollowAsync(int credit) =>
         CallAsync(DoozerVerb.Follow, new FollowCall { Stream = Stream, Limit = 1, Credit = credit });
+
+    /// <summary>Holds the memory for responses until the node reports that this request waits for it.</summary>
+    private async Task<List<long>> CallWithoutMemoryAsync(int verb, IMessage call)
+    {
+        var awaited = new TaskCompletionSource();
+        Task<List<long>> responses;
+        using (new TransferClient(_budget.Responses, _ => awaited.TrySetResult()).Add(new(_budget.Responses.Limit)))
+        {
+            responses = CallAsync(verb, call);
+            await Wait.UntilAsync(IsAwaited, "the response waits for memory");
+        }
+
+        return await responses;
+
+        bool IsAwaited()
+        {
+            _time.Advance(TransferShare.StallTimeout);
+            return awaited.Task.IsCompleted;
+        }
+    }
 
     /// <summary>Returns the revision of each response to a request.</summary>
     private async Task<List<long>> CallAsync(int verb, IMessage call)
