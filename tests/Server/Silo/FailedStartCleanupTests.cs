@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Runtime.Transfers;
@@ -37,10 +36,9 @@ public sealed class FailedStartCleanupTests
 
         Assert.Equal(servicesStarted, stopped.Task.IsCompleted);
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(TestTimes.Hang);
-        foreach (var port in ports)
-        {
-            using var client = new TcpClient();
-            await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
-        }
+        await TestPorts.UntilFreeAsync(ports);
+
+        // A finalizer must not close a listener that the disposal has left open.
+        GC.KeepAlive(host);
     }
 }
