@@ -12,8 +12,9 @@ public sealed class PageObserverTests
     private readonly List<WatchStreamRequest> _sent = [];
     private readonly List<int> _pushed = [];
     private readonly PageObserver _observer;
+    private int _registrations;
 
-    public PageObserverTests() => _observer = new(_ => Address, _time, NullLogger.Instance);
+    public PageObserverTests() => _observer = new(Register, _time, NullLogger.Instance);
 
     [Fact]
     public async Task Pages_AreOvertakenByEachOtherAndByTheReply_ArePassedOnInOrderBeforeIt()
@@ -81,6 +82,32 @@ public sealed class PageObserverTests
         _time.Advance(PageObserver.PauseAfterLoss);
         await FollowAsync(pushed: 0);
         Assert.Equal([Address, default, Address], _sent.Select(request => request.Observer));
+    }
+
+    [Fact]
+    public async Task Page_ArrivesAfterItsRequestFailed_IsDropped()
+    {
+        await Assert.ThrowsAsync<IOException>(() => _observer.FollowAsync(
+            _request, _ => Task.FromException<WatchStreamReply>(new IOException()), page => _pushed.Add(page.Pushed)));
+
+        await _observer.OnPage(request: 1, Page(0));
+
+        Assert.Empty(_pushed);
+    }
+
+    [Fact]
+    public async Task Observer_ServesSeveralRequests_IsRegisteredOnce()
+    {
+        await FollowAsync(pushed: 0);
+        await FollowAsync(pushed: 0);
+
+        Assert.Equal(1, _registrations);
+    }
+
+    private GrainId Register(IPageObserver observer)
+    {
+        _registrations++;
+        return Address;
     }
 
     private static WatchStreamReply Page(int pushed) => new(default, [], default, 1) { Pushed = pushed };
