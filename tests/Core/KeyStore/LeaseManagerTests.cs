@@ -179,6 +179,74 @@ public sealed class LeaseManagerTests
         Assert.Equal([-1], Assert.Single(_effects.Leases).RemainingMs!);
     }
 
+    [Fact]
+    public void Query_WithoutARenewal_IsAnsweredAtOnceAndExtendsNothing()
+    {
+        TickTo(400);
+
+        SendRequest(1, renew: false, reported: _machine.Applied);
+
+        Assert.Equal([600], Assert.Single(_effects.Leases).RemainingMs!);
+        Assert.False(_manager.TryStart(Slot.Zero));
+    }
+
+    [Fact]
+    public void Renewal_ConfirmationOfThePreviousRoundIsRepeated_Waits()
+    {
+        SendRequest(1, renew: true);
+        var previous = _manager.Round;
+        Confirm(previous);
+        SendRequest(2, renew: true);
+
+        Confirm(previous);
+
+        Assert.Single(_effects.Leases);
+        Assert.True(_manager.Round > previous);
+    }
+
+    [Fact]
+    public void Renewal_DuringAReconfiguration_NeedsAMajorityOfTheNextVotersToo()
+    {
+        SendRequest(1, renew: true);
+        _manager.OnConfirmed(Other, _manager.Round);
+
+        _manager.Complete([.. Voters, new([Self, NodeId.Parse("NEW")])], _machine.Leases, _nowMs, _effects);
+
+        Assert.Empty(_effects.Leases);
+    }
+
+    [Fact]
+    public void FormerLeader_WithRequestsAndLeases_NeitherAnswersAgainNorExpiresAnything()
+    {
+        SendRequest(1, renew: true);
+        SendRequest(2, renew: true);
+        _manager.StepDown(_effects);
+        _manager.StepDown(_effects);
+        _machine.Apply(Set(new LeaseId(8).Path, "1000"));
+        _manager.OnApplied(_machine.Applied, _machine.Leases, _nowMs);
+
+        Assert.Equal(2, _effects.Leases.Count);
+        Assert.Empty(TickTo(2_000));
+    }
+
+    [Fact]
+    public void Lease_OtherSlotsAreApplied_IsNotExtended()
+    {
+        TickTo(900);
+        _machine.Apply(Nop());
+        _manager.OnApplied(_machine.Applied, _machine.Leases, _nowMs);
+
+        Assert.Single(TickTo(1_000));
+    }
+
+    [Fact]
+    public void Expiry_LeaseIsGrantedAgainBeforeItApplies_KeepsTheLease()
+    {
+        var expiry = Assert.Single(TickTo(1_000));
+
+        Assert.Equal(DoozerErrorCode.RevisionMismatch, _machine.Apply(Set(Id.Path, "1000"), expiry)[1].Error);
+    }
+
     private void SendRequest(long token, bool renew, Slot reported = default)
     {
         _manager.Add(token, new LeaseRequest([Id], renew), _machine.Leases, reported, _nowMs, _effects);

@@ -144,4 +144,31 @@ public sealed class RequestTests
             }
         }
     });
+
+    [Theory]
+    [InlineData(40)]
+    [InlineData(600)]
+    public void Retry_AfterTheTableGrewAndDiscardedPages_IsStillRecognized(int written)
+    {
+        var machine = NewMachine(requests: 300);
+        var writes = Enumerable.Range(1, written).Select(sequence => Nop(Request(sequence, since: 1))).ToList();
+        machine.Apply(writes);
+
+        Assert.All([Reload(machine, machine.Applied), machine], replica =>
+            Assert.All(replica.Apply([.. writes.TakeLast(300)]), outcome => Assert.True(outcome.Duplicate)));
+    }
+
+    [Fact]
+    public void Request_Remembered_CountsAsAClientWriteAndTakesMemory()
+    {
+        var machine = NewMachine();
+        machine.Apply(Nop());
+        var before = machine.MemoryBytes;
+        Assert.False(machine.HasClientWrites);
+
+        machine.Apply(Nop(Request(1)));
+
+        Assert.True(machine.HasClientWrites);
+        Assert.Equal(MemoryCost.RequestBytes, machine.MemoryBytes - before);
+    }
 }

@@ -149,6 +149,49 @@ public sealed class StateMachineTests
         }
     });
 
+    [Fact]
+    public void Checksums_AfterASlotAndAfterALoad_OfferTheStateForComparison()
+    {
+        var machine = NewMachine();
+        machine.Apply(Set("/a"));
+
+        Assert.All([machine, Reload(machine, machine.Applied)], replica =>
+        {
+            var (slots, sums) = replica.Checksums.Read();
+            Assert.Contains((1L, (long)machine.Checksum), slots.Zip(sums));
+            Assert.Equal(replica == machine, machine.Owns(replica.Current));
+        });
+    }
+
+    [Fact]
+    public void History_SeveralWritesInOneSlot_KeepsEachStateAndItsLastSlot()
+    {
+        var machine = NewMachine();
+        machine.Apply(Set("/a", "1"), Set("/a", "2"));
+        machine.Apply();
+        machine.Apply(Set("/a", "3"));
+
+        Assert.True(machine.History.TryGetView(new(1), out var first));
+        Assert.True(machine.History.TryGetView(new(2), out var second));
+        Assert.Equal("1", first.Get("/a").Value.Text());
+        Assert.Equal(2, second.Position.Value);
+    }
+
+    [Fact]
+    public void CoordinationBytes_AfterAnOverwriteAndAfterALoad_CountEachFileOnce()
+    {
+        var machine = NewMachine();
+        var grant = Set(new LeaseId(7).Path, "1000");
+        machine.Apply(grant);
+        var once = machine.CoordinationBytes;
+
+        machine.Apply(grant);
+
+        Assert.True(once > 0);
+        Assert.Equal(once, machine.CoordinationBytes);
+        Assert.Equal(once, Reload(machine, machine.Applied).CoordinationBytes);
+    }
+
     /// <summary>A minimal reference model of Doozer's rules.</summary>
     private sealed class NaiveStore
     {

@@ -104,6 +104,64 @@ public sealed class TransactionTests
         Assert.Equal(first with { Duplicate = true }, second);
     }
 
+    [Theory]
+    [InlineData("/bound", 7, true)]
+    [InlineData("/bound", 8, false)]
+    [InlineData("/missing", 0, false)]
+    public void LeaseCondition_FileOfAnotherLeaseOrNone_Fails(string path, long lease, bool holds)
+    {
+        Commit([], [Put(new LeaseId(7).Path, "1000"), Put("/bound", "") with { Lease = new(7) }], []);
+
+        var outcome = Commit([new(path, CompareKind.Lease, Lease: new(lease))], [], []);
+
+        Assert.Equal(holds, outcome.Error == DoozerErrorCode.None);
+    }
+
+    [Theory]
+    [InlineData("/count", DoozerErrorCode.None, "42")]
+    [InlineData("/new", DoozerErrorCode.None, "2")]
+    [InlineData("/d/text", DoozerErrorCode.BadCounter, "v")]
+    [InlineData("/ctl/count", DoozerErrorCode.BadCounter, "")]
+    [InlineData("/d", DoozerErrorCode.IsDirectory, "")]
+    public void Add_ToEachKindOfPath_ChangesOnlyACounter(string path, DoozerErrorCode error, string value)
+    {
+        _machine.Apply(Set("/count", "40"), Set("/d/text"));
+
+        Assert.Equal(error, Commit([], [Put(path, "2") with { Kind = WriteKind.Add }], []).Error);
+        Assert.Equal(value, _machine.Current.Get(path).Value.Text());
+    }
+
+    /// <summary>The commands of one slot may change their own copy of the tree in place, which a rejected one must not.</summary>
+    [Theory]
+    [InlineData("/a", "/a/below")]
+    [InlineData("/ctl/cal/0", null)]
+    public void Apply_RejectedAfterAnotherCommandOfItsSlot_ChangesNothing(string path, string? invalid)
+    {
+        var machine = NewMachine(wholeStates: 100);
+        machine.Apply(Set("/ctl/node/A/addr"), Set(path, "A"));
+        DoozerWrite[] writes = invalid is null ? [Put(path, "")] : [Put(path, ""), Put(invalid, "")];
+
+        var outcomes = machine.Apply(Set("/ctl/cal/1", ""), new Command(Request(1), new([], writes, [])));
+
+        Assert.Equal(DoozerErrorCode.None, outcomes[0].Error);
+        Assert.NotEqual(DoozerErrorCode.None, outcomes[1].Error);
+        Assert.False(outcomes[1].Duplicate);
+        Assert.Equal("A", machine.Current.Get(path).Value.Text());
+    }
+
+    [Fact]
+    public void History_InsideATransaction_EndsAtTheOneBefore()
+    {
+        _machine.Apply(Set("/a"));
+        Commit([], [Put("/b", ""), Put("/c", ""), Put("/d", "")], []);
+
+        Assert.Equal(new Revision(1), _machine.History.LastTransactionEndBefore(new(4)));
+    }
+
+    [Fact]
+    public void Revocation_OfAnUnknownLease_Succeeds() =>
+        Assert.Equal(DoozerErrorCode.None, _machine.ApplyOne(Delete(new LeaseId(7).Path)).Error);
+
     private static DoozerWrite Put(string path, string value) => new(WriteKind.Set, path, System.Text.Encoding.UTF8.GetBytes(value));
 
     private CommandOutcome Commit(DoozerCompare[] compares, DoozerWrite[] then, DoozerWrite[] otherwise) =>
