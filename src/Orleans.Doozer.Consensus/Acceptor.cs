@@ -100,10 +100,9 @@ public sealed class Acceptor
     public void RecordVote(Slot slot)
     {
         // Two threads may call this concurrently, and the lower slot must not overwrite the higher one.
-        for (var known = Volatile.Read(ref _voted); known < slot.Value;)
+        for (var known = Volatile.Read(ref _voted); known < slot.Value; known = Volatile.Read(ref _voted))
         {
-            var before = Interlocked.CompareExchange(ref _voted, slot.Value, known);
-            known = before == known ? slot.Value : before;
+            Interlocked.CompareExchange(ref _voted, slot.Value, known);
         }
     }
 

@@ -178,6 +178,15 @@ public class AcceptorTests
         Assert.Equal(new(11), acceptor.Receive(new HighestAcceptedQuery(3)).Slot);
     }
 
+    [Fact]
+    public void Restore_JournalStillHasTheTruncatedSlot_SkipsIt()
+    {
+        var acceptor = new Acceptor(new(Ballot.Zero, new(1), new(1), [Paxos.Vote(1), Paxos.Vote(2)]));
+
+        Assert.Null(acceptor.Log[new(1)]);
+        Assert.Equal(new Slot(2), acceptor.HighestVoted);
+    }
+
     private static IEnumerable<(Ballot Ballot, Slot Slot, (Ballot, byte[])? Held)> Cases() =>
         from ballot in Ballots from slot in Slots from held in Holdings select (ballot, slot, held);
 

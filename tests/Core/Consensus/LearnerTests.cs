@@ -68,4 +68,32 @@ public class LearnerTests
         Assert.Equal(new Slot(4), learner.Next(new AcceptedLog())!.Slot);
         Assert.Throws<InvariantViolationException>(() => learner.Install(new(3)));
     }
+
+    [Fact]
+    public void Announce_OvertakenByALaterOneOfItsBallot_KeepsTheHigherSlot()
+    {
+        var learner = new Learner(Slot.Zero);
+        learner.Announce(new(2, Paxos.A), new(5));
+        learner.Announce(new(2, Paxos.A), new(3));
+        learner.Announce(new(1, Paxos.A), new(9));
+        learner.MarkApplied(new(1));
+        learner.Install(new(2));
+
+        Assert.Equal(new Slot(5), learner.DecidedTo);
+    }
+
+    [Fact]
+    public void Progress_WithoutAnAnnouncement_RaisesTheKnownSlotAndKeepsLaterDecisions()
+    {
+        var learner = new Learner(Slot.Zero);
+        var later = Paxos.Vote(6);
+        learner.Decide(later);
+
+        learner.MarkApplied(new(1));
+        Assert.Equal(new Slot(1), learner.KnownTo);
+        learner.Install(new(5));
+
+        Assert.Equal(new Slot(5), learner.KnownTo);
+        Assert.Equal(later, learner.Next(new()));
+    }
 }

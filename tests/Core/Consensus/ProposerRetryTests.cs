@@ -145,6 +145,30 @@ public class ProposerRetryTests
         Assert.Equal(new Slot(3), _proposer.FillTo);
     }
 
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void RequestPromises_NewVoterBeginsWithinTheWindow_AsksItInAdvance(long from, bool isAsked)
+    {
+        _schedule.Schedule(new(from), Voters(A, B, D));
+
+        Prepare();
+
+        Assert.Equal(isAsked, _outbox.Exists(sent => sent.To == D));
+    }
+
+    [Fact]
+    public void OwnPromise_Incomplete_KeepsTheBallotFromOtherNodes()
+    {
+        _proposer.Begin(Ballot.Zero, Slot.Zero, 0, _outbox);
+
+        Receive(A, Page() with { From = new(7) });
+        Receive(A, Page(Vote(1)) with { More = true });
+        _proposer.RequestPromises(_schedule, Slot.Zero, 0, _outbox);
+
+        Assert.All(_outbox, sent => Assert.Equal(A, sent.To));
+    }
+
     private void Prepare(params AcceptedEntry[] ownVotes)
     {
         _outbox.Clear();
