@@ -29,7 +29,8 @@ internal static class DrillApplication
         {
             Loads.Calls => new CallLoad(plan, host.Services.GetRequiredService<IDoozer>()).RunAsync(stop),
             Loads.Grains => new GrainLoad(plan.Name, host.Services).RunAsync(stop),
-            Loads.Lock => LockLoad.RunAsync(host.Services.GetRequiredService<IDoozer>(), stop),
+            Loads.Lock => LockLoad.RunAsync(plan, host.Services.GetRequiredService<IDoozer>(), stop),
+            Loads.Watch => new WatchLoad(host.Services.GetRequiredService<IDoozer>(), DrillEvent.Print).RunAsync(stop),
             Loads.Neighbor => new NeighborLoad(plan).RunAsync(stop),
 
             // The host runs the jobs.

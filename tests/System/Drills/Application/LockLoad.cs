@@ -6,13 +6,16 @@ internal static class LockLoad
     public const string Written = "/drill/written";
     private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(10);
 
-    public static async Task RunAsync(IDoozer doozer, CancellationToken stop)
+    /// <summary>Returns the file during whose existence a process that has acquired the lock defers its write.</summary>
+    public static string GateOf(NodePlan plan) => $"{plan.Home}.gate";
+
+    public static async Task RunAsync(NodePlan plan, IDoozer doozer, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                await HoldAsync(doozer, stop);
+                await HoldAsync(GateOf(plan), doozer, stop);
             }
             catch (Exception exception) when (exception is DoozerException or OperationCanceledException)
             {
@@ -21,13 +24,24 @@ internal static class LockLoad
         }
     }
 
-    private static async Task HoldAsync(IDoozer doozer, CancellationToken stop)
+    private static async Task HoldAsync(string gate, IDoozer doozer, CancellationToken stop)
     {
         await using var held = await doozer.AcquireLockAsync("drill/locks", stop);
         Print(DrillEventKind.LockAcquired);
         await using var lost = held.Lost.Register(() => Print(DrillEventKind.LockLost));
         await Task.Delay(LongestHold * Random.Shared.NextDouble(), stop);
-        await held.Transaction().Set(Written, BitConverter.GetBytes(held.Token.Value)).CommitAsync(stop);
+        if (File.Exists(gate))
+        {
+            Print(DrillEventKind.WriteDeferred);
+            while (File.Exists(gate))
+            {
+                await Task.Delay(LongestHold, stop);
+            }
+        }
+
+        // The write ignores Lost, as a process does that is paused right after checking it.
+        var result = await held.Transaction().Set(Written, BitConverter.GetBytes(held.Token.Value)).CommitAsync(stop);
+        Print(result.Succeeded ? DrillEventKind.Write : DrillEventKind.WriteFenced);
 
         // This is printed before the release, so no other process can acquire the lock earlier.
         Print(DrillEventKind.LockLost);

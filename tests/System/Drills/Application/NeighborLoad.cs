@@ -53,6 +53,10 @@ internal sealed class NeighborLoad(NodePlan plan)
                 var counts = await Task.WhenAll(Enumerable.Range(0, workers).Select(i => RepeatAsync(request, i, phase.Token)));
                 Console.WriteLine(
                     $"{_name}: {counts.Sum(count => count.Done)} {load}, {counts.Sum(count => count.Rejected)} rejected");
+                if (counts.Any(count => count.Done > 0))
+                {
+                    DrillEvent.Print(new(DrillEventKind.Flooded, Value: load));
+                }
             }
         }
     }

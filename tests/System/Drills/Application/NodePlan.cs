@@ -23,6 +23,7 @@ internal enum Loads
     Lock = 4,
     Jobs = 8,
     Neighbor = 16,
+    Watch = 32,
 }
 
 /// <summary>The settings of one process, for every host. A null leaves the host's default.</summary>

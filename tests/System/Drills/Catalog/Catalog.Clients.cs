@@ -8,18 +8,20 @@ internal static partial class Catalog
         var handovers = options.Number("--handovers", "How often the lock is taken at least.", 2000);
         var lease = options.Number("--lease", "Seconds.", 2);
         var locks = new Locks(lease);
+        var faults = options.Only(
+        [
+            new("kill a contender", Inject.Kill, Target.Any(Role.Client)),
+            new("pause a contender beyond its lease", Inject.Pause, Target.Any(Role.Client), Hold.For(1.5 * lease)),
+            new("pause a holder before its write", locks.PauseBeforeWriteAsync),
+            new("pause a node", Inject.Pause, Target.Any(Role.Storage), Hold.UpTo(1.5 * lease)),
+            new("kill a node", Inject.Kill, Target.Any(Role.Storage)),
+        ]);
         return new("locks", "Kills and pauses processes that contend for one lock, and the nodes.")
         {
             Workloads = [locks, .. Extras()],
-            Faults = options.Only(
-            [
-                new("kill a holder", Inject.Kill, Target.Any(Role.Client)),
-                new("pause a holder beyond its lease", Inject.Pause, Target.Any(Role.Client), Hold.For(1.5 * lease)),
-                new("pause a node", Inject.Pause, Target.Any(Role.Storage), Hold.UpTo(1.5 * lease)),
-                new("kill a node", Inject.Kill, Target.Any(Role.Storage)),
-            ]),
-            Order = Sequence.AtRandom,
-            IsDone = _ => locks.Count >= handovers,
+            Faults = faults,
+            Order = Sequence.Shuffled,
+            IsDone = run => run.Rounds.Count >= faults.Length && locks.Count >= handovers,
             Rest = Hold.UpTo(2),
             Recovery = Recover.UntilServingAsync,
         };
@@ -68,7 +70,7 @@ internal static partial class Catalog
             // Its purpose is to find code that the native program lacks.
             Hosts = Hosts.Doozerd,
             Setup = new() { Node = new() { VoterTimeoutSeconds = 4 } },
-            Workloads = [new Features(), new Registers(), new Files { WritesPerRound = 20 }],
+            Workloads = [new Features(), new Registers(), new Files { WritesPerRound = 20 }, new Watches()],
             Faults = faults,
             IsDone = run => run.Rounds.Count >= faults.Length && run.Elapsed >= duration,
             Rest = Hold.For(Math.Min(5, duration.TotalSeconds)),

@@ -5,8 +5,15 @@ internal static partial class Catalog
 {
     public static Drill Pressure(DrillOptions options) => Pressure(options, options.Minutes(30));
 
-    public static Drill Pressure(DrillOptions options, TimeSpan duration) =>
-        new("pressure", "Floods small nodes while links, disks and processes fail; needs root, iproute2 and cc.")
+    public static Drill Pressure(DrillOptions options, TimeSpan duration)
+    {
+        var locks = new HeldLocks();
+        var crashes = Crashes.SinglyOrInPairs(
+            [Inject.Throttle, Inject.CutLink, Inject.HangDisk, Inject.Pause, Inject.Kill, Inject.Wipe],
+            Hold.UpTo(Math.Min(20, duration.TotalSeconds / 2)));
+        var faults = options.Only(duration > HeldLocks.Stall ? [.. crashes, locks.HangFollowers] : crashes);
+        Workload[] holders = faults.Contains(locks.HangFollowers) ? [locks] : [];
+        return new("pressure", "Floods small nodes while links, disks and processes fail; needs root, iproute2 and cc.")
         {
             // The floods fill the memory that all stores share, so a second one would reject its writes.
             Hosts = Hosts.Any & ~Hosts.SecondStore,
@@ -14,20 +21,23 @@ internal static partial class Catalog
             Start = HungDisks.StartAsync,
             Workloads =
             [
-                new Floods(),
+                new Floods { MustFillStore = duration >= TimeSpan.FromMinutes(10) },
                 new Registers { Timeout = ShortTimeout, Pause = TimeSpan.FromMilliseconds(20) },
 
                 // These files stay in the store, so they are slow enough for a long run.
                 new Files { Timeout = ShortTimeout, Pause = TimeSpan.FromSeconds(0.5), WritersPerNode = 1, WritesPerRound = 0 },
                 new Calls(),
+                new Watches { MayBeRejected = true },
+                .. holders,
             ],
-            Faults = options.Only(Crashes.SinglyOrInPairs(
-                [Inject.Throttle, Inject.CutLink, Inject.HangDisk, Inject.Pause, Inject.Kill, Inject.Wipe],
-                Hold.UpTo(Math.Min(20, duration.TotalSeconds / 2)))),
-            Order = Sequence.Shuffled,
+            Faults = faults,
+
+            // The stall comes first, so that every run reaches it.
+            Order = (run, all) => run.Shuffle(all).OrderBy(fault => fault != locks.HangFollowers),
             IsDone = After.Time(duration),
             Recovery = Recover.Within(TimeSpan.FromSeconds(120)),
         };
+    }
 
     public static Drill Neighbors(DrillOptions options) =>
         new("neighbors", "Runs an application on small nodes, while other access tokens flood them.")
@@ -71,7 +81,7 @@ internal static partial class Catalog
                 Hosts = Hosts.Recommended,
                 Setup = new() { Node = new() { OtherStores = others } },
                 Start = Hold.None,
-                Workloads = [capacity],
+                Workloads = [capacity, new Watches()],
                 Order = (run, _) => capacity.ListSteps(run),
             };
         }

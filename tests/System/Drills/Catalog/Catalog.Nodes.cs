@@ -82,7 +82,7 @@ internal static partial class Catalog
             // A long election timeout gives a partitioned leader the time to extend its log.
             Setup = new() { Nodes = 5, HasNetwork = true, Node = new() { ElectionTimeoutMs = 1000 } },
             Start = Hold.None,
-            Workloads = [survivors, new Calls { MayLoseWrites = true }],
+            Workloads = [survivors, new Calls { MayLoseWrites = true }, new Watches()],
             Faults = survivors.Losses,
             IsDone = After.Rounds(options.Rounds()),
             Recovery = Hold.None,
@@ -98,7 +98,7 @@ internal static partial class Catalog
             Hosts = Hosts.Recommended | Hosts.Doozerd,
             Required = Hosts.SecondStore,
             Setup = new() { Node = new() { ReplacesDamaged = true } },
-            Workloads = [new SecondStore { Patience = TimeSpan.Zero }, new Registers(), files, new Calls()],
+            Workloads = [new SecondStore { Patience = TimeSpan.Zero }, new Registers(), files, new Calls(), new Watches()],
             Faults = options.Only(new Damage(files).All),
             Order = Sequence.Shuffled,
             IsDone = After.Rounds(options.Rounds()),
@@ -134,7 +134,7 @@ internal static partial class Catalog
                 Node = new() { VoterTimeoutSeconds = 8, ElectionTimeoutMs = 1000, ConnectTimeoutSeconds = 15 },
             },
             Start = isExternal ? ExternalTable.StartAsync : Hold.None,
-            Workloads = [registers, new Calls()],
+            Workloads = [registers, new Calls(), new Watches()],
             Faults = scaling.All,
             Recovery = scaling.RecoverAsync,
         };

@@ -21,7 +21,7 @@ internal static partial class Catalog
             Hosts = isInMemory ? Hosts.Individual | Hosts.Secret : Hosts.Silos | Hosts.Secret | Hosts.Routing,
             Setup = new() { Node = new() { IsInMemory = isInMemory, HasWeb = true } },
             Start = steps.StartAsync,
-            Workloads = [orders],
+            Workloads = [orders, new Watches { CatchesUpEachRound = false }],
             Faults = [.. Enumerable.Range(0, 3).Select(steps.LoseDisk), .. restarts, .. deployments],
             Recovery = Hold.None,
         };
@@ -33,9 +33,10 @@ internal static partial class Catalog
         Fault[] compression = compresses ? [steps.DeployCompression(isOn: true), steps.DeployCompression(isOn: false)] : [];
         return drill with
         {
-            // The sample has its own settings.
+            // The sample has its own settings, and that of an early release has no client port for the watches.
             Hosts = Hosts.Individual,
             Start = steps.StartRelease(last),
+            Workloads = [orders],
             Faults = [steps.Deploy("upgrade", silo => silo.Program = next), .. compression, steps.RestartAll(isKilled: true)],
         };
     }
@@ -46,7 +47,7 @@ internal static partial class Catalog
             Hosts = Hosts.Silos | Hosts.Secret | Hosts.SecondStore,
             Required = Hosts.Routing,
             Setup = new() { HasNetwork = true, RoutingSilos = 2, OrleansClients = 1 },
-            Workloads = [new Calls { IsEverywhere = true }, new SecondStore()],
+            Workloads = [new Calls { IsEverywhere = true }, new SecondStore(), new Watches()],
             Faults = options.Only(Drills.Outages.All),
             Order = Drills.Outages.Shuffle,
             IsDone = After.Rounds(options.Number("--faults", "How many faults.", 12)),
@@ -61,7 +62,7 @@ internal static partial class Catalog
             Hosts = Hosts.Silos | Hosts.Secret | Hosts.SecondStore | Hosts.Encryption,
             Required = Hosts.Routing,
             Setup = new() { HasNetwork = true },
-            Workloads = [grains, new Calls { IsEverywhere = true }, new SecondStore()],
+            Workloads = [grains, new Calls { IsEverywhere = true }, new SecondStore(), new Watches()],
             Faults = options.Only(new Partitions(grains).All),
             Order = Sequence.Shuffled,
             IsDone = After.Rounds(options.Number("--faults", "How many faults.", 6)),
@@ -81,7 +82,7 @@ internal static partial class Catalog
             Required = Hosts.SecondStore,
             Setup = new() { Node = new() { FirstVoters = membership == Membership.External ? 3 : null, HasWeb = true } },
             Start = runbooks.PrepareAsync,
-            Workloads = [orders],
+            Workloads = [orders, new Watches()],
             Faults = runbooks.All,
             Recovery = Hold.None,
         };

@@ -8,11 +8,13 @@ internal static partial class Catalog
         var files = new Files();
         var callers = new Callers(16);
         var upgrades = new Upgrades(options.RequiredFile("--last", "The doozerd of the last version."), files, callers);
+        var lacksGrains = options.Value<bool>("--no-watches", "Omits the watches, for a version without directory grains.");
+        Workload[] watches = lacksGrains ? [] : [new Watches()];
         return new("upgrade", "Upgrades three nodes one after the other, while applications write.")
         {
             Hosts = Hosts.Doozerd,
             Start = upgrades.StartAsync,
-            Workloads = [callers, new Registers(), files],
+            Workloads = [callers, new Registers(), files, .. watches],
             Faults = upgrades.All,
             Recovery = Hold.None,
         };

@@ -18,8 +18,8 @@ internal static partial class Catalog
         Upgrade, Migrate, Routed,
     ];
 
-    /// <summary>Returns the loads that use a routing silo and a second store, in the runs that have them.</summary>
-    private static Workload[] Extras() => [new Calls(), new SecondStore()];
+    /// <summary>Returns the watches, and the loads of a routing silo and a second store in the runs that have them.</summary>
+    private static Workload[] Extras() => [new Calls(), new SecondStore(), new Watches()];
 
     private static Setup AllVote(int nodes) => new() { Nodes = nodes, Node = new() { Voters = nodes } };
 }

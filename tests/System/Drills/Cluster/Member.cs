@@ -58,6 +58,9 @@ internal sealed class Member(NodePlan plan, string root) : IAsyncDisposable
     /// <summary>Gets whether the process has exited without being told to.</summary>
     public bool HasExited => !IsStopped && !Process.IsRunning;
 
+    /// <summary>Gets the events of all its processes in order. Each enumeration includes those that have arrived since.</summary>
+    public IEnumerable<DrillEvent> AllEvents => _events;
+
     public override string ToString() => Plan.Name;
 
     public void LimitHeap(int mebibytes) => Variables["DOTNET_GCHeapHardLimit"] = $"{(long)mebibytes << 20:X}";

@@ -8,8 +8,6 @@ internal static class Sequence
     public static FaultOrder InTurn { get; } = (_, faults) => faults;
 
     public static FaultOrder Shuffled { get; } = (run, faults) => run.Shuffle(faults);
-
-    public static FaultOrder AtRandom { get; } = (run, faults) => [run.Pick(faults)];
 }
 
 /// <summary>Decides when a drill is done.</summary>

@@ -52,6 +52,7 @@ internal sealed class Callers(int count) : Workload
     public override async Task<string> FinishAsync()
     {
         await _end();
+        Require.That(_calls > 0, $"no call succeeded; last error: {LastError}");
         return $"{count} callers completed {_calls / Run.Elapsed.TotalSeconds:0} calls a second";
     }
 

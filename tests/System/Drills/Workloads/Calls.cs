@@ -23,6 +23,7 @@ internal sealed class Calls : Workload
 
     public override async Task<string> FinishAsync()
     {
+        await Run.UntilAsync(() => HasResumed(since: 0), "each caller has written, read, watched and locked");
         if (MayLoseWrites)
         {
             return "the calls of the application resumed";

@@ -40,6 +40,7 @@ internal sealed class FalseDeaths : Workload
             .Where(node => node.Process.Log.Contains("The other nodes declared this node dead", StringComparison.Ordinal))
             .Select(node => $"{node} logged its death"));
         Require.That(_deaths.Count == 0, $"healthy nodes were declared dead: {string.Join("; ", _deaths)}");
+        Require.That(_uptimes.Count == Cluster.Storage.Count, $"only {_uptimes.Count} nodes ever reported their status");
         return $"no deaths, {_suspicions.Count} suspicions, {_ballots.Count - 1} leader changes, {_unanswered} missed replies";
     }
 

@@ -49,6 +49,7 @@ internal sealed class Files : Workload
     {
         await _load.StopAsync();
         await CheckAsync();
+        Require.That(_load.Reads > 0, "no read was answered, so none could be stale");
         return $"{Count} acknowledged writes at every node, {_load.Reads} reads not stale";
     }
 

@@ -27,6 +27,9 @@ internal sealed class Floods : Workload
     private long _watches;
     private long _rejectedWatches;
 
+    /// <summary>Gets whether the drill is long enough for the tiny files to fill the store.</summary>
+    public bool MustFillStore { get; init; }
+
     private string Summary => $"{_tinyFiles} tiny files, the store full {_fullStores} times, {_largeValues} values of 1 MB, "
         + $"{_watches} watches, {_rejectedWatches} of them rejected";
 
@@ -43,6 +46,7 @@ internal sealed class Floods : Workload
     {
         await Run.UntilAsync(() => _tinyFiles > 0 && _largeValues > 0 && _watches > 0, "every flood has reached a node");
         await _end();
+        Require.That(_fullStores > 0 || !MustFillStore, $"the floods never filled the store: {Summary}");
         return Summary;
     }
 

@@ -30,7 +30,13 @@ internal sealed class Jobs : Workload
         Run.Print($"  {CheckRuns()}");
     }
 
-    public override Task<string> FinishAsync() => Task.FromResult(CheckRuns());
+    public override async Task<string> FinishAsync()
+    {
+        // The check omits the latest runs, so further ones must follow those of the last fault.
+        var goal = ListRuns().Count() + Processes;
+        await Run.UntilAsync(() => ListRuns().Count() > goal, "the job keeps running");
+        return CheckRuns();
+    }
 
     private Task<TimeSpan> WaitForRunAsync()
     {

@@ -12,18 +12,45 @@ internal sealed class Locks(int leaseSeconds) : Workload
     private List<Member> _holders = [];
     private Func<Task> _endWatch = null!;
     private long _written;
+    private long _lastWriter;
 
     /// <summary>Gets the number of acquisitions.</summary>
-    public int Count => _holders.Sum(holder => holder.Events(DrillEventKind.LockAcquired).Count());
+    public int Count => TokensOf(DrillEventKind.LockAcquired).Count();
 
-    public override Task StartAsync()
+    /// <summary>Pauses a holder before its write until a successor has written. The store must reject the late write.</summary>
+    public async Task PauseBeforeWriteAsync(DrillRun run)
+    {
+        var victim = run.Pick(_holders);
+        var gate = LockLoad.GateOf(victim.Plan);
+        var deferrals = victim.Events(DrillEventKind.WriteDeferred, run.Round.Injected);
+        await File.WriteAllTextAsync(gate, "", run.Stop);
+        await run.UntilAsync(() => deferrals.Any(), $"{victim} holds the lock");
+        var token = deferrals.Single().Numbers[0];
+
+        await Fault.InjectAsync(run, AwaitSuccessorAsync, (Inject.Pause, victim));
+
+        await run.UntilAsync(
+            () => Reports(DrillEventKind.WriteFenced) || Reports(DrillEventKind.Write), $"the write of {victim} is answered");
+        Require.That(!Reports(DrillEventKind.Write), $"the store accepted the write of holder {token} after its successor's");
+
+        async Task AwaitSuccessorAsync(DrillRun _)
+        {
+            await run.UntilAsync(() => TokensOf(DrillEventKind.Write).Any(later => later > token), "the next holder writes");
+            File.Delete(gate);
+        }
+
+        bool Reports(DrillEventKind kind) => TokensOf(kind).Contains(token);
+    }
+
+    public override async Task StartAsync()
     {
         var doozer = Run.Own(Cluster.ConnectClient());
-        _endWatch = Run.RunInBackground(stop => WatchAsync(doozer, stop));
+        var from = (await doozer.NopAsync(Run.Stop)).Next;
+        _endWatch = Run.RunInBackground(stop => WatchAsync(doozer, from, stop));
         _holders = [.. Enumerable.Range(0, Holders)
             .Select(_ => Cluster.AddClient(plan => plan with { Loads = Loads.Lock, LeaseSeconds = leaseSeconds }))];
         _holders.ForEach(holder => holder.Start());
-        return Task.CompletedTask;
+        await Run.UntilAsync(() => Count > 0, "a process acquires the lock");
     }
 
     public override async Task CheckRoundAsync()
@@ -35,9 +62,16 @@ internal sealed class Locks(int leaseSeconds) : Workload
 
     public override async Task<string> FinishAsync()
     {
+        await Run.UntilAsync(() => RequireOneAtATime() > 0, "an undisturbed holder hands the lock over");
+        var latest = TokensOf(DrillEventKind.LockAcquired).Max();
+        await Run.UntilAsync(() => Volatile.Read(ref _lastWriter) > latest, "the watch has checked the writes of all holders");
         await _endWatch();
-        return $"{Count} holders, {RequireOneAtATime()} handovers in order, {_written} writes in the order of their tokens";
+        return $"{Count} holders, {RequireOneAtATime()} handovers in order, {_written} writes in the order of their tokens, "
+            + $"{TokensOf(DrillEventKind.WriteFenced).Count()} late writes rejected";
     }
+
+    private IEnumerable<long> TokensOf(DrillEventKind kind) =>
+        _holders.SelectMany(holder => holder.Events(kind)).Select(happened => happened.Numbers[0]);
 
     /// <summary>Checks that two holders overlap only if the first was stopped and could not notice its loss.</summary>
     /// <returns>The number of handovers checked.</returns>
@@ -71,14 +105,13 @@ internal sealed class Locks(int leaseSeconds) : Workload
         return handovers;
     }
 
-    private async Task WatchAsync(DoozerClient doozer, CancellationToken stop)
+    private async Task WatchAsync(DoozerClient doozer, Revision from, CancellationToken stop)
     {
-        var last = 0L;
-        await foreach (var change in doozer.WatchAsync(LockLoad.Written, cancellationToken: stop))
+        await foreach (var change in doozer.WatchAsync(LockLoad.Written, from, stop))
         {
             var token = BitConverter.ToInt64(change.Value.Span);
-            Require.That(token > last, $"the store accepted a write of holder {token} after one of {last}");
-            last = token;
+            Require.That(token > _lastWriter, $"the store accepted a write of holder {token} after one of {_lastWriter}");
+            Volatile.Write(ref _lastWriter, token);
             _written++;
         }
     }

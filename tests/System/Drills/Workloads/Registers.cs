@@ -7,6 +7,8 @@ internal sealed class Registers : Workload
 {
     private RegisterLoad? _load;
     private long _operations;
+    private long _reads;
+    private long _writes;
 
     /// <summary>Gets the delay after each call, or null for the default of the host.</summary>
     public TimeSpan? Pause { get; init; }
@@ -47,6 +49,7 @@ internal sealed class Registers : Workload
     public override async Task<string> FinishAsync()
     {
         await CheckAsync();
+        Require.That(_reads > 0 && _writes > 0, $"a history with {_reads} reads and {_writes} successful writes proves nothing");
         return $"{_operations} operations linearizable";
     }
 
@@ -57,6 +60,8 @@ internal sealed class Registers : Workload
             await load.DisposeAsync();
             Judge.RequireLinearizable(load.History);
             _operations += load.History.Count;
+            _reads += load.History.Count(call => call is { IsRead: true, Outcome: Linearizability.Outcome.Ok });
+            _writes += load.History.Count(call => call is { IsRead: false, Outcome: Linearizability.Outcome.Ok });
         }
     }
 }

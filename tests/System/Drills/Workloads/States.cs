@@ -22,11 +22,21 @@ internal sealed class States(int rate) : Workload
             .Select(i => Run.RunInBackground(end => WriteAsync(storage, GrainId.Create("counter", $"{i}"), end)))];
     }
 
+    public override Task BeginRoundAsync() => WaitForWritesAsync();
+
+    public override Task CheckRoundAsync() => WaitForWritesAsync();
+
     public override async Task<string> FinishAsync()
     {
         await Task.WhenAll(_ends.Select(end => end()));
         return $"{_written} states written, {_written / Run.Elapsed.TotalSeconds:0} a second; {_failed} unanswered writes, "
             + $"{_inconsistent} states read again after them";
+    }
+
+    private Task<TimeSpan> WaitForWritesAsync()
+    {
+        var goal = Interlocked.Read(ref _written) + Writers;
+        return Run.UntilAsync(() => Interlocked.Read(ref _written) > goal, "the grains write their states");
     }
 
     /// <summary>Increments one grain's counter. It must lie between the last acknowledged and the last attempted value.</summary>

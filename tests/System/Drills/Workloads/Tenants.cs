@@ -55,6 +55,9 @@ internal sealed class Tenants : Workload
 
     public override async Task<string> FinishAsync()
     {
+        var idle = Cluster.Of(Role.Client).Find(neighbor => !neighbor.Events(DrillEventKind.Flooded).Any());
+        Require.That(idle is null, $"no flood of {idle} reached the nodes");
+        Require.That(_rejectedSettings < Run.Rounds.Count, "every setting was rejected, so none could reach the application");
         await Task.WhenAll(Cluster.Of(Role.Client).Select(neighbor => neighbor.KillAsync()));
         Require.That(_announced.SetEquals(await ListEndpointsAsync(_admin)), "an instance lost its registration");
         return $"{_jobRuns.Count} job runs; {_rejectedSettings} settings were rejected";

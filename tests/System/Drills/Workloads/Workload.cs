@@ -26,7 +26,10 @@ internal abstract class Workload
     /// <summary>Runs after each recovery.</summary>
     public virtual Task CheckRoundAsync() => Task.CompletedTask;
 
-    /// <summary>Ends the load, runs its last checks, and returns its summary.</summary>
+    /// <summary>
+    /// Ends the load, runs its last checks, and returns its summary. It fails if the load never reached the situation that it
+    /// checks.
+    /// </summary>
     public abstract Task<string> FinishAsync();
 
     /// <summary>Changes the members' plans before they start. Returns false if this cluster lacks what the load needs.</summary>
