@@ -12,7 +12,8 @@ namespace Orleans.Doozer.KeyStore;
 /// <item>A new leader restarts every lease's full TTL. Before that, it decides and applies all slots in which an earlier leader
 /// may have proposed an expiry.</item>
 /// <item>A follower may have acknowledged a grant or revocation in a slot for which this leader reported its vote. A request is
-/// answered only after the slots that were reported before it arrived are applied.</item>
+/// answered only after those slots are applied that may affect its own leases. Waiting for any other would make renewals depend
+/// on the followers' disks.</item>
 /// <item>A lease is not renewed once its expiry has been proposed.</item>
 /// <item>No client can renew while this node is paused, so only <see cref="PauseThresholdMs"/> of a pause counts. A node that is
 /// always late thus expires leases late, but does expire them.</item>
@@ -33,13 +34,20 @@ internal sealed class LeaseManager(NodeId self)
     /// </summary>
     private const int FilesPerBatch = 1_000;
 
+    /// <summary>
+    /// How long a confirmed request waits for a slot before its sender must retry. A forwarding node that gets no reply for two
+    /// seconds suspects the leader, and delays its other requests too.
+    /// </summary>
+    private const long MaxBlockedMs = 1_000;
+
+    private readonly ProposedLeaseWrites _proposed = new();
+    private readonly List<(long Token, LeaseRequest Request, Slot Awaited, long DeadlineMs)> _blocked = [];
     private readonly PriorityQueue<LeaseId, long> _queue = new();
     private readonly SortedSet<NodeId> _confirmed = [];
     private List<(long Token, LeaseRequest Request)> _waiting = [];
     private List<(long Token, LeaseRequest Request)> _confirming = [];
     private Slot? _recovered;       // null while this node does not lead
-    private Slot _applied;
-    private Slot _awaited;          // the current round completes only once this slot is applied
+    private Slot _reported;         // the last slot that was reported before the current round began
     private bool _isReady;
     private long _seenMs;
     private long _pausedMs;
@@ -61,6 +69,9 @@ internal sealed class LeaseManager(NodeId self)
             effects.Leases.Add(new(token, null));
         }
 
+        _blocked.ForEach(blocked => effects.Leases.Add(new(blocked.Token, null)));
+        _blocked.Clear();
+        _proposed.Clear();
         _confirming.Clear();
         _waiting.Clear();
         _queue.Clear();
@@ -74,7 +85,7 @@ internal sealed class LeaseManager(NodeId self)
         {
             effects.Leases.Add(new(token, null));
         }
-        else if (request.Prolong || !_isReady || _applied < reported)
+        else if (request.Prolong || !_isReady || _proposed.FindLast(request.Leases, reported) != Slot.Zero)
         {
             _waiting.Add((token, request));
         }
@@ -84,12 +95,15 @@ internal sealed class LeaseManager(NodeId self)
         }
     }
 
+    /// <summary>Records the commands that this leader has proposed in a slot.</summary>
+    public void OnProposed(Slot slot, Command[] commands) => _proposed.Add(slot, commands);
+
     /// <summary>
     /// Starts the TTL of the leases granted in newly applied slots, or of all leases when recovery completes.
     /// </summary>
     public void OnApplied(Slot applied, LeaseTable leases, long nowMs)
     {
-        _applied = applied;
+        _proposed.OnApplied(applied);
         if (!_isReady && applied >= _recovered)
         {
             _isReady = true;
@@ -119,7 +133,7 @@ internal sealed class LeaseManager(NodeId self)
         (_confirming, _waiting) = (_waiting, _confirming);
         _confirmed.Clear();
         _confirmed.Add(self);
-        _awaited = reported;
+        _reported = reported;
         Round++;
         return true;
     }
@@ -133,10 +147,11 @@ internal sealed class LeaseManager(NodeId self)
         }
     }
 
-    /// <summary>Completes the round once a majority has replied.</summary>
+    /// <summary>Completes the round once a majority has replied, and answers the requests that wait for no slot.</summary>
     public void Complete(IReadOnlyList<VotingConfiguration> configurations, LeaseTable leases, long nowMs, Effects effects)
     {
-        if (_confirming.Count == 0 || _applied < _awaited)
+        ReleaseBlocked(leases, nowMs, effects);
+        if (_confirming.Count == 0)
         {
             return;
         }
@@ -148,7 +163,15 @@ internal sealed class LeaseManager(NodeId self)
 
         foreach (var (token, request) in _confirming)
         {
-            Reply(token, request, leases, nowMs, effects);
+            var awaited = _proposed.FindLast(request.Leases, _reported);
+            if (awaited == Slot.Zero)
+            {
+                Reply(token, request, leases, nowMs, effects);
+            }
+            else
+            {
+                _blocked.Add((token, request, awaited, nowMs + MaxBlockedMs));
+            }
         }
 
         _confirming.Clear();
@@ -199,6 +222,29 @@ internal sealed class LeaseManager(NodeId self)
         _isClockStopped &= passedMs == 0;
         _seenMs = nowMs;
         return nowMs - _pausedMs;
+    }
+
+    private void ReleaseBlocked(LeaseTable leases, long nowMs, Effects effects)
+    {
+        var kept = 0;
+        for (var i = 0; i < _blocked.Count; i++)
+        {
+            var blocked = _blocked[i];
+            if (blocked.Awaited <= _proposed.Applied)
+            {
+                Reply(blocked.Token, blocked.Request, leases, nowMs, effects);
+            }
+            else if (nowMs >= blocked.DeadlineMs)
+            {
+                effects.Leases.Add(new(blocked.Token, null));
+            }
+            else
+            {
+                _blocked[kept++] = blocked;
+            }
+        }
+
+        _blocked.RemoveRange(kept, _blocked.Count - kept);
     }
 
     private void Start(LeaseId id, LeaseTable leases, long nowMs)

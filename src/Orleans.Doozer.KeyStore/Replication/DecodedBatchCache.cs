@@ -15,16 +15,24 @@ internal sealed class DecodedBatchCache(int format, long maxBytes)
     private long _bytes;
 
     /// <summary>Whether this program can read a batch.</summary>
-    public bool TryRead(AcceptedEntry entry)
+    public bool TryRead(AcceptedEntry entry) => Read(entry) is not null;
+
+    /// <summary>Returns the commands of a batch, or null if this program cannot read it.</summary>
+    public Command[]? Read(AcceptedEntry entry)
     {
-        if (entry.Batch.Length == 0 || (_kept.TryGetValue(entry.Slot, out var kept) && ReferenceEquals(kept.Batch, entry.Batch)))
+        if (entry.Batch.Length == 0)
         {
-            return true;
+            return [];
+        }
+
+        if (_kept.TryGetValue(entry.Slot, out var kept) && ReferenceEquals(kept.Batch, entry.Batch))
+        {
+            return kept.Commands;
         }
 
         if (BatchCodec.TryDecode(entry.Batch, format) is not { } encoded)
         {
-            return false;
+            return null;
         }
 
         var commands = new Command[encoded.Length];
@@ -32,14 +40,14 @@ internal sealed class DecodedBatchCache(int format, long maxBytes)
         {
             if (!CommandCodec.TryDecode(encoded[i], out var command, format))
             {
-                return false;
+                return null;
             }
 
             commands[i] = command;
         }
 
         Keep(entry.Slot, entry.Batch, commands);
-        return true;
+        return commands;
     }
 
     /// <summary>Keeps the commands of a batch until it is applied.</summary>

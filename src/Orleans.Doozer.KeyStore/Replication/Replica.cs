@@ -323,7 +323,11 @@ public sealed partial class Replica
 
         var (voters, first) = (_schedule!.For(_proposer.Next), effects.Messages.Count);
         _leadership.OnProposed(Applied, voters, nowMs);
-        _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
+        var entry = _proposer.Propose(batch, _schedule, nowMs, effects.Messages);
+        if (_batches.Read(entry) is { } commands)
+        {
+            _leases.OnProposed(entry.Slot, commands);
+        }
 
         // Under load, the next Accept announces this batch, so watches would gain little from a report.
         var reportsToWatches = _proposer.InFlight == 1 && !_leadership.IsBusy && _format >= StoreFormat.VoteReports;

@@ -1,4 +1,5 @@
 using System.Text;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -17,6 +18,9 @@ internal sealed class LeaseChecker(World world)
     /// <summary>Gets whether any lease is still active.</summary>
     public bool IsAnyLeft => _leases.Count > 0;
 
+    /// <summary>Gets or sets whether a trial keeps the leader from deciding anything, including an expiry.</summary>
+    public bool AreWritesStalled { get; set; }
+
     /// <summary>Records that a client acquired a lease.</summary>
     public void Took(ClientLease lease)
     {
@@ -24,11 +28,27 @@ internal sealed class LeaseChecker(World world)
         RequireKept(lease.Id);
     }
 
+    /// <summary>Asks a node to renew a lease, and checks its reply.</summary>
+    public void Renew(SimNode node, LeaseId lease, Action<int[]?> completed)
+    {
+        var arrivedUs = world.Queue.NowUs;
+        var existed = Exists(lease);
+        node.AskLeases(new LeaseRequest([lease], Prolong: true), remaining =>
+        {
+            if (remaining is [var remainingMs])
+            {
+                Answered(node, lease, isRenewed: remainingMs >= 0, arrivedUs, existed);
+            }
+
+            completed(remaining);
+        });
+    }
+
     /// <summary>Returns whether a lease exists after the slots that any node has applied.</summary>
     public bool Exists(LeaseId lease) => _leases.ContainsKey(lease.Value);
 
     /// <summary>Checks that a leader's reply reflects every slot that any node had applied when the request arrived.</summary>
-    public void Answered(SimNode leader, LeaseId lease, bool isRenewed, long arrivedUs, bool existed)
+    private void Answered(SimNode leader, LeaseId lease, bool isRenewed, long arrivedUs, bool existed)
     {
         if (!_leases.TryGetValue(lease.Value, out var given))
         {
@@ -82,7 +102,7 @@ internal sealed class LeaseChecker(World world)
     {
         var node = world.Nodes.Find(one => one.Replica is { IsLeading: true });
         var leader = node is null ? default((int, Consensus.Ballot)?) : (node.Index, node.Replica!.Ballot);
-        if (leader is null || leader != _leader)
+        if (leader is null || leader != _leader || AreWritesStalled)
         {
             (_leader, _steadyUs) = (leader, world.Queue.NowUs);
         }

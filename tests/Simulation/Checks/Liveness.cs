@@ -42,7 +42,7 @@ internal sealed class Liveness(World world, Operator @operator)
         }
     }
 
-    /// <summary>Checks that an idle leader's infrequent heartbeats do not trigger an election.</summary>
+    /// <summary>Checks that an idle leader's infrequent heartbeats trigger no election, and that it needs no other disk.</summary>
     private void RequireSteadyLead(long boundUs)
     {
         var times = world.Options.Times;
@@ -67,6 +67,7 @@ internal sealed class Liveness(World world, Operator @operator)
         SimFailure.Require(
             world.Options.Stores == 1 || world.Checker.Rebalancing.Moves == moves,
             "placement", $"a vote moved after the store had reached its placement. {Describe()}");
+        new StalledFollowersTrial(world, _random, world.Find(lead.Node)!).Run();
     }
 
     /// <summary>Waits until the store has reached its placement and stayed there for longer than any timer of the

@@ -77,6 +77,8 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.VoteReportedBeforeSync), "decided", 50)]
     [InlineData(nameof(InjectedBug.OwnVoteCountedBeforeSync), "decided", 50)]
     [InlineData(nameof(InjectedBug.LeaseReplyPrecedesReportedSlots), "lease reply", 200)]
+    [InlineData(nameof(InjectedBug.RenewalOvertakesRevocation), "lease reply", 50)]
+    [InlineData(nameof(InjectedBug.RenewalWaitsForUnrelatedSlots), "stalled followers", 20)]
     [InlineData(nameof(InjectedBug.LeaderReadPrecedesReportedSlots), "linearizable read", 100)]
     [InlineData(nameof(InjectedBug.MemoryNodeLooksDurable), "durable votes", 100)]
     [InlineData(nameof(InjectedBug.ZeroTimeoutHandsOver), "fixed votes", 150)]

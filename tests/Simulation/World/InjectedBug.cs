@@ -202,6 +202,12 @@ internal enum InjectedBug
     /// <summary>A leader answers a lease request from its state, although a follower has applied later slots.</summary>
     LeaseReplyPrecedesReportedSlots,
 
+    /// <summary>A leader waits for a reported grant, but renews a lease whose revocation a follower has applied.</summary>
+    RenewalOvertakesRevocation,
+
+    /// <summary>A leader's renewals wait for slots that do not affect their leases, and so for the followers' disks.</summary>
+    RenewalWaitsForUnrelatedSlots,
+
     /// <summary>A leader answers a read from its state, although a follower's watches have seen later slots.</summary>
     LeaderReadPrecedesReportedSlots,
 

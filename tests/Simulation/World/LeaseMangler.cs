@@ -42,7 +42,9 @@ internal sealed class LeaseMangler(World world, SimNode node)
     /// </summary>
     public int[]? AnswersAtOnce(Replica replica, LeaseId lease)
     {
-        if (world.InjectedBug != InjectedBug.LeaseReplyPrecedesReportedSlots || !replica.IsLeading)
+        var isInjected = world.InjectedBug == InjectedBug.LeaseReplyPrecedesReportedSlots
+            || (world.InjectedBug == InjectedBug.RenewalOvertakesRevocation && !world.Holders.Exists(lease));
+        if (!isInjected || !replica.IsLeading)
         {
             return null;
         }
@@ -52,6 +54,10 @@ internal sealed class LeaseMangler(World world, SimNode node)
             other => other.Replica?.Ballot == replica.Ballot && other.Replica.DecidedEarly > replica.Applied);
         return isBehind ? [replica.Machine!.Current.Get(lease.Path).Revision.IsFile ? (int)GivenMs : -1] : null;
     }
+
+    /// <summary>Returns whether the leader renews no lease, because any of its slots is undecided.</summary>
+    public bool Withholds(Replica replica) =>
+        world.InjectedBug == InjectedBug.RenewalWaitsForUnrelatedSlots && replica.Acceptor.Log.Highest > replica.Applied;
 
     /// <summary>Returns the lease reply that the client receives.</summary>
     public int[]? Answers(Replica replica, LeaseId lease, int[]? remaining) =>

@@ -11,6 +11,9 @@ internal sealed partial class SimNode
     // A release that reads the vote report, but neither asks for it because of watches nor honors that request as a leader.
     private bool _ignoresWatches;
 
+    /// <summary>Gets or sets whether the other nodes' votes are lost on their way here, so that they decide first.</summary>
+    public bool LosesVotes { get; set; }
+
     /// <summary>
     /// Draws the version and the watches of a new process. Even seeds have watches, and half of those mix versions.
     /// </summary>

@@ -218,6 +218,12 @@ internal sealed partial class SimNode
             return;
         }
 
+        if (_mangler.Withholds(Replica!))
+        {
+            completed(null);
+            return;
+        }
+
         _leases.Add(++_tokens, remaining => completed(_mangler.Answers(Replica!, lease, remaining)));
         Replica!.SubmitLeaseRequest(_tokens, request, NowMs, _driver!.Effects);
         FinishLater();
@@ -473,7 +479,7 @@ internal sealed partial class SimNode
         {
             _backlog.Add(() => Arrive(from, caller, message));
         }
-        else if (IsUp)
+        else if (IsUp && !(LosesVotes && message is Accepted))
         {
             Receive(from, caller, message);
         }

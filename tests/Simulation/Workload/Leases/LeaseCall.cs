@@ -1,5 +1,4 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -61,14 +60,8 @@ internal sealed class LeaseCall
 
     private void Arrive(SimNode node, int attempt)
     {
-        var (arrivedUs, existed) = (_world.Queue.NowUs, _world.Holders.Exists(_lease));
-        node.AskLeases(new LeaseRequest([_lease], Prolong: true), remaining =>
+        _world.Holders.Renew(node, _lease, remaining =>
         {
-            if (remaining is [var remainingMs])
-            {
-                _world.Holders.Answered(node, _lease, isRenewed: remainingMs >= 0, arrivedUs, existed);
-            }
-
             if (!IsLost())
             {
                 _world.Queue.After(_random.Between(100, 5_000), () => Answer(remaining, attempt));
