@@ -11,6 +11,9 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed record ClusterIncarnation
 {
+    /// <summary>The lowest epoch of a restore or a recovery. No bootstrapped cluster makes that many changes.</summary>
+    public const long MinEpoch = 1_000_000_000_000;
+
     private const char RecoveryMark = '~';
     private const string RestoreMark = "-restored-";
 

@@ -19,7 +19,7 @@ public static class Backup
     /// <summary>
     /// The revision margin used when the clock is wrong: more changes than lost nodes can have made without the survivor.
     /// </summary>
-    private const long LostRevisions = 1_000_000_000_000;
+    private const long LostRevisions = ClusterIncarnation.MinEpoch;
 
     /// <summary>The start of 2020 in microseconds since 1970. The first slot of a successor cluster counts from there.</summary>
     private const long SlotEpoch = 1_577_836_800_000_000;

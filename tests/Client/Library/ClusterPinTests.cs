@@ -32,6 +32,24 @@ public sealed class ClusterPinTests
         Assert.False(_pin.MayBeReplacement(Answer("a", "one", revision: 11)));
     }
 
+    [Theory]
+    [InlineData(11, 0, true)]
+    [InlineData(11, 11, false)]
+    [InlineData(1_800_000_000_000_000, 0, false)]
+    public void Replacement_IsNotAhead_IsUsedUnlessACallOrARestorePrecededIt(long handshake, long called, bool isUsed)
+    {
+        var endpoint = new NodeEndpoint("a", "a");
+        var policy = new ConnectionPolicy([endpoint], new(IsOnDemand: false), new Random(1));
+        policy.Connect([], asksAll: true);
+        policy.OnConnected(endpoint, Answer("a", "one", handshake).Node);
+        policy.SeenRevision = new(called);
+        policy.OnClosed(endpoint, TimeSpan.FromMinutes(1));
+
+        policy.OnConnected(endpoint, Answer("a", "two", revision: 11).Node);
+
+        Assert.Equal(isUsed, endpoint.State == EndpointState.Used);
+    }
+
     private static NodeEndpoint Answer(string address, string cluster, long revision) =>
         new(address, address) { Node = new(cluster, "local", "", new(revision), []) };
 }

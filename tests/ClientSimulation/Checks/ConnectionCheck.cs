@@ -42,7 +42,10 @@ internal sealed class ConnectionCheck(World world, TimeSpan callLimit, Func<Mode
 
         Cluster = cluster;
         Addresses.Add(node.Address);
-        Saw(link.Node.Revision.GetValueOrDefault());
+        if (link.Node.Revision is { Value: >= ClusterIncarnation.MinEpoch } raised)
+        {
+            Saw(raised);
+        }
     }
 
     public void Saw(Revision revision) => _seen = Math.Max(_seen, revision.Value);

@@ -207,7 +207,7 @@ internal sealed class ConnectionScenario(World world) : Scenario
 
         // A restore or a recovery starts at the time in microseconds, which exceeds all earlier revisions.
         var id = kind == "recovered" ? ClusterIncarnation.Parse(old.Id).Recover(number).Text : $"{kind}{number}";
-        _current = Create(id, kind == "empty" ? 1 : 1_000_000 + (world.Now.Ticks / 10), addresses);
+        _current = Create(id, kind == "empty" ? 1 : ClusterIncarnation.MinEpoch + (world.Now.Ticks / 10), addresses);
         _current.RestoredFrom = kind == "restored" ? old : null;
     }
 }

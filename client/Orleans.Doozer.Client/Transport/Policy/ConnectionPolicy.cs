@@ -35,7 +35,7 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
     public Queue<ConnectionAction> Actions { get; } = new();
 
     /// <summary>
-    /// Gets or sets the latest revision that the client has seen, in a reply or in the handshake of a node that it used. The host
+    /// Gets or sets the latest revision that the client has seen, in a reply or in the handshake of a restored cluster. The host
     /// sets it before each event, and it never decreases.
     /// </summary>
     public Revision SeenRevision { get; set => field = value > field ? value : field; }
@@ -178,7 +178,10 @@ internal sealed class ConnectionPolicy(IEnumerable<NodeEndpoint> seeds, Connecti
         foreach (var answer in settings.IsOnDemand ? held.Take(1) : held)
         {
             (answer.State, _lastUsed) = (EndpointState.Used, answer);
-            if (answer.Node.Revision is { } revision && revision != ClusterPin.AnyRevision)
+
+            // After a restore or a recovery, the old disks must not pass for a replacement. Any other cluster may be replaced
+            // until the client has used it, as when a developer restarts a node that has no disk.
+            if (answer.Node.Revision is { Value: >= ClusterIncarnation.MinEpoch } revision && revision != ClusterPin.AnyRevision)
             {
                 SeenRevision = revision;
             }
