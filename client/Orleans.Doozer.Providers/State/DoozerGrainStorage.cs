@@ -64,14 +64,12 @@ internal sealed class DoozerGrainStorage(
         var path = files.Of(grainId, stateName);
         var value = Serialize(stateName, grainId, path, grainState.State, out var known);
         var names = CreateNameRecord(stateName, grainId, path);
+        var hasNameRecord = false;
         try
         {
-            var revision = await new StateWriter(doozer, Codec).WriteAsync(
-                new(path, grainId, stateName),
-                grainState,
-                expected => CommitAsync(names, record => SetAsync(path, expected, value, record, cancellationToken)),
-                cancellationToken).ConfigureAwait(false);
-            IssuedEtags.IssueAfterWrite(grainState, revision, known);
+            var revision = await new StateWriter(doozer, Codec)
+                .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
+            IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
@@ -83,6 +81,16 @@ internal sealed class DoozerGrainStorage(
         if (Compress)
         {
             Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
+        }
+
+        Task<TransactionResult> WriteAtAsync(Revision expected)
+        {
+            var isRecorded = names is not null && IssuedEtags.HasNameRecord(grainState, expected);
+            return CommitAsync(isRecorded ? null : names, record =>
+            {
+                hasNameRecord = isRecorded || record is not null;
+                return SetAsync(path, expected, value, record, cancellationToken);
+            });
         }
     }
 

@@ -16,14 +16,21 @@ internal static class IssuedEtags
     private static readonly ConditionalWeakTable<object, Entry> Entries = [];
 
     /// <summary>Returns the state that a holder's ETag stands for, or null if this process did not issue that instance.</summary>
-    public static KnownState? Find<T>(IGrainState<T> holder) => FindAt(holder, holder.ETag) ?? FindAt(holder.ETag, holder.ETag);
+    public static KnownState? Find<T>(IGrainState<T> holder) => FindEntry(holder)?.State;
+
+    /// <summary>Determines whether a holder wrote a revision, and had committed the name record by then.</summary>
+    public static bool HasNameRecord<T>(IGrainState<T> holder, Revision revision) => FindEntry(holder)?.NamedAt == revision;
 
     /// <summary>Gives a holder the ETag of the state that it has read.</summary>
-    public static void IssueAfterRead<T>(IGrainState<T> holder, Revision revision, KnownState state) =>
-        holder.ETag = Add(revision, state).Etag;
+    public static void IssueAfterRead<T>(IGrainState<T> holder, Revision revision, KnownState state)
+    {
+        var entry = Add(revision, state);
+        entry.NamedAt = FindEntry(holder)?.NamedAt;
+        holder.ETag = entry.Etag;
+    }
 
     /// <summary>Gives a holder the ETag of the state that it has written.</summary>
-    public static void IssueAfterWrite<T>(IGrainState<T> holder, Revision revision, KnownState state)
+    public static void IssueAfterWrite<T>(IGrainState<T> holder, Revision revision, KnownState state, bool hasNameRecord)
     {
         if (Entries.TryGetValue(holder, out var entry))
         {
@@ -36,14 +43,17 @@ internal static class IssuedEtags
             Entries.AddOrUpdate(holder, entry);
         }
 
+        entry.NamedAt = hasNameRecord ? revision : null;
         holder.ETag = entry.Etag;
     }
 
-    private static KnownState? FindAt(object? key, string? etag)
+    private static Entry? FindEntry<T>(IGrainState<T> holder) => FindAt(holder, holder.ETag) ?? FindAt(holder.ETag, holder.ETag);
+
+    private static Entry? FindAt(object? key, string? etag)
     {
         if (key is not null && Entries.TryGetValue(key, out var entry) && ReferenceEquals(entry.Etag, etag))
         {
-            return entry.State;
+            return entry;
         }
 
         return null;
@@ -64,5 +74,8 @@ internal static class IssuedEtags
         public required string Etag { get; set; }
 
         public required KnownState State { get; set; }
+
+        /// <summary>Gets or sets the revision of the holder's last write, if a name record without a lease existed.</summary>
+        public Revision? NamedAt { get; set; }
     }
 }
