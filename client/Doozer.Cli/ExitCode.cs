@@ -30,6 +30,9 @@ internal static class ExitCode
     /// <summary>The child command cannot be executed. Shells use the same code.</summary>
     internal const int CannotRun = 126;
 
+    /// <summary>The child command does not exist. Shells use the same code.</summary>
+    internal const int NotFound = 127;
+
     /// <summary>Determines whether a failure has an exit code that a child command could have too.</summary>
     internal static bool IsOrdinary(Exception exception) =>
         exception is (CommandException or Orleans.Doozer.DoozerException) and not ExitException { ExitCode: >= LockLost };

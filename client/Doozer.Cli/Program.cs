@@ -10,9 +10,16 @@ namespace Doozer.Cli;
 /// <summary>The command <c>doozer</c>.</summary>
 internal static class Program
 {
-    internal static Task<int> Main(string[] args) => args is [BoundCommand.Argument, _, _, ..]
-        ? Task.FromResult(BoundCommand.Exec(args, CliConsole.OfProcess()))
-        : RunAsync(args, CliConsole.OfProcess(), StopSignals.Listen());
+    internal static Task<int> Main(string[] args)
+    {
+        if (args is [BoundCommand.Argument, _, _, ..])
+        {
+            return Task.FromResult(BoundCommand.Exec(args, CliConsole.OfProcess()));
+        }
+
+        ChildExits.ResetInheritedAction();
+        return RunAsync(args, CliConsole.OfProcess(), StopSignals.Listen());
+    }
 
     /// <summary>Runs one command; every failure becomes one line on standard error and an exit code.</summary>
     internal static async Task<int> RunAsync(string[] args, CliConsole console, CancellationToken cancellationToken)

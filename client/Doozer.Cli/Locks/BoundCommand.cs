@@ -20,6 +20,7 @@ internal static class BoundCommand
     private const int SetParentDeathSignal = 1;
     private const int Kill = 9;
     private const int BrokenPipe = 13;
+    private const int NoSuchFile = 2;
 
     /// <summary>Creates the start info. Linux treats the starting thread as the parent, so it must outlive the command.</summary>
     /// <param name="self">The command line that starts this program.</param>
@@ -40,10 +41,18 @@ internal static class BoundCommand
 
         // The runtime ignores this signal, and the command would inherit that.
         _ = SetSignal(BrokenPipe, 0);
-        nint[] argv = [.. arguments[2..].Prepend(Launcher).Select(Marshal.StringToCoTaskMemUTF8), 0];
+        string[] command = arguments[2..];
+        if (command[0].Contains('=') || command[0].StartsWith('-'))
+        {
+            // Only the launcher understands leading variables and its own options. A minimal image may lack it.
+            command = [Launcher, .. command];
+        }
+
+        nint[] argv = [.. command.Select(Marshal.StringToCoTaskMemUTF8), 0];
         _ = Execute(argv[0], argv);
-        console.WriteError($"Error: cannot run {arguments[2]}: there is no {Launcher}");
-        return ExitCode.CannotRun;
+        int error = Marshal.GetLastPInvokeError();
+        console.WriteError($"Error: cannot run {command[0]}: {Marshal.GetPInvokeErrorMessage(error)}");
+        return error == NoSuchFile ? ExitCode.NotFound : ExitCode.CannotRun;
     }
 
     [DllImport("libc", EntryPoint = "prctl")]
@@ -53,8 +62,8 @@ internal static class BoundCommand
     private static extern int GetParent();
 
     [DllImport("libc", EntryPoint = "signal")]
-    private static extern nint SetSignal(int signal, nint handler);
+    internal static extern nint SetSignal(int signal, nint handler);
 
-    [DllImport("libc", EntryPoint = "execv")]
+    [DllImport("libc", EntryPoint = "execvp", SetLastError = true)]
     private static extern int Execute(nint program, nint[] argv);
 }

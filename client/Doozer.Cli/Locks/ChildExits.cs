@@ -9,6 +9,7 @@ namespace Doozer.Cli.Locks;
 internal sealed class ChildExits : IDisposable
 {
     private const int ChildSignal = 17;
+    private const int BsdChildSignal = 20;
     private const int AnyChild = 0;
     private const int ExitedWithoutReaping = 0x4 | 0x1000000;
     private const int ExitedNormally = 1;
@@ -21,6 +22,18 @@ internal sealed class ChildExits : IDisposable
 
     /// <summary>Keeps the runtime from reaping children.</summary>
     internal ChildExits() => _ = SetAction(ChildSignal, new byte[ActionBytes], _runtimeAction);
+
+    /// <summary>
+    /// Stops ignoring SIGCHLD, which a daemon's children inherit, and which discards their own children's exit codes. Call it
+    /// before the first use of signals or the console, when the runtime reads the action.
+    /// </summary>
+    internal static void ResetInheritedAction()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            _ = BoundCommand.SetSignal(OperatingSystem.IsLinux() ? ChildSignal : BsdChildSignal, 0);
+        }
+    }
 
     /// <summary>Waits until a child has exited, and leaves it to be reaped.</summary>
     /// <returns>The child and the signal that killed it, which is 0 after a normal exit; null if there is no child.</returns>

@@ -178,7 +178,9 @@ internal sealed class LockedCommand : IDisposable
         bool hasExited = _exited.IsCompleted;
         if (hasExited && !await HasInterruptedWorkAsync())
         {
-            return (await _exited).Code;
+            int code = (await _exited).Code;
+            WarnOfSurvivors(code);
+            return code;
         }
 
         _isStopping = true;
@@ -197,6 +199,16 @@ internal sealed class LockedCommand : IDisposable
 
         await _exited;
         return null;
+    }
+
+    /// <summary>Names the processes that remain after an exit code with which a shell reports a killed program.</summary>
+    private void WarnOfSurvivors(int code)
+    {
+        if (code > SignalExitCodeBase && _work.Refresh() is { Length: > 0 } survivors)
+        {
+            _console.WriteWarning($"the command exited with {code}, and some of its processes continue without the lock; "
+                + $"unless they are daemons, kill them: {string.Join(' ', survivors)}");
+        }
     }
 
     /// <summary>Determines whether a signal made the command leave processes behind. Otherwise, they are daemons.</summary>

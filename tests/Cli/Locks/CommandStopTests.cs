@@ -113,6 +113,30 @@ public sealed class CommandStopTests : GatewayTest
         Assert.Equal(exitCode, await WaitForExitAsync(doozer));
 
         await FinishCleanupAsync(doozer);
+        Assert.Matches(exitCode > 128 ? @"without the lock.*: \d+$" : "^$", await doozer.Process.StandardError.ReadToEndAsync());
+    }
+
+    [SkippableFact]
+    public async Task Lock_ParentIgnoresSigchld_ExitsWithItsCommand()
+    {
+        using ChildProcess doozer = await StartAsync("lock", "echo up; exit 3", "--ignore-signal=CHLD");
+
+        Assert.Equal(3, await WaitForExitAsync(doozer));
+        Assert.Equal(0, Store.Current.Stat("/lock").Length);
+    }
+
+    /// <summary>The error's author shows that an ordinary command needs no <c>/usr/bin/env</c>.</summary>
+    [SkippableTheory]
+    [InlineData("no-such-program", 127, "Error: cannot run no-such-program")]
+    [InlineData("COLOR=blue printenv COLOR", 0, "blue")]
+    public async Task Command_IsExecuted_UsesEnvOnlyForLeadingVariables(string command, int exitCode, string printed)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "other systems always have their launcher");
+
+        ProgramResult result = await Programs.RunAsync(Programs.Doozer, ["lock", "job", "--", .. command.Split(' ')], uri: Uri);
+
+        Assert.Equal(exitCode, result.ExitCode);
+        Assert.StartsWith(printed, result.Output + result.Error, StringComparison.Ordinal);
     }
 
     private static async Task ExpectAsync(ChildProcess doozer, string? line) =>
@@ -131,13 +155,13 @@ public sealed class CommandStopTests : GatewayTest
         return doozer.Process.ExitCode;
     }
 
-    private async Task<ChildProcess> StartAsync(string verb, string script)
+    private async Task<ChildProcess> StartAsync(string verb, string script, string signals = "--default-signal=HUP")
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux adopts orphans");
 
         // Under nohup, the program would inherit an ignored SIGHUP.
         string[] arguments =
-            ["--default-signal=HUP", Programs.Doozer, verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
+            [signals, Programs.Doozer, verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
         var doozer = new ChildProcess(Programs.StartInfo("env", arguments, Path.GetTempPath(), Uri));
         await ExpectAsync(doozer, "up");
         return doozer;
