@@ -21,7 +21,7 @@ public interface IDoozer
     /// <summary>
     /// Writes a file if its revision is exactly <paramref name="expected"/>, and creates it and its directories as needed. Pass
     /// the revision that you read, <see cref="Revision.Missing"/> to create the file, or <see cref="Revision.Clobber"/> to write
-    /// unconditionally.
+    /// unconditionally. An ephemeral file becomes persistent; to keep its lease, pass that to a transaction's <c>Set</c>.
     /// </summary>
     /// <returns>The revision of the change.</returns>
     /// <exception cref="DoozerRevisionMismatchException">The file has a different revision, or was deleted.</exception>

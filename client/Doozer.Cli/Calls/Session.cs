@@ -172,7 +172,14 @@ internal sealed class Session : IDisposable
                 request.Path = path;
             }
 
-            return TransactionAnswer.Parser.ParseFrom((await WriteAsync(request, cancellationToken)).Value);
+            TransactionAnswer answer = TransactionAnswer.Parser.ParseFrom((await WriteAsync(request, cancellationToken)).Value);
+            foreach (string unbound in answer.Unbound)
+            {
+                console.WriteWarning($"{ServerError.Printable(unbound)} was ephemeral, and this write took it from its lease; "
+                    + "it now remains until it is deleted, for example with 'doozer rm'");
+            }
+
+            return answer;
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {

@@ -46,10 +46,14 @@ internal static class TransactionVerbs
             ? new RequestId(new Guid(given.Client.Span), given.Sequence, given.Since)
             : session.Node.NewRequestId();
         var write = new WriteRequest(id, ToTransaction(call), [.. call.Reads], session.AuditIdentity) { Author = request.Author };
-        return await WriteVerbs.SubmitAsync(request, write, reply =>
-            reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch
-                ? ToResponse(request, reply, call.Reads.Count, session.Options.MaxValueBytes)
-                : ToError(reply));
+        var unboundByThen = UnboundFiles.Find(write.Transaction.Then, session.Node.Current);
+        var unboundByElse = UnboundFiles.Find(write.Transaction.Else, session.Node.Current);
+        return await WriteVerbs.SubmitAsync(request, write, reply => reply.Error switch
+        {
+            DoozerErrorCode.None => ToResponse(request, reply, call.Reads.Count, unboundByThen),
+            DoozerErrorCode.RevisionMismatch => ToResponse(request, reply, call.Reads.Count, unboundByElse),
+            _ => ToError(reply),
+        });
     }
 
     /// <summary>Renews leases, which requires write permission, or only queries their remaining time.</summary>
@@ -117,7 +121,7 @@ internal static class TransactionVerbs
 
     /// <summary>Builds the response. The values that were read are included up to a total of one maximum-size value, because 128
     /// large values would exceed what a client accepts.</summary>
-    private static Response ToResponse(ClientRequest request, WriteReply reply, int reads, long valueBytes)
+    private static Response ToResponse(ClientRequest request, WriteReply reply, int reads, List<string>? unbound)
     {
         var answer = new TransactionAnswer
         {
@@ -139,6 +143,8 @@ internal static class TransactionVerbs
             answer.TimeMs = time.ToUnixTimeMilliseconds();
         }
 
+        unbound?.ForEach(answer.Unbound.Add);
+        long valueBytes = request.Session.Options.MaxValueBytes;
         foreach (var found in reply.Found ?? [])
         {
             var read = new TransactionFound { Rev = found.Stat.Revision.Value, Len = found.Stat.Length }
