@@ -128,7 +128,13 @@ internal sealed record SiloSettings(
     {
         options.DataDirectory = DataDirectory;
         options.InMemory = DataDirectory is null;
-        options.ClusterName = ClusterName;
+
+        // A silo's ClusterId may be any text, but this name becomes part of a path.
+        if (Served is null || DoozerOptionsValidator.IsName(ClusterName))
+        {
+            options.ClusterName = ClusterName;
+        }
+
         options.Address = Name.ToString();
         options.History = History;
         options.HistoryBytes = Served?.HistoryBytes ?? options.HistoryBytes;

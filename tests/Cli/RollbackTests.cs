@@ -200,6 +200,7 @@ public sealed class RollbackTests : IAsyncLifetime
     public void Plan_EphemeralAndControlFiles_AreLeftAlone()
     {
         var plan = RollbackPlan.Create(
+            DoozerPath.Root,
             [At("/a", isEphemeral: true), At("/b/lock", isEphemeral: true), At("/ctl/new")],
             [At("/a/x"), At("/b"), At("/c", isEphemeral: true), At("/ctl/old"), At("/d")]);
 
@@ -258,6 +259,23 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal((1, ""), (second.ExitCode, second.Output));
         Assert.DoesNotContain("needs no change", second.Error, StringComparison.Ordinal);
         Assert.Equal((0, "create /app/b\n"), (third.ExitCode, third.Output));
+    }
+
+    [Theory]
+    [InlineData("/", "delete /orleans2\n")]
+    [InlineData("/orleans", "delete /orleans/shop/silo/a\nchange /orleans/shop/version\n")]
+    [InlineData("/orleans/shop/version", "change /orleans/shop/version\n")]
+    public async Task Rollback_MembershipHasChanged_SkipsItUnlessThePathNamesIt(string path, string changes)
+    {
+        long target = Store.Set("/orleans/shop/version", "1");
+        Store.Set("/orleans/shop/version", "2");
+        Store.Set("/orleans/shop/silo/a", "active");
+        Store.Set("/orleans2", "data");
+
+        CommandResult result = await RunAsync("rollback", path, "--to", $"{target}", "--force");
+
+        Assert.Equal((0, changes), (result.ExitCode, result.Output));
+        Assert.Equal(path == "/", result.Error.Contains("/orleans is skipped", StringComparison.Ordinal));
     }
 
     /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>

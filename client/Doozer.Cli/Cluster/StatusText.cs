@@ -132,7 +132,8 @@ internal static class StatusText
 
     private static string Heading(ClusterState state) => state.ClusterId.Length == 0 ? "" : string.Create(
         CultureInfo.InvariantCulture,
-        $"cluster {ServerError.Printable(state.Name)} ({ServerError.Printable(state.ClusterId)}), revision {state.Revision}\n");
+        $"cluster {ServerError.Printable(state.DisplayName)} ({ServerError.Printable(state.ClusterId)}), "
+        + $"revision {state.Revision}\n");
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -32,14 +32,14 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
                 throw denial ?? new ExitException($"{path} does not exist, and did not exist at revision {to}", ExitCode.NoFile);
             }
 
-            return (RollbackPlan.Create(current, earlier), now, to);
+            return (RollbackPlan.Create(path, current, earlier), now, to);
         }
         catch (ServerErrorException exception)
             when (exception.Code == ServerError.TooLate && target.Revision is { Value: var gone } && saved.Exists(gone))
         {
             (List<string> patterns, _, _) = await ResolveAllAsync(new(new Revision(now), null), now, cancellationToken);
             List<RollbackFile> current = await ReadAsync(patterns, now, cancellationToken);
-            return (RollbackPlan.Create(current, await saved.ApplyAsync(current, gone, cancellationToken)), now, gone);
+            return (RollbackPlan.Create(path, current, await saved.ApplyAsync(current, gone, cancellationToken)), now, gone);
         }
     }
 

@@ -27,7 +27,8 @@ internal sealed class RollbackCommand : Verb
     internal override string Details => """
         Makes <path> and the files below it exactly what they were, and prints each change.
         Files that were created since are deleted. Ephemeral files and /ctl are left alone.
-        A grain's state that was cleared is restored.
+        A grain's state that was cleared is restored. Orleans' membership tables change only
+        if <path> is /orleans or below, which stops the running silos.
 
           doozer rollback /config/shop --to 15m
 
@@ -61,6 +62,12 @@ internal sealed class RollbackCommand : Verb
         foreach (RollbackChange blocked in plan.Blocked)
         {
             context.Console.WriteError($"{blocked.Path} is not restored, because an ephemeral file is in its place");
+        }
+
+        if (plan.SkipsMembership)
+        {
+            context.Console.WriteError(
+                $"{OrleansFiles.Membership} is skipped, because running silos stop if their membership table is rolled back");
         }
 
         if (plan.Changes.Count == 0 && plan.Blocked.Count == 0)

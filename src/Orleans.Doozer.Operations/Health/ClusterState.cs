@@ -19,11 +19,15 @@ internal sealed class ClusterState
         RegisterAcceptors = [.. (nodes.FirstOrDefault(node => node.Id == leader)?.Report ?? newest)?.Register ?? []];
         Nodes = nodes;
         Leader = leader;
+        DisplayName = newest is { HasDisplayName: true } ? newest.DisplayName : Name;
         Difference = StateDifference.Find(Reports);
         _prefixes = new IdPrefixes(nodes.Select(node => node.Id).Where(id => id.Length > 0));
     }
 
     internal string Name { get; }
+
+    /// <summary>Gets the name for operators, which is the application's <c>ClusterId</c> for most embedded stores.</summary>
+    internal string DisplayName { get; }
 
     internal string ClusterId { get; }
 

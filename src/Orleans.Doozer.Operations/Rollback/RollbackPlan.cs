@@ -32,6 +32,9 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     /// <summary>The most files in one transaction. Each needs a condition and a write.</summary>
     public const int FilesPerTransaction = DoozerTransaction.MaxParts / 2;
 
+    /// <summary>Gets whether changes of Orleans' membership tables are omitted.</summary>
+    public bool SkipsMembership { get; private init; }
+
     /// <summary>Returns the patterns that together match a path and everything below it.</summary>
     public static string[] PatternsOf(string path) =>
         path == DoozerPath.Root ? [Glob.Everything.Pattern] : [path, DoozerPath.Combine(path, "**")];
@@ -39,8 +42,9 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     /// <summary>
     /// Compares two states of the same paths. Control files and current ephemeral files are left alone. A file that was ephemeral
     /// counts as missing, because a restored copy would never expire. The tombstone of a grain's state can be replaced.
+    /// Membership tables change only if <paramref name="path"/> names them, because a silo stops if its table goes back in time.
     /// </summary>
-    public static RollbackPlan Create(IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
+    public static RollbackPlan Create(string path, IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
     {
         var now = ByPath(current);
         var then = ByPath(target.Where(file => !file.IsEphemeral));
@@ -64,7 +68,10 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
             }
         }
 
-        return new(changes, blocked);
+        var skipped = changes.RemoveAll(IsSkipped) + blocked.RemoveAll(IsSkipped);
+        return new(changes, blocked) { SkipsMembership = skipped > 0 };
+
+        bool IsSkipped(RollbackChange change) => IsMembership(change.Path) && !IsMembership(path);
     }
 
     /// <summary>Determines whether a transaction of a plan failed because the files are not as the plan expected.</summary>
@@ -97,6 +104,8 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
         return batches.ConvertAll(batch => new DoozerTransaction(
             [.. batch.Select(change => change.Condition)], [.. batch.Select(change => change.Write)], []));
     }
+
+    private static bool IsMembership(string path) => DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
 
     private static SortedDictionary<string, RollbackFile> ByPath(IEnumerable<RollbackFile> files) => new(
         files.Where(file => !ControlPaths.Contains(file.Path)).ToDictionary(file => file.Path, StringComparer.Ordinal),

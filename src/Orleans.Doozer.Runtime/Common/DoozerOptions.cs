@@ -10,6 +10,8 @@ public sealed class DoozerOptions
 {
     internal const string DefaultStore = "default";
 
+    private const string DefaultClusterName = "local";
+    private static readonly string FallbackAddress = new("127.0.0.1:8046".AsSpan());
     private string? _address;
 
     /// <summary>Gets or sets the directory for the node's identity, votes, log and snapshots. Never copy it or share it between
@@ -30,7 +32,7 @@ public sealed class DoozerOptions
     internal bool JoinsDefaultStore { get; set; }
 
     /// <summary>Gets or sets the cluster name, which is stored in <c>/ctl/name</c>. The default is <c>local</c>.</summary>
-    public string ClusterName { get; set; } = "local";
+    public string ClusterName { get; set; } = DefaultClusterName;
 
     /// <summary>Gets the names of the stores. The default is one store named <c>default</c>. The votes and leaders
     /// of several stores are spread over the silos while all silos have the same list.</summary>
@@ -45,10 +47,17 @@ public sealed class DoozerOptions
     /// endpoint.</summary>
     public string Address
     {
-        get => _address ?? SiloEndpoint ?? "127.0.0.1:8046";
+        get => _address ?? SiloEndpoint ?? FallbackAddress;
         set
         {
-            _address = value;
+            // The configuration binder assigns each property its own value if it has no key for it. The getter returns only
+            // private copies, so that this differs from an assignment of equal text.
+            if (ReferenceEquals(value, Address))
+            {
+                return;
+            }
+
+            _address = value is null ? null : new(value.AsSpan());
             EndpointsChooseAddress = false;
         }
     }
@@ -147,6 +156,12 @@ public sealed class DoozerOptions
 
     /// <summary>Gets or sets whether the endpoints may still set <see cref="Address"/>. Any later assignment ends that.</summary>
     internal bool EndpointsChooseAddress { get; set; }
+
+    /// <summary>Gets or sets the silo's <c>ClusterId</c>, which is null until the silo has been created.</summary>
+    internal string? OrleansClusterId { get; set; }
+
+    /// <summary>Gets the name that operators see instead of a default <see cref="ClusterName"/>, or null.</summary>
+    internal string? DisplayName => ClusterName == DefaultClusterName ? OrleansClusterId : null;
 
     /// <summary>Returns the value of <see cref="Voters"/> that applies to a store.</summary>
     internal int VotersOf(string store) => StoresWithFixedVoters.Contains(store) ? 0 : Voters;

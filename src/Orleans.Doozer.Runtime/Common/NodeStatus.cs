@@ -241,6 +241,10 @@ public sealed record NodeStatus
     [Id(93)]
     internal bool HasAdoptedChecksum { get; init; }
 
+    /// <inheritdoc cref="DoozerOptions.DisplayName"/>
+    [Id(94)]
+    internal string? DisplayName { get; init; }
+
     /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
     public bool IsStoreFull => IsMemoryFull || Usage.Fullest.IsFull;
 

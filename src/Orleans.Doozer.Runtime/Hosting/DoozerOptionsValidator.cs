@@ -64,6 +64,6 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
         _ => options.Times.Describe(),
     };
 
-    private static bool IsName(string? name) =>
+    internal static bool IsName(string? name) =>
         name is { Length: > 0 and <= 64 } && DoozerPath.IsValid("/" + name) && !name.Contains('/', StringComparison.Ordinal);
 }

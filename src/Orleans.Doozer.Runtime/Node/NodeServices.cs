@@ -18,6 +18,7 @@ internal static class NodeServices
     {
         var options = silo.GetRequiredService<IOptions<DoozerOptions>>().Value;
         options.SiloEndpoint = silo.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
+        options.OrleansClusterId = silo.GetRequiredService<ILocalSiloDetails>().ClusterId;
         var journal = silo.GetRequiredService<NodeJournal>();
         var fault = silo.GetRequiredService<NodeFault>();
         var logger = silo.GetRequiredService<ILogger<StoreHosts>>();

@@ -35,6 +35,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             Version = Version,
             Uptime = services.Time.GetElapsedTime(_started),
             ClusterName = services.Options.ClusterName,
+            DisplayName = services.Options.DisplayName,
             ClusterId = services.ClusterId ?? "",
             Journal = services.Options.InMemory ? "memory" : "sqlite",
             HasJoined = machine is not null,

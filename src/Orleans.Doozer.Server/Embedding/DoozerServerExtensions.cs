@@ -90,6 +90,7 @@ public static class DoozerServerExtensions
         var silo = provider.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var endpoints = provider.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value;
         store.SiloEndpoint ??= silo.ToString();
+        store.OrleansClusterId = provider.GetRequiredService<ILocalSiloDetails>().ClusterId;
         if (store.EndpointsChooseAddress && EmbeddedSettings.FindPublishedAddress(endpoints, silo.Address) is { } published)
         {
             store.Address = published;

@@ -34,6 +34,7 @@ internal static class EmbeddedSettings
             ReadWriteSecret = options.ReadWriteSecret,
             ReadOnlySecret = options.ReadOnlySecret,
             ClusterName = store.ClusterName,
+            DisplayName = store.DisplayName,
             DataDirectory = store.DataDirectory,
             Stores = [.. store.Stores.Distinct(StringComparer.Ordinal).OrderBy(name => name != DoozerOptions.DefaultStore)],
         };

@@ -56,6 +56,7 @@ internal sealed class StartupReporter : IAsyncDisposable
             Version = typeof(StartupReporter).Assembly.GetName().Version?.ToString(3) ?? "",
             Uptime = TimeProvider.System.GetElapsedTime(started),
             ClusterName = settings.ClusterName,
+            DisplayName = settings.DisplayName,
             ClusterId = clusterId() ?? "",
             Journal = settings.DataDirectory is null ? "memory" : "sqlite",
             HasJoined = false,

@@ -34,6 +34,9 @@ internal record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
 
     public string ClusterName { get; init; } = "local";
 
+    /// <inheritdoc cref="DoozerOptions.DisplayName"/>
+    public string? DisplayName { get; init; }
+
     /// <summary>Gets the data directory, or null for an in-memory node.</summary>
     public string? DataDirectory { get; init; }
 

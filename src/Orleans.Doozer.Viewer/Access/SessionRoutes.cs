@@ -57,6 +57,7 @@ internal sealed class SessionRoutes(
             Node = status.Node.Value,
             Store = status.Store,
             ClusterName = status.ClusterName,
+            DisplayName = status.DisplayName ?? status.ClusterName,
             ClusterId = status.ClusterId,
             Address = status.Address,
             Version = status.Version,

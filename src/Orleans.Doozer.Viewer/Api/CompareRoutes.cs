@@ -38,6 +38,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             ? await StoreReader.ReadAsync(serving, directory, from.Value, context.RequestAborted)
             : null;
         var plan = RollbackPlan.Create(
+            directory,
             ToFiles(changed.Keys.Select(view.GetEntry), view), ToFiles(changed.Values.Select(static file => file.Was), baseline));
 
         // A list that is cut keeps the deletions, which the plan has first, because the other files may depend on them.
@@ -49,7 +50,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         var reply = new CompareReply(
             view.Revision.Value, directory, from.Value, plan.Changes.Count, isShort ? true : null, [.. listed],
             plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax).Select(static change => change.Path)] : null,
-            evicts ? true : null);
+            evicts ? true : null, plan.SkipsMembership ? true : null);
         return TypedResults.Json(reply, ViewerJson.Shapes.CompareReply);
     }
 

@@ -36,6 +36,8 @@ internal sealed record SessionInfo
 
     public string? ClusterName { get; init; }
 
+    public string? DisplayName { get; init; }
+
     public string? ClusterId { get; init; }
 
     public string? Address { get; init; }
@@ -112,6 +114,6 @@ internal sealed record FileDifference(
 
 internal sealed record CompareReply(
     long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,
-    bool? Evicts);
+    bool? Evicts, bool? SkipsMembership);
 
 internal sealed record WriteResult(long Revision);

@@ -31,6 +31,7 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
             "cluster", time.GetUtcNow().ToUnixTimeMilliseconds(), own.ClusterName, own.ClusterId, own.Store, own.Node.Value,
             JsonNames.Of(own.Leader), [.. nodes])
         {
+            DisplayName = own.DisplayName ?? own.ClusterName,
             Standing = seen.Summary.StatusName,
             Sentence = seen.Summary.Description,
             NextStep = seen.Summary.Remedy.Length > 0 ? seen.Summary.Remedy : null,

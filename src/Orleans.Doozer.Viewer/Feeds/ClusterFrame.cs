@@ -4,6 +4,8 @@ internal sealed record ClusterFrame(
     string Type, long At, string ClusterName, string ClusterId, string Store, string Self, string? Leader,
     IReadOnlyList<ClusterNode> Nodes)
 {
+    public required string DisplayName { get; init; }
+
     public required string Standing { get; init; }
 
     public required string Sentence { get; init; }

@@ -1,8 +1,11 @@
+using System.Text.Json.Nodes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Node;
 
@@ -56,19 +59,36 @@ public sealed class GuestTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
-    public async Task Address_SetByTheApplicationAfterTheEndpoints_IsPublished()
+    [Theory]
+    [InlineData("Address", "localhost")]
+    [InlineData("Zone", "127.0.0.1")]
+    public async Task Address_OptionsAreBoundAfterTheEndpoints_ChangesOnlyByItsOwnKey(string key, string published)
     {
         var ports = TestPorts.Take(2);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.UseOrleans(silo => silo.UseLocalhostClustering(ports[0], gatewayPort: 0).AddDoozer(store => store.InMemory = true)
             .AddDoozerEndpoints(endpoints => endpoints.Listen = $"127.0.0.1:{ports[1]}"));
-        builder.Services.PostConfigure<DoozerOptions>(store => store.Address = $"localhost:{ports[1]}");
+        var section = new ConfigurationBuilder().AddInMemoryCollection([new(key, $"localhost:{ports[1]}")]).Build();
+        builder.Services.PostConfigure<DoozerOptions>(section.Bind);
 
         using var host = await StartAsync(builder);
 
-        Assert.Equal($"localhost:{ports[1]}", host.Services.GetRequiredService<IStoreNodes>().Get("default").Status.Address);
+        Assert.Equal($"{published}:{ports[1]}", host.Services.GetRequiredService<IStoreNodes>().Get("default").Status.Address);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task WebUi_SiloHasAClusterId_ShowsItAndKeepsTheName()
+    {
+        var port = HostedSilo.TakePorts(1)[0];
+        await using var silo = new HostedSilo(port, _root, []);
+        silo.Set("Orleans:ClusterId", "Corner Shop");
+        await silo.StartAsync();
+        using var http = new HttpClient();
+
+        var session = JsonNode.Parse(await http.GetStringAsync($"http://127.0.0.1:{port + NodePorts.WebOffset}/api/session"))!;
+
+        Assert.Equal(("Corner Shop", "local"), ((string?)session["displayName"], (string?)session["clusterName"]));
     }
 
     [Fact]

@@ -6,6 +6,9 @@ namespace Orleans.Doozer.SystemTests.Embedded;
 /// <summary>The hosts of three storage silos, on which the application and <c>doozerd --settings</c> take turns.</summary>
 internal sealed class ServedCluster : IAsyncDisposable
 {
+    /// <summary>An ID that Orleans accepts, and that doozerd's option -c does not.</summary>
+    public const string ClusterId = "shop/blue";
+
     public static readonly int[] Hosts = [0, 1, 2];
 
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-served-").FullName;
@@ -33,7 +36,7 @@ internal sealed class ServedCluster : IAsyncDisposable
             }
 
             Directory.CreateDirectory(HomeOf(host));
-            var settings = new JsonObject { ["Orleans"] = new JsonObject { ["ClusterId"] = "blue", ["Doozer"] = section } };
+            var settings = new JsonObject { ["Orleans"] = new JsonObject { ["ClusterId"] = ClusterId, ["Doozer"] = section } };
             File.WriteAllText(Path.Combine(HomeOf(host), "appsettings.json"), settings.ToJsonString());
         }
     }
@@ -52,7 +55,7 @@ internal sealed class ServedCluster : IAsyncDisposable
         {
             var directory = Path.Combine(HomeOf(host), "doozer");
             var silo = new HostedSilo(_ports[host], directory, _ports, builder => builder.Configure(ConfigureStore), _secret);
-            silo.Set("Orleans:ClusterId", "blue");
+            silo.Set("Orleans:ClusterId", ClusterId);
             return silo;
         });
         _silos.AddRange(silos);

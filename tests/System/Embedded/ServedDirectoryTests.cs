@@ -77,9 +77,11 @@ public sealed class ServedDirectoryTests
         await cluster.ShellAsync("printf one | doozer add /written; printf two | doozer --store state add /written");
         var voters = await cluster.ShellAsync(VoterChanges);
         Assert.Contains("/ctl/cal/0", voters, StringComparison.Ordinal);
+        await RequireNamesAsync(cluster);
         await cluster.StopSilosAsync();
 
         await cluster.ServeAsync("doozerd $SILO --stores default,extra", Hosts);
+        await RequireNamesAsync(cluster);
 
         // The older stores have had their leaders for at least as long as the new one has needed to grow.
         await Wait.UntilAsync(
@@ -125,4 +127,12 @@ public sealed class ServedDirectoryTests
 
     private static IGrainStorage StorageOf(ServedCluster cluster) =>
         cluster.Silos[0].Services.GetRequiredKeyedService<IGrainStorage>("Default");
+
+    private static async Task RequireNamesAsync(ServedCluster cluster)
+    {
+        // The exit code reports the cluster's health, which may still be changing.
+        var status = await cluster.ShellAsync("doozer status || true; doozer status --json || true");
+        Assert.StartsWith($"cluster {ClusterId} (", status, StringComparison.Ordinal);
+        Assert.Matches("\"clusterName\": ?\"local\"", status);
+    }
 }

@@ -17,6 +17,7 @@ internal static class StatusReports
             Version = status.Version,
             UptimeMs = (long)status.Uptime.TotalMilliseconds,
             ClusterName = status.ClusterName,
+            DisplayName = status.DisplayName ?? status.ClusterName,
             ClusterId = status.ClusterId,
             Journal = status.Journal,
             Joined = status.HasJoined,

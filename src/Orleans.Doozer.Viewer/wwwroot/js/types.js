@@ -17,6 +17,7 @@
  * @property {string} [store]
  * @property {string[]} [stores]
  * @property {string} [clusterName]
+ * @property {string} [displayName]
  * @property {string} [clusterId]
  * @property {string} [address]
  * @property {string} [version]
@@ -104,6 +105,7 @@
  * @property {import('./views/space/capacity.js').Capacity[]} capacity
  * @property {number} [since]
  * @property {string} clusterName
+ * @property {string} displayName
  * @property {string} clusterId
  * @property {string} store
  * @property {string} self

@@ -24,7 +24,7 @@ export function createHeader(app, header) {
         createNavigation(app));
 
     app.session.current.follow((session) => {
-        fill(cluster, session?.clusterName ? visible(session.clusterName) : '');
+        fill(cluster, session?.displayName ? visible(session.displayName) : '');
         set(cluster, 'title', session?.clusterId ? `Cluster ${session.clusterId}, store ${session.store}, node ${session.node}` : null);
         set(header, 'data-access', session?.access ?? 'none');
         drawAccount(app, account);

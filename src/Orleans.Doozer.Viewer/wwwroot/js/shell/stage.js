@@ -66,7 +66,7 @@ export class Stage {
             fill(this.element, view.element);
             this.#shown = view;
         }
-        document.title = `${view.title} - Doozer${session.clusterName ? ` ${session.clusterName}` : ''}`;
+        document.title = `${view.title} - Doozer${session.displayName ? ` ${session.displayName}` : ''}`;
         view.show(route);
     }
 

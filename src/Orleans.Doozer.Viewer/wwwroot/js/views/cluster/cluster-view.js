@@ -48,7 +48,7 @@ class ClusterView {
 
     /** @param {ClusterFrame} frame */
     #draw(frame) {
-        fill(this.summary, plural(frame.nodes.length, 'node'), ' in ', visible(frame.clusterName), ', store ', visible(frame.store), ', cluster ', h('code', {}, visible(frame.clusterId)));
+        fill(this.summary, plural(frame.nodes.length, 'node'), ' in ', visible(frame.displayName), ', store ', visible(frame.store), ', cluster ', h('code', {}, visible(frame.clusterId)));
         const names = nodeNames(frame.nodes);
         this.#drawVotes(frame, names);
         const nodes = sorted(frame.nodes, names);
