@@ -202,7 +202,7 @@ internal sealed class SiloRun(
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = ShutdownTimeout);
         builder.UseOrleans(silo => silo
             .UseDoozerClustering(register)
-            .AddDoozer(options =>
+            .AddStoreNode(options =>
             {
                 settings.Apply(options);
                 options.JoinsDefaultStore = join;

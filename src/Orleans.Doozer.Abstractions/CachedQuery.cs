@@ -21,7 +21,7 @@ internal sealed class CachedQuery<T>(TimeSpan maxAge, TimeProvider time)
                 return last.Result;
             }
 
-            var run = new Run(time.GetTimestamp(), EmptyContext.Run(() => Task.Run(query)));
+            var run = new Run(time.GetTimestamp(), BackgroundWork.Run(() => Task.Run(query)));
             _runs.AddOrUpdate(key, run);
             return run.Result;
         }

@@ -228,6 +228,7 @@ public sealed class GrainDoozer
 
     private async Task<Leadership> WinAsync(string election, ReadOnlyMemory<byte> value, CancellationToken stopping)
     {
+        BackgroundWork.Enter();
         while (true)
         {
             try

@@ -87,7 +87,7 @@ internal sealed class KnownStore(TimeProvider time)
         {
             if (_positionRequest is null || _positionRequest.IsCompleted)
             {
-                _positionRequest = EmptyContext.Run(query);
+                _positionRequest = BackgroundWork.Run(query);
             }
 
             return _positionRequest;

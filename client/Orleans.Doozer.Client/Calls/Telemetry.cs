@@ -26,7 +26,9 @@ internal static class Telemetry
     {
         var name = operation.EndsWith("Async", StringComparison.Ordinal) ? operation[..^5] : operation;
         var tags = new TagList { { "db.system.name", System }, { "db.operation.name", name }, { "db.namespace", store } };
-        using var activity = Source.StartActivity(ActivityKind.Client, tags: tags, name: $"{name} {store}");
+        using var activity = BackgroundWork.IsCurrent
+            ? null
+            : Source.StartActivity(ActivityKind.Client, tags: tags, name: $"{name} {store}");
         var started = Stopwatch.GetTimestamp();
         try
         {

@@ -30,7 +30,7 @@ internal sealed class WatchStartResolver(Task connected, Func<Task<ReadStatus>> 
                 return _next;
             }
 
-            var request = _next = EmptyContext.Run(() => ResolveAfterAsync(_latest));
+            var request = _next = BackgroundWork.Run(() => ResolveAfterAsync(_latest));
             Volatile.Write(ref _latest, request);
 
             // The caller may never enumerate the watch.

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer;
@@ -19,6 +20,14 @@ internal static class OpenApiBuildDetector
 
     /// <summary>Adds a hosted service that uses the cluster, unless this process only generates an OpenAPI document.</summary>
     public static IServiceCollection AddWorker(
-        this IServiceCollection services, Func<IServiceProvider, IHostedService> create, string? program = null) =>
-        IsGenerator(program ?? EntryAssemblyName) ? services : services.AddSingleton(create);
+        this IServiceCollection services, Func<IServiceProvider, IHostedService> create, string? program = null)
+    {
+        if (IsGenerator(program ?? EntryAssemblyName))
+        {
+            return services;
+        }
+
+        services.TryAddSingleton(provider => new WorkerShutdown(provider));
+        return services.AddSingleton(provider => provider.GetRequiredService<WorkerShutdown>().Add(create(provider)));
+    }
 }

@@ -107,7 +107,7 @@ internal sealed class DoozerConfigurationProvider(
 
         // The copy must be known before the cluster's answer can overwrite it.
         var copy = _cache?.Read();
-        Following = EmptyContext.StartAsync(() => FollowAsync(doozer));
+        Following = BackgroundWork.StartAsync(() => FollowAsync(doozer));
 
         // .NET loads configuration synchronously, so the calling thread has to block.
         var timeout = source.GetStartupTimeout(copy is not null);

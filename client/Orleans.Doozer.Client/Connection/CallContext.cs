@@ -3,10 +3,11 @@ using System.Diagnostics;
 namespace Orleans.Doozer;
 
 /// <summary>A caller's <see cref="RequestContext"/> and trace. Requests with equal contexts can share a grain call.</summary>
-internal sealed class CallContext(KeyValuePair<string, object>[] entries, Activity? activity)
+internal sealed class CallContext(KeyValuePair<string, object>[] entries, Activity? activity, bool isUntraced)
 {
     private readonly KeyValuePair<string, object>[] _entries = entries;
     private readonly Activity? _activity = activity;
+    private readonly bool _isUntraced = isUntraced;
 
     /// <summary>Captures the current context, or returns null if it is empty.</summary>
     public static CallContext? Capture()
@@ -14,13 +15,19 @@ internal sealed class CallContext(KeyValuePair<string, object>[] entries, Activi
         // ASP.NET Core starts an activity for every request. If it is not sampled, it must not prevent batching.
         var activity = Activity.Current is { Recorded: true } recorded ? recorded : null;
         var entries = RequestContext.Entries.ToArray();
-        return entries.Length == 0 && activity is null ? null : new(entries, activity);
+        var isUntraced = UntracedCallFilter.HidesRequests;
+        return entries.Length == 0 && activity is null && !isUntraced ? null : new(entries, activity, isUntraced);
     }
 
     /// <summary>Adds this context to the current execution context.</summary>
     public void Restore()
     {
         Activity.Current = _activity;
+        if (_isUntraced)
+        {
+            BackgroundWork.Enter();
+        }
+
         foreach (var (key, value) in _entries)
         {
             RequestContext.Set(key, value);
@@ -29,6 +36,7 @@ internal sealed class CallContext(KeyValuePair<string, object>[] entries, Activi
 
     public override bool Equals(object? obj) => obj is CallContext other
         && _activity == other._activity
+        && _isUntraced == other._isUntraced
         && _entries.Length == other._entries.Length
         && _entries.Zip(other._entries).All(pair => IsSame(pair.First, pair.Second));
 

@@ -41,7 +41,7 @@ internal sealed partial class EndpointAnnouncer(
             _health = new(services, announcement.Options, time ?? TimeProvider.System);
         }
 
-        return base.StartAsync(cancellationToken);
+        return BackgroundWork.Run(() => base.StartAsync(cancellationToken));
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

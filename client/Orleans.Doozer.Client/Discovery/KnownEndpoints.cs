@@ -84,7 +84,7 @@ internal sealed partial class KnownEndpoints(
             if (_loaded is null)
             {
                 var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _ = EmptyContext.StartAsync(() => FollowAsync(loaded));
+                _ = BackgroundWork.StartAsync(() => FollowAsync(loaded));
                 _loaded = loaded.Task;
             }
 

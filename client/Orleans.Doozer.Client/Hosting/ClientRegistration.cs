@@ -46,6 +46,8 @@ internal sealed record ClientRegistration(string? Uri, Func<IServiceProvider, Do
         if (Uri is null)
         {
             RoutingSilo.AddTo(services);
+            SiloMembers.AddTo(services);
+            UntracedCallFilter.AddTo(services);
             KubernetesAgentFilter.AddTo(services, _ => true);
             AddStartup(services);
         }

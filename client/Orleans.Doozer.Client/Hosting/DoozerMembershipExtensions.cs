@@ -23,6 +23,7 @@ public static class DoozerMembershipExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         var doozer = ClientRegistration.RegisterShared(services, uri);
+        SiloMembers.AddTo(services);
         services.RemoveAll<MembershipMonitor>().AddSingleton(provider => new MembershipMonitor(
             doozer(provider), new(provider.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId),
             new MonitoredSilo(provider), DoozerClock.Of(provider), provider.GetRequiredService<ILogger<MembershipMonitor>>()));

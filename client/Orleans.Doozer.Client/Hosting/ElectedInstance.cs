@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer;
 
 /// <summary>The limits for stopping a leader-elected service.</summary>
-/// <param name="Timeout">The time for one call of <c>StopAsync</c>.</param>
+/// <param name="Timeout">The time for the first call of <c>StopAsync</c>.</param>
 /// <param name="Clock">Measures that time.</param>
 /// <param name="HostStopping">Canceled when the host begins to stop. No other instance follows then.</param>
 /// <param name="HostDeadline">Canceled when the stopping host no longer waits.</param>
@@ -15,9 +15,8 @@ internal sealed record StopLimits(
 /// <summary>Takes one instance of a leader-elected service through the lifecycle that a host would give it.</summary>
 internal sealed partial class ElectedInstance(IHostedService service, StopLimits limits, ILogger logger)
 {
-    // A call needs some time to show that the work has ended, even if the application has a shutdown timeout of zero.
-    private static readonly TimeSpan MinRepeatTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRepeatTimeout = TimeSpan.FromDays(1);
+    // A StopAsync that blocks its thread delays the disposal, which may be what it waits for, by only this time.
+    private static readonly TimeSpan BlockingLimit = TimeSpan.FromSeconds(1);
 
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
     private readonly List<Exception> _failures = [];
@@ -52,24 +51,33 @@ internal sealed partial class ElectedInstance(IHostedService service, StopLimits
 
     /// <summary>Stops and disposes the service. It waits beyond the deadline, because two instances must not overlap.</summary>
     /// <param name="resign">Releases the leadership, so that other processes do not wait for a service that is overdue.</param>
-    public async Task StopAsync(Func<Task> resign)
+    /// <param name="scope">The service's dependencies. They are disposed if it is overdue, because that may end its work.</param>
+    public async Task StopAsync(Func<Task> resign, IAsyncDisposable scope)
     {
         using var timeout = new CancellationTokenSource(limits.Timeout, limits.Clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, limits.HostDeadline);
         var deadline = linked.Token;
         await TryStepAsync(() => _lifecycle?.StoppingAsync(deadline), deadline).ConfigureAwait(false);
-        var hasReturned = await TryStepAsync(() => service.StopAsync(deadline), deadline).ConfigureAwait(false);
+        var hasStoppedWaiting = await TryStepAsync(() => service.StopAsync(deadline), deadline).ConfigureAwait(false);
+        Task? confirmation = null;
         if (deadline.IsCancellationRequested && !limits.HostStopping.IsCancellationRequested)
         {
             await TryStepAsync(resign, CancellationToken.None).ConfigureAwait(false);
-            await ConfirmStopAsync(hasReturned).ConfigureAwait(false);
+            var furtherCall = await StartFurtherCallAsync().ConfigureAwait(false);
+            confirmation = ConfirmStopAsync(furtherCall, hasStoppedWaiting);
         }
 
         await TryStepAsync(() => _lifecycle?.StoppedAsync(deadline), deadline).ConfigureAwait(false);
 
         // An override of BackgroundService.StopAsync need not wait for the work.
         await (Execution ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await DisposeServiceAsync().ConfigureAwait(false);
+        await TryStepAsync(DisposeServiceAsync, CancellationToken.None).ConfigureAwait(false);
+        if (confirmation is not null)
+        {
+            await TryStepAsync(() => scope.DisposeAsync().AsTask(), CancellationToken.None).ConfigureAwait(false);
+            await confirmation.ConfigureAwait(false);
+        }
+
         if (_failures.Count > 1)
         {
             throw new AggregateException(_failures);
@@ -78,82 +86,78 @@ internal sealed partial class ElectedInstance(IHostedService service, StopLimits
         _failures.ForEach(ExceptionDispatchInfo.Throw);
     }
 
-    /// <summary>Runs a step, and returns whether it returned normally. As in a host, a failure skips no later step.</summary>
+    /// <summary>Runs a step. As in a host, a failure skips no later step.</summary>
+    /// <returns>Whether the step threw the cancellation of its own token.</returns>
     private async Task<bool> TryStepAsync(Func<Task?> step, CancellationToken deadline)
     {
         try
         {
             await (step() ?? Task.CompletedTask).ConfigureAwait(false);
-            return true;
         }
-        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        catch (OperationCanceledException exception) when (deadline.IsCancellationRequested)
         {
-            return false;
+            return exception.CancellationToken == deadline;
         }
         catch (Exception exception)
         {
             _failures.Add(exception);
-            return false;
         }
+
+        return false;
     }
 
     /// <summary>
-    /// Repeats <c>StopAsync</c> until a call ends before its deadline. A call that ends later may have aborted the work, or may
-    /// only have stopped waiting for it.
+    /// Calls <c>StopAsync</c> once more, and returns its task. A call that ended at its deadline may have aborted the work, or
+    /// may only have stopped waiting for it.
     /// </summary>
-    private async Task ConfirmStopAsync(bool hasReturned)
+    private async Task<Task> StartFurtherCallAsync()
     {
-        var duration = TimeSpan.FromTicks(Math.Max(limits.Timeout.Ticks, MinRepeatTimeout.Ticks));
-        while (!limits.HostStopping.IsCancellationRequested)
+        var starting = Task.Factory.StartNew(
+            () => service.StopAsync(limits.HostDeadline), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await ((Task)starting).WaitAsync(BlockingLimit, limits.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return starting.Unwrap();
+    }
+
+    private async Task ConfirmStopAsync(Task furtherCall, bool hasStoppedWaiting)
+    {
+        var hasEndedAtOnce = furtherCall.IsCompleted;
+        try
         {
-            using var timeout = new CancellationTokenSource(duration, limits.Clock);
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, limits.HostDeadline);
-            var hasFailed = false;
-            try
-            {
-                await service.StopAsync(deadline.Token).ConfigureAwait(false);
-                hasReturned = true;
-            }
-            catch (OperationCanceledException)
-            {
-                // Before the deadline, this is the outcome of work that an earlier call has aborted.
-            }
-            catch (Exception exception)
-            {
-                hasFailed = true;
-                LogRepeatFailed(logger, exception, service.GetType().Name);
-            }
-
-            if (deadline.IsCancellationRequested)
-            {
-                // A call that always drains for longer than the timeout must eventually end in time.
-                duration = TimeSpan.FromTicks(Math.Min(2 * duration.Ticks, MaxRepeatTimeout.Ticks));
-                continue;
-            }
-
-            if (hasFailed && !hasReturned)
-            {
-                // Nothing can show any longer that the work has ended, so this process stays out of the election.
-                await Task.Delay(Timeout.Infinite, limits.HostStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-
-            return;
+            await furtherCall.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // This is the outcome of work that was aborted, or of the host's deadline.
+        }
+        catch (Exception exception) when (hasStoppedWaiting && hasEndedAtOnce)
+        {
+            // Neither call has waited for the work, so nothing can show any longer that it has ended.
+            LogStaysOut(logger, exception, service.GetType().Name);
+            await Task.Delay(Timeout.Infinite, limits.HostStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        catch (Exception exception)
+        {
+            LogCountsAsStopped(logger, exception, service.GetType().Name);
         }
     }
 
-    private ValueTask DisposeServiceAsync()
+    private Task DisposeServiceAsync()
     {
         if (service is IAsyncDisposable disposable)
         {
-            return disposable.DisposeAsync();
+            return disposable.DisposeAsync().AsTask();
         }
 
         (service as IDisposable)?.Dispose();
-        return ValueTask.CompletedTask;
+        return Task.CompletedTask;
     }
 
     [LoggerMessage(7, LogLevel.Error,
-        "{Service}.StopAsync failed when it was called again after its deadline. Unless one of its calls has returned, this "
-        + "process does not campaign until it restarts. Make StopAsync safe to call twice.")]
-    private static partial void LogRepeatFailed(ILogger logger, Exception exception, string service);
+        "{Service}.StopAsync stopped waiting at its deadline, and failed when it was called again. Its work may still run, so "
+        + "this process does not campaign until it restarts. Make StopAsync safe to call twice.")]
+    private static partial void LogStaysOut(ILogger logger, Exception exception, string service);
+
+    [LoggerMessage(8, LogLevel.Warning,
+        "{Service}.StopAsync failed when it was called again after its deadline. The service counts as stopped.")]
+    private static partial void LogCountsAsStopped(ILogger logger, Exception exception, string service);
 }

@@ -45,7 +45,7 @@ internal sealed partial class LeaderElectedService<
     private readonly RepeatedFailures _failures = new(time ?? TimeProvider.System);
     private readonly TimeProvider _clock = DoozerClock.Of(services);
     private readonly StallMonitor _stalls = new(DoozerClock.Of(services), logger);
-    private readonly TimeSpan _shutdownTimeout = ReadShutdownTimeout(services);
+    private readonly TimeSpan _shutdownTimeout = WorkerShutdown.ReadTimeout(services);
 #pragma warning disable CA2213 // A service may outlive the host, and the source holds only memory.
     private readonly CancellationTokenSource _hostDeadline = new();
 #pragma warning restore CA2213
@@ -131,6 +131,7 @@ internal sealed partial class LeaderElectedService<
     /// </summary>
     private async Task<Leadership?> TryCampaignAsync(CancellationToken stopping)
     {
+        BackgroundWork.Enter();
         try
         {
             return await doozer.CampaignAsync(election, Encoding.UTF8.GetBytes(options.Value.Owner), stopping)
@@ -162,9 +163,8 @@ internal sealed partial class LeaderElectedService<
             shutdown.ThrowIfCancellationRequested();
             LogLeads(election);
             scope = services.CreateAsyncScope();
-            var provider = scope.Value.ServiceProvider;
-            provider.GetRequiredService<CurrentLeadership>().Value = leadership;
-            await RunAsync(provider, work, ReleaseEarlyAsync, term.Token, shutdown).ConfigureAwait(false);
+            scope.Value.ServiceProvider.GetRequiredService<CurrentLeadership>().Value = leadership;
+            await RunAsync(scope.Value, work, ReleaseEarlyAsync, term.Token, shutdown).ConfigureAwait(false);
             await Task.Delay(Timeout.Infinite, term.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!stopping.IsCancellationRequested)
             {
@@ -191,7 +191,7 @@ internal sealed partial class LeaderElectedService<
     }
 
     private async Task RunAsync(
-        IServiceProvider scope, CancellationTokenSource work, Func<Task> resign, CancellationToken term,
+        AsyncServiceScope scope, CancellationTokenSource work, Func<Task> resign, CancellationToken term,
         CancellationToken shutdown)
     {
         var limit = _shutdownTimeout + StopMargin;
@@ -202,7 +202,7 @@ internal sealed partial class LeaderElectedService<
 
         using var watch = _stalls.WatchAfter(StopProblem, limit, term, work.Token);
         var limits = new StopLimits(_shutdownTimeout, _clock, shutdown, _hostDeadline.Token);
-        var instance = new ElectedInstance(ActivatorUtilities.CreateInstance<T>(scope), limits, logger);
+        var instance = new ElectedInstance(ActivatorUtilities.CreateInstance<T>(scope.ServiceProvider), limits, logger);
         try
         {
             await instance.RunAsync(work.Token, term).ConfigureAwait(false);
@@ -211,19 +211,8 @@ internal sealed partial class LeaderElectedService<
         {
             // After a failure, the work is not canceled yet.
             _ = work.CancelAsync();
-            await instance.StopAsync(resign).ConfigureAwait(false);
+            await instance.StopAsync(resign, scope).ConfigureAwait(false);
         }
-    }
-
-    private static TimeSpan ReadShutdownTimeout(IServiceProvider services)
-    {
-        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
-        {
-            return Timeout.InfiniteTimeSpan;
-        }
-
-        return timeout;
     }
 
     [LoggerMessage(1, LogLevel.Information, "This process leads '{Election}'; the service starts.")]

@@ -78,6 +78,7 @@ internal sealed partial class StartupCallFilter(StoreStartup startup, IServicePr
 
     private static async Task ProbeAsync(IServiceProvider silo, List<IDoozer> clients)
     {
+        BackgroundWork.Enter();
         var logger = silo.GetRequiredService<ILogger<StoreStartup>>();
         var embedded = clients.Distinct().Where(client => client is DoozerClient { Connection.Startup: not null });
         try

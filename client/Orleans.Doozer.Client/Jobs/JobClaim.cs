@@ -160,7 +160,7 @@ internal sealed class JobClaim : IAsyncDisposable
             {
                 await Task.Delay(RetryDelay, _time, lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (DoozerException exception)
+            catch (Exception exception) when (exception is DoozerException or ObjectDisposedException)
             {
                 CompletionFailure = exception.Message;
                 return false;

@@ -6,6 +6,7 @@ public static class JobExtensions
     /// <summary>
     /// Runs a job now, in one of the processes that register it, and waits for the result of its last retry. If a run is
     /// already pending, this one follows it. The schedule does not change, and a paused job runs too.
+    /// If this process is about to register the job, the call waits up to <c>RequestTimeout</c> for that.
     /// </summary>
     /// <param name="doozer">The client.</param>
     /// <param name="name">The job's name.</param>
@@ -17,6 +18,11 @@ public static class JobExtensions
     {
         ArgumentNullException.ThrowIfNull(doozer);
         ArgumentException.ThrowIfNullOrEmpty(name);
+        if (OwnJob.Find(doozer, name) is { } own)
+        {
+            await own.WaitForRegistrationAsync(doozer, PathOf(name), cancellationToken).ConfigureAwait(false);
+        }
+
         var run = await RequestAsync(doozer, name, cancellationToken).ConfigureAwait(false);
         JobState state = null!;
         await doozer.WaitUntilAsync(PathOf(name), HasEndedAsync, cancellationToken).ConfigureAwait(false);

@@ -104,6 +104,7 @@ internal sealed partial class JobRun(
 
     private async Task WorkAsync(JobTurn turn, CancellationToken end)
     {
+        BackgroundWork.Leave();
         var scope = scopes.CreateAsyncScope();
         await using var closing = scope.ConfigureAwait(false);
         var run = new ScheduledRun

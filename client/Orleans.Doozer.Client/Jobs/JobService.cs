@@ -89,7 +89,7 @@ internal sealed partial class JobService(
     }
 
     public override Task StartAsync(CancellationToken cancellationToken) =>
-        EmptyContext.Run(() => base.StartAsync(cancellationToken));
+        BackgroundWork.Run(() => base.StartAsync(cancellationToken));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

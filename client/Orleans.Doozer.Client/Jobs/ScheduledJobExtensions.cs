@@ -89,13 +89,19 @@ public static class ScheduledJobExtensions
         {
             services.AddOptions<ScheduledJobsOptions>()
                 .Validate(settings => settings.RunsAtOnce > 0, $"{nameof(ScheduledJobsOptions.RunsAtOnce)} must be at least 1");
-            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<JobService>(
-                provider, Prerequisites.RequireClient(provider, nameof(AddScheduledJob))));
+            services.AddSingleton(CreateService);
             DoozerClock.AddTo(services);
             services.AddWorker(provider => provider.GetRequiredService<JobService>());
         }
 
         return services.AddSingleton(added);
+    }
+
+    private static JobService CreateService(IServiceProvider provider)
+    {
+        var doozer = Prerequisites.RequireClient(provider, nameof(AddScheduledJob));
+        OwnJob.AddAll(doozer, provider);
+        return ActivatorUtilities.CreateInstance<JobService>(provider, doozer);
     }
 
     /// <summary>

@@ -35,7 +35,7 @@ internal sealed class Lease : IDoozerLease
         // The keeper's timestamps mean nothing to another clock.
         Keeper = expiresLocally && time == TimeProvider.System ? (doozer as ILockStore)?.Keeper : null;
         Keeper?.Add(_heartbeat);
-        _renewing = EmptyContext.Run(() => RenewAsync(sent));
+        _renewing = BackgroundWork.Run(() => RenewAsync(sent));
     }
 
     public LeaseId Id { get; }

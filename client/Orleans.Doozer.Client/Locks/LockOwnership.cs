@@ -82,7 +82,7 @@ internal sealed class LockOwnership : IAsyncDisposable
     {
         lock (_lock)
         {
-            _watching ??= EmptyContext.StartAsync(() => WatchAsync(_released.Token));
+            _watching ??= BackgroundWork.StartAsync(() => WatchAsync(_released.Token));
         }
     }
 

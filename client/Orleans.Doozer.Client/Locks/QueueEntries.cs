@@ -90,8 +90,8 @@ internal sealed class QueueEntries(ILockStore doozer, SharedLease leases, TimePr
         {
             // The lock may have passed on by now, so the next waiter checks the queue for itself.
             entry.WasHolder = false;
-            _ = EmptyContext.Run(() => RememberAsync(remnant));
-            _ = EmptyContext.Run(() => appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry));
+            _ = BackgroundWork.Run(() => RememberAsync(remnant));
+            _ = BackgroundWork.Run(() => appended is { } known ? DeleteAsync(entry, known, lease.Lost) : FindAndDeleteAsync(entry));
         }
 
         await leases.ReturnAsync(lease, isGone || lease.Lost.IsCancellationRequested).ConfigureAwait(false);

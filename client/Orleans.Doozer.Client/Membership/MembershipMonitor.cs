@@ -31,7 +31,7 @@ internal sealed partial class MembershipMonitor(
         if (isJoin && !Interlocked.Exchange(ref _hasJoined, true))
         {
             silo.Stopping.Register(Dispose);
-            _ = EmptyContext.StartAsync(() => WatchAsync(_ended.Token));
+            _ = BackgroundWork.StartAsync(() => WatchAsync(_ended.Token));
         }
     }
 

@@ -20,6 +20,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
     // stop the silo. The client logs the wait.
     public async Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var start = Stopwatch.StartNew();
         while (true)
         {
@@ -49,6 +50,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
 
     public async Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var known = monitor?.GetKnownVersion();
         var written = await doozer.If(_files.Silo(entry.SiloAddress)).Exists()
             .Set(_files.Alive(entry.SiloAddress), Encoding.UTF8.GetBytes(MembershipFiles.FormatTime(entry.IAmAliveTime)))
@@ -61,6 +63,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var table = await ReadAllAsync(cancellationToken).ConfigureAwait(false);
         foreach (var (entry, etag) in table.Members)
         {
@@ -104,6 +107,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
 
     private async Task<MembershipTableData> ReadAsync(SiloAddress? only, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var known = monitor?.GetKnownVersion();
         var files = new List<DoozerEntry>();
         var glob = _files.Root + "/**";
@@ -120,6 +124,7 @@ internal sealed class StoreMembershipTable(IDoozer doozer, IOptions<ClusterOptio
     private async Task<bool> WriteAsync(
         MembershipEntry entry, Revision expected, TableVersion next, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var silo = _files.Silo(entry.SiloAddress);
         var written = await doozer.If(_files.Version).IsAt(MembershipFiles.ParseEtag(next.VersionEtag)).If(silo).IsAt(expected)
             .Set(silo, JsonSerializer.SerializeToUtf8Bytes(SiloRecord.Of(entry), SiloRecordJson.Default.SiloRecord))

@@ -7,8 +7,6 @@ namespace Orleans.Doozer;
 /// <summary>Adds this silo's address to its requests to an embedded store, so that the nodes can reject a dead silo.</summary>
 internal sealed class CallingSiloFilter(IServiceProvider services) : IOutgoingGrainCallFilter
 {
-    // This public interface is in Orleans' server package, which a client must not depend on.
-    private const string MembershipInterface = "Orleans.Runtime.IClusterMembershipService, Orleans.Runtime";
     private readonly Lazy<CallingSilo?> _silo = new(() => FindSilo(services));
 
     public Task Invoke(IOutgoingGrainCallContext context)
@@ -45,15 +43,7 @@ internal sealed class CallingSiloFilter(IServiceProvider services) : IOutgoingGr
         }
 
         return services.GetService<CallingSilo>() ?? new(
-            local.SiloAddress, () => RereadMembershipAsync(services), DoozerClock.Of(services),
+            local.SiloAddress, new SiloMembers(services).RereadMembershipAsync, DoozerClock.Of(services),
             services.GetRequiredService<ILogger<CallingSilo>>());
-    }
-
-    private static Task RereadMembershipAsync(IServiceProvider services)
-    {
-        var contract = Type.GetType(MembershipInterface, throwOnError: true)!;
-        var refresh = contract.GetMethod("Refresh", [typeof(MembershipVersion), typeof(CancellationToken)])!
-            .CreateDelegate<Func<MembershipVersion, CancellationToken, ValueTask>>(services.GetRequiredService(contract));
-        return refresh(default, CancellationToken.None).AsTask();
     }
 }

@@ -280,7 +280,7 @@ internal sealed class ChannelPool
 
         foreach (var channel in probes)
         {
-            _ = EmptyContext.Run(() => ProbeAsync(channel));
+            _ = BackgroundWork.Run(() => ProbeAsync(channel));
         }
     }
 

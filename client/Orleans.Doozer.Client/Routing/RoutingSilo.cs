@@ -11,14 +11,12 @@ namespace Orleans.Doozer;
 /// <summary>Makes a silo without <c>AddDoozer</c> send all calls for Doozer's grains to the storage silos.</summary>
 internal static class RoutingSilo
 {
-    // This public interface is in Orleans' server package, which a client must not depend on.
-    private const string ResolverInterface = "Orleans.Runtime.GrainDirectory.IGrainDirectoryResolver, Orleans.Runtime";
     private const string RuntimeAssembly = "Orleans.Doozer.Runtime";
 
     public static void AddTo(IServiceCollection services)
     {
         if (!RuntimeFeature.IsDynamicCodeSupported
-            || Type.GetType(ResolverInterface) is not { } resolver
+            || Type.GetType(SiloMembers.ResolverInterface) is not { } resolver
             || services.Any(service => service.ServiceType == typeof(IStoreRouter)))
         {
             return;

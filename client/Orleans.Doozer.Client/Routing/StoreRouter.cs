@@ -81,6 +81,7 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
     /// <summary>Returns the voters that answer, or else the followers that do, or else all hosts.</summary>
     private async Task<StorageSilo[]> SurveyAsync(string store, StorageSilo[] hosts)
     {
+        BackgroundWork.Enter();
         var standings = await Task.WhenAll(hosts.Select(silo => QueryAsync(store, silo))).ConfigureAwait(false);
         return [.. hosts.Where((_, index) => standings[index] == standings.Max())];
     }

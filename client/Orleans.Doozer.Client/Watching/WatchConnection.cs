@@ -164,7 +164,7 @@ internal sealed class WatchConnection
         if (!_isSending)
         {
             _isSending = true;
-            _ = EmptyContext.StartAsync(SendAllAsync);
+            _ = BackgroundWork.StartAsync(SendAllAsync);
         }
     }
 

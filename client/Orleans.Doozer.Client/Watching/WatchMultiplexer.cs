@@ -35,7 +35,7 @@ internal sealed class WatchMultiplexer(DoozerClientOptions options, RetryPolicy 
             if (!_isRunning)
             {
                 _isRunning = true;
-                _ = EmptyContext.StartAsync(RunAsync);
+                _ = BackgroundWork.StartAsync(RunAsync);
             }
 
             return subscription;

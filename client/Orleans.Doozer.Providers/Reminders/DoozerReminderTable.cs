@@ -34,6 +34,7 @@ internal sealed partial class DoozerReminderTable(
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         var range = new HashRange(begin, end);
 
         // Orleans starts its initial reads together. If they failed twice, it would not try again for five minutes.
@@ -125,6 +126,7 @@ internal sealed partial class DoozerReminderTable(
     /// <summary>Repeats a read until the store answers or the silo stops.</summary>
     private async Task<T> WaitForStoreAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
+        BackgroundWork.Enter();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, Stopping, cancellationToken);
         while (true)
         {

@@ -23,8 +23,18 @@ internal class FilteredLifecycle : DispatchProxy
     public static void Add<TFilter>(IServiceCollection services, Func<IServiceProvider, TFilter> create)
         where TFilter : class, ILifecycleFilter
     {
-        if (!RuntimeFeature.IsDynamicCodeSupported || Type.GetType(Contract) is not { } contract || Has(typeof(TFilter)))
+        if (!RuntimeFeature.IsDynamicCodeSupported || Has(typeof(TFilter)))
         {
+            return;
+        }
+
+        if (Type.GetType(Contract) is not { } contract)
+        {
+            if (Has(typeof(ILocalSiloDetails)))
+            {
+                throw OrleansVersionCheck.Lacks(Contract);
+            }
+
             return;
         }
 

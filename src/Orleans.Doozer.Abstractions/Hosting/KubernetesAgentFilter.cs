@@ -11,9 +11,26 @@ internal sealed partial class KubernetesAgentFilter(IServiceCollection registere
 {
     // This is the name of the agent's class and of its subscription. Doozer does not depend on its package.
     private const string Agent = "KubernetesClusterAgent";
+    private const string AgentNamespace = "Orleans.Hosting.Kubernetes";
 
-    public bool IsNeeded => registered.Any(service => !service.IsKeyedService && service.ImplementationType?.Name == Agent)
-        && silo.GetServices<Condition>().Any(condition => condition.Holds(silo));
+    public bool IsNeeded
+    {
+        get
+        {
+            var agents = registered.Where(IsAgent).ToList();
+            if (agents.Count == 0 || !silo.GetServices<Condition>().Any(condition => condition.Holds(silo)))
+            {
+                return false;
+            }
+
+            if (!agents.Exists(agent => agent.ImplementationType!.Name == Agent))
+            {
+                throw OrleansVersionCheck.Lacks($"{AgentNamespace}.{Agent}");
+            }
+
+            return true;
+        }
+    }
 
     /// <summary>Omits the agent if <paramref name="hasNodeNames"/> returns true when the silo is created.</summary>
     public static void AddTo(IServiceCollection services, Func<IServiceProvider, bool> hasNodeNames)
@@ -33,6 +50,11 @@ internal sealed partial class KubernetesAgentFilter(IServiceCollection registere
 
         return subscription;
     }
+
+    /// <summary>Determines whether a service is the agent, under its known name or another one.</summary>
+    private static bool IsAgent(ServiceDescriptor service) =>
+        service is { IsKeyedService: false, ImplementationType: { Name: Agent } or { Namespace: AgentNamespace } }
+        && service.ServiceType.Name == typeof(ILifecycleParticipant<>).Name;
 
     [LoggerMessage(1, LogLevel.Warning,
         "Doozer has disabled the agent of UseKubernetesHosting, which would declare every silo dead that is named after its "

@@ -20,6 +20,11 @@ internal sealed partial class OrleansVersionCheck(ILogger<OrleansVersionCheck> l
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, OrleansVersionCheck>(
             provider => new(provider.GetRequiredService<ILogger<OrleansVersionCheck>>())));
 
+    /// <summary>Creates the error for a version of Orleans without a member that a safety rule finds by its name.</summary>
+    public static OrleansConfigurationException Lacks(string member) => new(
+        "Orleans.Doozer cannot keep this silo's membership safe, because this version of Orleans has changed or removed "
+        + $"{member}. Use Orleans {Tested}.0, or update Orleans.Doozer.");
+
     public void ValidateConfiguration()
     {
         if (Running?.Split('.') is [var major, var minor, ..] && Version.TryParse($"{major}.{minor}", out var running)

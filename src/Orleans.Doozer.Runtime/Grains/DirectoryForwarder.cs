@@ -35,7 +35,7 @@ internal sealed class DirectoryForwarder : IDisposable
         _logger = logger;
 
         // Callers can name any number of paths, and Orleans would keep each activation for 15 minutes.
-        _sweep = EmptyContext.Run(
+        _sweep = BackgroundWork.Run(
             () => time.CreateTimer(_ => Sweep(onIdle), null, DirectoryTree.SweepInterval, DirectoryTree.SweepInterval));
     }
 

@@ -34,6 +34,14 @@ public static class DoozerSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
+        UntracedCallFilter.AddTo(builder.Services);
+        builder.Services.AddSingleton<IConfigurationValidator, GrainClassCheck>();
+        return builder.AddStoreNode(configure);
+    }
+
+    /// <summary>Adds a node without the services that only an application's silo needs.</summary>
+    internal static ISiloBuilder AddStoreNode(this ISiloBuilder builder, Action<DoozerOptions> configure)
+    {
         var services = builder.Services;
         services.Configure(configure);
         ExceptionSerialization.AddTo(services);

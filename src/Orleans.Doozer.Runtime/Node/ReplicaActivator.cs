@@ -17,7 +17,7 @@ internal sealed partial class ReplicaActivator(StoreHost host, StoreHostServices
     /// <summary>Starts activating the grain. Completes when the replica is open, or when that has taken too long.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        Task opened = Task.WhenAny(host.Holder.Opened, EmptyContext.StartAsync(RunAsync));
+        Task opened = Task.WhenAny(host.Holder.Opened, BackgroundWork.StartAsync(RunAsync));
         await opened.WaitAsync(NodeStages.ActivationTimeout, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -105,7 +105,7 @@ public sealed class RegistrationTests
     public void Worker_DuringOpenApiDocumentGeneration_IsSkipped()
     {
         Assert.Empty(_services.AddWorker(_ => new NoOpService(), "GetDocument.Insider"));
-        Assert.Single(_services.AddWorker(_ => new NoOpService()));
+        Assert.Single(_services.AddWorker(_ => new NoOpService()), service => service.ServiceType == typeof(IHostedService));
     }
 
     private static async Task RequireAdviceAsync(string verb, Action<IServiceCollection> add, Action<IServiceProvider>? use = null)

@@ -21,7 +21,9 @@ internal sealed class HostedSilo : IAsyncDisposable
     private IHost? _host;
     private bool _isRunning;
 
-    public HostedSilo(int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null, string? secret = null)
+    public HostedSilo(
+        int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null, string? secret = null,
+        Action<IServiceCollection>? before = null)
     {
         _port = port;
         Uri = $"doozer:?ca=127.0.0.1:{port}";
@@ -38,6 +40,7 @@ internal sealed class HostedSilo : IAsyncDisposable
         }
 
         Builder.Logging.AddProvider(_log).SetMinimumLevel(LogLevel.None).AddFilter("Orleans.Doozer", LogLevel.Warning);
+        before?.Invoke(Builder.Services);
         Builder.UseOrleans(silo =>
         {
             silo.UseEmbeddedDoozer()

@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Stops the jobs, elected services and announcements that still run when their silo or Orleans client begins to stop. A host
+/// stops its services in reverse order, so those that were registered before Orleans would otherwise outlive it.
+/// </summary>
+internal sealed partial class WorkerShutdown
+{
+    private readonly List<BackgroundService> _workers = [];
+    private readonly Stopwatch _sinceStopBegan = new();
+    private readonly IServiceProvider _services;
+
+    public WorkerShutdown(IServiceProvider services)
+    {
+        _services = services;
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_sinceStopBegan.Start);
+
+        // This hook is at the stage Active. The application's cancellation callbacks must not run on Orleans' scheduler.
+        services.GetService<IServiceLifecycle>()?.Stopping.Register(
+            (_, deadline) => Task.Run(() => StopAsync(deadline), CancellationToken.None), terminateOnError: false);
+    }
+
+    /// <summary>Reads the host's shutdown timeout. One that no timer supports counts as infinite.</summary>
+    public static TimeSpan ReadTimeout(IServiceProvider services)
+    {
+        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        return timeout;
+    }
+
+    /// <summary>Adds a worker while the host creates its services, and returns it.</summary>
+    public IHostedService Add(IHostedService worker)
+    {
+        if (worker is BackgroundService background)
+        {
+            _workers.Add(background);
+        }
+
+        return worker;
+    }
+
+    private static bool IsRunning(BackgroundService worker) => worker.ExecuteTask is { IsCompleted: false };
+
+    private async Task StopAsync(CancellationToken hostDeadline)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(hostDeadline);
+        deadline.CancelAfter(FindLimit());
+        await Task.WhenAll(_workers.Where(IsRunning).Select(worker => worker.StopAsync(deadline.Token))).ConfigureAwait(false);
+        if (_workers.Exists(IsRunning))
+        {
+            LogOverdue(_services.GetRequiredService<ILogger<WorkerShutdown>>());
+        }
+        else if (_services.GetService<ApplicationHostMonitor>() is { } host)
+        {
+            // The workers may have used the client's lease when the host stopped the monitor. An unrevoked lease expires.
+            await host.StopAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Returns the workers' time. A silo keeps half of the host's remaining time for its grains' deactivation.</summary>
+    private TimeSpan FindLimit()
+    {
+        var timeout = ReadTimeout(_services);
+        if (timeout == Timeout.InfiniteTimeSpan || _services.GetService<ILocalSiloDetails>() is null)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        return TimeSpan.FromTicks(Math.Max((timeout - _sinceStopBegan.Elapsed).Ticks / 2, 0));
+    }
+
+    [LoggerMessage(1, LogLevel.Warning,
+        "Orleans stops although a job or a leader-elected service still runs, so its calls may fail and its run may be repeated. "
+        + "Make it observe its cancellation token, or raise HostOptions.ShutdownTimeout.")]
+    private static partial void LogOverdue(ILogger logger);
+}
