@@ -63,7 +63,7 @@ internal sealed class StalledFollowersTrial(World world, DeterministicRandom ran
         var endUs = world.Queue.NowUs + RecoveryUs;
         while (world.Holders.Exists(Abandoned))
         {
-            SimFailure.Require(world.Queue.NowUs < endUs, "liveness", "a lease did not expire after the disks had resumed");
+            SimFailure.Require(world.Queue.NowUs < endUs, "liveness", $"lease {Abandoned} outlived the stall");
             Pass();
         }
 
