@@ -25,6 +25,7 @@ public sealed class StatusVerbTests
                 Version = "0.1",
                 UptimeMs = 1234,
                 ClusterName = "local",
+                DisplayName = "local",
                 ClusterId = "c1",
                 Journal = "sqlite",
                 Joined = true,

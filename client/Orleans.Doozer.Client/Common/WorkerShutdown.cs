@@ -60,10 +60,10 @@ internal sealed partial class WorkerShutdown
         {
             LogOverdue(_services.GetRequiredService<ILogger<WorkerShutdown>>());
         }
-        else if (_services.GetService<ApplicationHostMonitor>() is { } host)
+        else if (_services.GetService<IDoozer>() is DoozerClient client)
         {
-            // The workers may have used the client's lease when the host stopped the monitor. An unrevoked lease expires.
-            await host.StopAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The workers may have kept the client's lease in use until now. An unrevoked lease expires.
+            await client.EndIdleLeaseAsync().WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
