@@ -68,6 +68,19 @@ public sealed class ConnectionLimitTests
         Assert.Null(late.Features.Get<ConnectionIdentity>()!.Authenticate("team"));
     }
 
+    [Fact]
+    public void Use_OnAListener_LimitsItsConnections()
+    {
+        var listener = new ConnectionBuilder(applicationServices: null!);
+        ConnectionLimit.Use(listener, limit: 1);
+        var serve = listener.Run(connection => ((Connection)connection).Done.Task).Build();
+        Connection[] connections = [new(), new()];
+
+        Array.ForEach(connections, connection => serve(connection));
+
+        Assert.Equal([true, false], connections.Select(connection => connection.IsAborted));
+    }
+
     private Connection Connect(string address, string? identity = null)
     {
         var connection = new Connection { RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1) };

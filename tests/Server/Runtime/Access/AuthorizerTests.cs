@@ -6,7 +6,7 @@ public sealed class AuthorizerTests
 {
     private const string Lease = "/ctl/lease/00000000000000aa";
 
-    private static readonly Dictionary<string, Principal> Principals = new()
+    private readonly Dictionary<string, Principal> _principals = new()
     {
         ["no secret"] = Principal.OfSecret(default),
         ["read secret"] = Principal.OfSecret(new(CanRead: true, CanWrite: false)),
@@ -28,12 +28,14 @@ public sealed class AuthorizerTests
     [InlineData("read", "/ctl/access/shop", "read secret, write secret, shop, all, operator")]
     [InlineData("read", "/ctl/access/shop~new", "read secret, write secret, shop, all, operator")]
     [InlineData("read", Lease, "read secret, write secret, shop, all, operator")]
+    [InlineData("read", "/share", "read secret, write secret, all")]
     [InlineData("glob", "/shared/*", "read secret, write secret, shop, all")]
     [InlineData("glob", "/shared/**", "read secret, write secret, all")]
     [InlineData("glob", "/ctl/lease/*", "read secret, write secret, all, operator")]
     [InlineData("list", "/shop", "read secret, write secret, reader, shop, all")]
     [InlineData("list", "/", "read secret, write secret, all")]
     [InlineData("list", "no path", "read secret, write secret")]
+    [InlineData("set alone", "/shop/a", "write secret, shop, all")]
     [InlineData("set", "/shop/a", "write secret, shop, all")]
     [InlineData("set", "/shared/a", "write secret, all")]
     [InlineData("set", "/ctl/cal/0", "write secret, operator")]
@@ -44,13 +46,15 @@ public sealed class AuthorizerTests
     [InlineData("append", "/queue", "write secret, all")]
     [InlineData("append", "/ctl", "write secret, operator")]
     [InlineData("append", "/ctl/lease", "write secret, operator")]
+    [InlineData("add", "/shop/a", "write secret, shop, all")]
+    [InlineData("add", "/shared/a", "write secret, all")]
     [InlineData("nop", "/", "write secret, shop, all, operator")]
     [InlineData("compare", "/shared/a", "write secret, shop, all")]
     [InlineData("compare", "/private", "write secret, all")]
     [InlineData("read afterward", "/private", "write secret, all")]
     public void Authorize_ByRequest_AllowsOnlyThePermittedPrincipals(string action, string path, string allowed)
     {
-        var denials = Principals.ToDictionary(entry => entry.Key, entry => Authorize(entry.Value, action, path));
+        var denials = _principals.ToDictionary(entry => entry.Key, entry => Authorize(entry.Value, action, path));
 
         Assert.Equal(allowed, string.Join(", ", denials.Where(entry => entry.Value is null).Select(entry => entry.Key)));
         Assert.All(denials.Values.OfType<Denial>(), denial => Assert.Equal(DoozerErrorCode.AccessDenied, denial.Code));
@@ -64,8 +68,18 @@ public sealed class AuthorizerTests
     {
         var transaction = new DoozerTransaction([], [new(WriteKind.Set, Lease), new(WriteKind.Set, "/lock/a")], []);
 
-        Assert.Equal(message, Principals[principal].Authorize(transaction, [])?.Message);
+        Assert.Equal(message, _principals[principal].Authorize(transaction, [])?.Message);
     }
+
+    [Theory]
+    [InlineData("/", true)]
+    [InlineData("/shop", true)]
+    [InlineData("/queue", true)]
+    [InlineData("/a", false)]
+    [InlineData("/shared/a", false)]
+    [InlineData("/shop//a", false)]
+    public void MayReadBelow_ByDirectory_HoldsOnlyIfAPatternLeadsThere(string directory, bool expected) =>
+        Assert.Equal(expected, _principals["shop"].MayReadBelow(directory));
 
     private static Denial? Authorize(Principal principal, string action, string path) => action switch
     {
@@ -74,9 +88,11 @@ public sealed class AuthorizerTests
         "read" => principal.AuthorizeRead(path),
         "glob" => principal.AuthorizeRead(Glob.Parse(path)),
         "list" => principal.AuthorizeList(path),
+        "set alone" => principal.AuthorizeWrite(path),
         "set" => principal.Authorize(new([], [new(WriteKind.Set, path)], []), []),
         "delete in else" => principal.Authorize(new([], [], [new(WriteKind.Delete, path)]), []),
         "append" => principal.Authorize(new([], [new(WriteKind.Append, path)], []), []),
+        "add" => principal.Authorize(new([], [new(WriteKind.Add, path)], []), []),
         "nop" => principal.Authorize(new([], [new(WriteKind.Nop, path)], []), []),
         "compare" => principal.Authorize(new([new(path, CompareKind.At, new(1))], [], []), []),
         "read afterward" => principal.Authorize(new([], [], []), [path]),

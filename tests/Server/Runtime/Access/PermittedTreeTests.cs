@@ -23,5 +23,22 @@ public sealed class PermittedTreeTests
 
         Assert.Equal(expected, tree.List(directory) is { } names ? string.Join(' ', names) : null);
         Assert.Equal(expected?.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length ?? 0, tree.Stat(directory).Length);
+        Assert.Equal(expected is null ? Revision.Missing : Revision.Directory, tree.Stat(directory).Revision);
+    }
+
+    [Fact]
+    public void List_SearchExceedsItsBudget_FailsWithoutCountingOtherNames()
+    {
+        var store = new SingleNodeStore();
+        store.Set("/a1", "");
+        store.Set("/b", "");
+        var tree = new PermittedTree(Principal.OfToken("shop", new("key", ["/a*"], [], Operates: false)), store.Current);
+
+        for (var examined = 0; examined < PermittedTree.NamesMax; examined++)
+        {
+            Assert.Equal(1, tree.Stat("/").Length);
+        }
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, Assert.Throws<DoozerException>(() => tree.List("/")).Code);
     }
 }

@@ -74,8 +74,29 @@ public sealed class RateScheduleTests
     [InlineData(10_000, 1, 0)]
     public void TryReserve_RateChanged_PaysTheDebtAtTheHigherRate(long before, long after, int delayMs)
     {
-        _schedule.TryReserve(TimeSpan.Zero, 125, before);
+        _schedule.TryReserve(TimeSpan.FromHours(1), 125, before);
 
-        Assert.Equal(TimeSpan.FromMilliseconds(delayMs), _schedule.TryReserve(TimeSpan.Zero, 1, after));
+        Assert.Equal(TimeSpan.FromMilliseconds(delayMs), _schedule.TryReserve(TimeSpan.FromHours(1), 1, after));
+    }
+
+    [Fact]
+    public void Charge_AfterALongPause_DelaysLaterWrites()
+    {
+        _schedule.Charge(TimeSpan.Zero, 1, Rate);
+
+        _schedule.Charge(TimeSpan.FromHours(1), 3 * Rate, Rate);
+
+        Assert.Equal(TimeSpan.FromSeconds(2), _schedule.GetDelay(TimeSpan.FromHours(1), Rate));
+    }
+
+    [Fact]
+    public void Refund_RateHasRisenMeanwhile_ReturnsOnlyWhatTheChangesStillCost()
+    {
+        _schedule.Charge(TimeSpan.Zero, Rate, rate: 1);
+        _schedule.Charge(TimeSpan.Zero, 3 * Rate, Rate);
+
+        _schedule.Refund(Rate, rate: 1);
+
+        Assert.Equal(TimeSpan.FromSeconds(2), _schedule.GetDelay(TimeSpan.Zero, Rate));
     }
 }

@@ -98,6 +98,17 @@ public sealed class TokenWriteTests : IAsyncLifetime
         Assert.Equal(2, Operator.ListTokens(_store.Node.Current).Count());
     }
 
+    [Fact]
+    public async Task Write_AsksForTheValueOfAForeignFile_IsDenied()
+    {
+        var limited = Principal.OfToken("shop", Rights with { Writes = [File.Path] });
+        var request = new WriteRequest(_store.Node.NewRequestId(), new DoozerTransaction([], [File], []), ["/private"]);
+
+        var (_, denial) = await limited.AuthorizeAsync(request, _store.Node, default);
+
+        Assert.Equal(DoozerErrorCode.AccessDenied, denial?.Code);
+    }
+
     private static DoozerWrite Grant(int lease) =>
         new(WriteKind.Set, new LeaseId(lease).Path, LeaseFile.Format(TimeSpan.FromHours(1), "worker"));
 
