@@ -262,20 +262,20 @@ public sealed class RollbackTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/", "delete /orleans2\n")]
-    [InlineData("/orleans", "delete /orleans/shop/silo/a\nchange /orleans/shop/version\n")]
+    [InlineData("/", "delete /orleans/settings/timeout\n")]
+    [InlineData("/orleans", "delete /orleans/settings/timeout\ndelete /orleans/shop/silo/a\nchange /orleans/shop/version\n")]
     [InlineData("/orleans/shop/version", "change /orleans/shop/version\n")]
     public async Task Rollback_MembershipHasChanged_SkipsItUnlessThePathNamesIt(string path, string changes)
     {
         long target = Store.Set("/orleans/shop/version", "1");
         Store.Set("/orleans/shop/version", "2");
         Store.Set("/orleans/shop/silo/a", "active");
-        Store.Set("/orleans2", "data");
+        Store.Set("/orleans/settings/timeout", "data");
 
         CommandResult result = await RunAsync("rollback", path, "--to", $"{target}", "--force");
 
         Assert.Equal((0, changes), (result.ExitCode, result.Output));
-        Assert.Equal(path == "/", result.Error.Contains("/orleans is skipped", StringComparison.Ordinal));
+        Assert.Equal(path == "/", result.Error.Contains("/orleans are skipped", StringComparison.Ordinal));
     }
 
     /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>

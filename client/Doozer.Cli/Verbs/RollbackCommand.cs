@@ -67,12 +67,13 @@ internal sealed class RollbackCommand : Verb
         if (plan.SkipsMembership)
         {
             context.Console.WriteError(
-                $"{OrleansFiles.Membership} is skipped, because running silos stop if their membership table is rolled back");
+                $"the membership tables in {OrleansFiles.Membership} are skipped, because a rollback stops their running silos");
         }
 
         if (plan.Changes.Count == 0 && plan.Blocked.Count == 0)
         {
-            context.Console.WriteError($"{path} needs no change to match revision {to}");
+            string change = plan.SkipsMembership ? "other change" : "change";
+            context.Console.WriteError($"{path} needs no {change} to match revision {to}");
             if (!context.Get(DryRun))
             {
                 saved.Delete(to);

@@ -55,7 +55,10 @@ internal sealed partial class WorkerShutdown
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(hostDeadline);
         deadline.CancelAfter(FindLimit());
-        await Task.WhenAll(_workers.Where(IsRunning).Select(worker => worker.StopAsync(deadline.Token))).ConfigureAwait(false);
+
+        // Only the silo stops waiting early. A worker keeps the host's deadline, and the host later stops and awaits it too.
+        var stopping = Task.WhenAll(_workers.Where(IsRunning).Select(worker => worker.StopAsync(hostDeadline)));
+        await stopping.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_workers.Exists(IsRunning))
         {
             LogOverdue(_services.GetRequiredService<ILogger<WorkerShutdown>>());

@@ -51,7 +51,7 @@ internal sealed partial class LeaderElectedService<
 #pragma warning restore CA2213
 
     private string StopProblem => $"this process cannot lead '{election}' again, because {typeof(T).Name} has not stopped; "
-        + "make it observe its cancellation tokens, or restart the process";
+        + "make it observe its cancellation tokens and let StopAsync return when its work has ended, or restart the process";
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {

@@ -45,8 +45,9 @@ internal sealed class UntracedCallFilter : IOutgoingGrainCallFilter
             return HidesRequests;
         }
 
-        // An observer is the application's code, whose spans an unsampled parent would hide.
-        return context.InterfaceMethod.DeclaringType != typeof(IDirectoryObserver);
+        // An observer is the application's code, whose spans an unsampled parent would hide. Only its heartbeats are hidden.
+        return context.InterfaceMethod.DeclaringType != typeof(IDirectoryObserver)
+            || context.Request.GetArgument(0) is DirectoryChanges { Events: [], Files: null, Status.Error: DoozerErrorCode.None };
     }
 
     private static async Task InvokeUnsampledAsync(IOutgoingGrainCallContext context)

@@ -101,6 +101,10 @@ internal static class OrleansFiles
     /// <summary>Determines whether an ephemeral file is a tombstone or its name record, whose lease only makes it expire.</summary>
     public static bool IsLeftByClear(string path, ReadOnlySpan<byte> value) => IsCleared(path, value) || IsNameRecord(path);
 
+    /// <summary>Determines whether a file is the version, a row or a heartbeat of a cluster's membership table.</summary>
+    public static bool IsInMembershipTable(string path) =>
+        DoozerPath.IsAtOrBelow(path, Membership) && path.Split('/') is [_, _, _, "version"] or [_, _, _, "silo" or "alive", _];
+
     /// <summary>Determines whether Orleans keeps using a file without rewriting it, so that its age means nothing.</summary>
     public static bool IsLongLived(string path)
     {

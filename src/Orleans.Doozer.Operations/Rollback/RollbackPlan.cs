@@ -71,7 +71,8 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
         var skipped = changes.RemoveAll(IsSkipped) + blocked.RemoveAll(IsSkipped);
         return new(changes, blocked) { SkipsMembership = skipped > 0 };
 
-        bool IsSkipped(RollbackChange change) => IsMembership(change.Path) && !IsMembership(path);
+        bool IsSkipped(RollbackChange change) =>
+            OrleansFiles.IsInMembershipTable(change.Path) && !DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
     }
 
     /// <summary>Determines whether a transaction of a plan failed because the files are not as the plan expected.</summary>
@@ -104,8 +105,6 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
         return batches.ConvertAll(batch => new DoozerTransaction(
             [.. batch.Select(change => change.Condition)], [.. batch.Select(change => change.Write)], []));
     }
-
-    private static bool IsMembership(string path) => DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
 
     private static SortedDictionary<string, RollbackFile> ByPath(IEnumerable<RollbackFile> files) => new(
         files.Where(file => !ControlPaths.Contains(file.Path)).ToDictionary(file => file.Path, StringComparer.Ordinal),

@@ -36,6 +36,7 @@ public sealed class TraceTests : IAsyncLifetime
     public Task Silos_IdleForAMinute_ExportOnlyTheApplicationsTraces() => RunAsync(TimeSpan.FromMinutes(1));
 
     private static bool IsOfDoozer(Activity span) => span.Source.Name == Client
+        || span.DisplayName.StartsWith("IDirectoryObserver/", StringComparison.Ordinal)
         || span.Tags.Any(tag => tag.Key.Contains("target", StringComparison.Ordinal)
             && tag.Value!.StartsWith("doozer.", StringComparison.Ordinal));
 
@@ -65,9 +66,13 @@ public sealed class TraceTests : IAsyncLifetime
         await Wait.UntilAsync(() => Task.FromResult(_spans.Any(span => span.DisplayName == "leader")), "a service leads");
 
         await using var held = await ServeRequestsAsync(_silos[0]);
+        using var stop = new CancellationTokenSource();
+        var subscription = SubscribeAsync(_silos[0], stop.Token);
 
         // The absence of traces can only be observed over a period.
         await Task.Delay(idle);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => subscription);
 
         // The job's call without a span of its own is the only one that starts a trace.
         var roots = _spans.Where(span => span.ParentSpanId == default && IsOfDoozer(span)).Select(span => span.DisplayName);
@@ -89,6 +94,13 @@ public sealed class TraceTests : IAsyncLifetime
         using var unsampled = new Activity("unsampled request").Start();
         await silo.Doozer.RunJobAsync("bill").WaitAsync(TestTimes.Hang);
         return await silo.Doozer.AcquireLockAsync("held");
+    }
+
+    private static async Task SubscribeAsync(HostedSilo silo, CancellationToken stop)
+    {
+        using var span = Shop.StartActivity("subscribe");
+        await new DirectorySubscriber(silo.Services.GetRequiredService<IGrainFactory>(), "/idle", new(1))
+            .RunAsync(_ => Task.CompletedTask, stop);
     }
 
     private IEnumerable<string> SpansOf(string root)

@@ -61,15 +61,32 @@ public sealed class WorkerOrderTests : IAsyncLifetime
         await StartJobAsync();
         var silo = _silos[0];
 
+        await StopWithAShortShareAsync(silo);
+
+        Assert.True(silo.HasWarned("still runs"));
+        Assert.True(silo.HasWarned("completion was not recorded"));
+        Assert.False(silo.HasWarned("cannot stop gracefully"));
+    }
+
+    [Fact]
+    public async Task Stop_ServiceOutlastsItsShareOfTheTimeout_KeepsTheHostsDeadline()
+    {
+        await StartAsync(
+            HostedSilo.TakePorts(1), services => services.AddSingleton(_progress).AddLeaderElectedService<Flusher>("a"));
+        await _progress.Leads.Task.WaitAsync(TestTimes.Hang);
+
+        await StopWithAShortShareAsync(_silos[0]);
+
+        Assert.True(_progress.HasFlushed);
+    }
+
+    private static async Task StopWithAShortShareAsync(HostedSilo silo)
+    {
         // The host has started its own timer by then, so a busy machine cannot make that expire.
         var options = silo.Services.GetRequiredService<IOptions<HostOptions>>().Value;
         silo.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
             .Register(() => options.ShutdownTimeout = TimeSpan.FromMilliseconds(100));
         await silo.StopAsync();
-
-        Assert.True(silo.HasWarned("still runs"));
-        Assert.True(silo.HasWarned("completion was not recorded"));
-        Assert.False(silo.HasWarned("cannot stop gracefully"));
     }
 
     private static IServiceLifecycle LifecycleOf(ScheduledRun run) => run.Services.GetRequiredService<IServiceLifecycle>();
@@ -94,8 +111,21 @@ public sealed class WorkerOrderTests : IAsyncLifetime
 
     private Task StopAsync() => Task.WhenAll(_silos.Select(silo => silo.DisposeAsync().AsTask()));
 
+    private sealed class Flusher(Progress progress, IServiceLifecycle silo) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(progress.Leads.TrySetResult());
+
+        public async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await silo.Stopped.WaitAsync(cancellationToken);
+            progress.HasFlushed = true;
+        }
+    }
+
     private sealed class Progress
     {
+        public bool HasFlushed { get; set; }
+
         public TaskCompletionSource Runs { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Leads { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -104,7 +104,7 @@ export class DirectoryView {
         const canWrite = this.app.session.canWrite;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
             blocked && h('p', { class: 'notice warning' }, 'These files cannot be restored, because an ephemeral file is in their place: ', visible(blocked.join(', '))),
-            skipsMembership && h('p', { class: 'notice warning' }, '/orleans is skipped, because running silos stop if their membership table is restored.'),
+            skipsMembership && h('p', { class: 'notice warning' }, 'The membership tables in /orleans are skipped, because a restore stops their running silos.'),
             h('p', { 'data-testid': 'since-summary' }, count === 0 ? `No ${blocked || skipsMembership ? 'other ' : ''}differences.` : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
             canWrite && count > 0 && (count === files.length
                 ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
