@@ -108,6 +108,10 @@ internal sealed class Validity
         }
     }
 
+    /// <summary>Returns how long an expiry waits for a callback thread, before it cancels the token without one.</summary>
+    public static TimeSpan ThreadWaitOf(TimeSpan? duration) =>
+        TimeSpan.FromTicks(Math.Min((duration ?? TimeSpan.MaxValue).Ticks / 8, MaxThreadWait.Ticks));
+
     private void Cancel()
     {
         using var watch = _stalls?.Watch(CallbackProblem, StallMonitor.CallbackLimit);
@@ -144,8 +148,7 @@ internal sealed class Validity
 
         // If callbacks occupy all threads, the token is still canceled within half of the lease's unused time. Its own
         // callbacks then run on the thread pool.
-        var wait = TimeSpan.FromTicks(Math.Min((_duration ?? TimeSpan.MaxValue).Ticks / 8, MaxThreadWait.Ticks));
-        DedicatedTimers.Deadlines.RunAfter(wait, () => _ = CancelAsync());
+        DedicatedTimers.Deadlines.RunAfter(ThreadWaitOf(_duration), () => _ = CancelAsync());
         DedicatedTimers.Callbacks.RunAfter(TimeSpan.Zero, Cancel);
     }
 }

@@ -121,4 +121,11 @@ public sealed class ValidityTests
         Assert.NotNull(stall);
         Assert.Null(stalls.Describe());
     }
+
+    /// <summary>A client relies on 80% of a lease's time, and must cancel its token before another holder can follow.</summary>
+    [Theory]
+    [InlineData(800, 100)]
+    [InlineData(48_000, 1_000)]
+    public void ThreadWait_ByDuration_EndsWellBeforeTheLease(int durationMs, int waitMs) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(waitMs), Validity.ThreadWaitOf(TimeSpan.FromMilliseconds(durationMs)));
 }
