@@ -95,6 +95,33 @@ public sealed class PendingRenewalTests
         Assert.Equal("1:", Replies);
     }
 
+    [Fact]
+    public void FindLast_SeveralSlotsAndLeases_ReturnsTheLastUnappliedOneOfEachLease()
+    {
+        var proposed = new ProposedLeaseWrites();
+        proposed.Add(new(1), [Delete(OwnFile), Delete(Other.Path)]);
+        proposed.Add(new(2), [Delete(Other.Path)]);
+        proposed.Add(new(3), [Nop()]);
+        Assert.Equal(new Slot(1), proposed.FindLast([Own], new(3)));
+
+        proposed.OnApplied(new(1));
+
+        Assert.Equal(Slot.Zero, proposed.FindLast([Own], new(3)));
+        Assert.Equal(new Slot(2), proposed.FindLast([Other], new(3)));
+    }
+
+    [Fact]
+    public void StepDown_RenewalWaits_AnswersItOnlyOnce()
+    {
+        Ask(1, [Own]);
+        _manager.StepDown(_effects);
+        Lead();
+
+        Complete(1_000);
+
+        Assert.Equal("1:", Replies);
+    }
+
     private void Lead()
     {
         _manager.Begin(_machine.Applied, 0);
