@@ -127,6 +127,25 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Equal((1, false, true), (session, server.IsSecret(Old), server.IsSecret(New)));
     }
 
+    /// <summary>A session or connection is registered after its authentication, so it can miss the reload.</summary>
+    [Fact]
+    public void Secret_RevokedDuringASignIn_ClosesThatSessionOnce()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        var server = ClusterIdentity.FromSecretFile(_file, time);
+        Assert.True(server.IsSecret(Old));
+        File.WriteAllText(_file, New);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(server.IsSecret(New));
+        var closed = 0;
+
+        using var signedIn = server.WhileSecret(Old, () => closed++);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(1, closed);
+    }
+
     [Fact]
     public async Task Ca_Replaced_ClosesItsConnectionsButARenewedCertificateDoesNot()
     {

@@ -74,6 +74,28 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Equal(exists ? "precious" : null, File.Exists(victim) ? File.ReadAllText(victim) : null);
     }
 
+    /// <summary>Markers, identity files and backups are all written in this way.</summary>
+    [SkippableTheory]
+    [InlineData("marker", true)]
+    [InlineData("marker", false)]
+    [InlineData("marker.tmp", true)]
+    [InlineData("marker.tmp", false)]
+    public void DurableWrite_WithALinkForAFile_LeavesTheTargetUntouched(string name, bool exists)
+    {
+        Skip.If(OperatingSystem.IsWindows(), "creating a link requires a privilege on Windows");
+        var victim = _scratch.Below("victim");
+        if (exists)
+        {
+            File.WriteAllText(victim, "precious");
+        }
+
+        File.CreateSymbolicLink(_scratch.Below(name), victim);
+        DurableFile.Write(_scratch.Below("marker"), "new");
+
+        Assert.Equal("new", File.ReadAllText(_scratch.Below("marker")));
+        Assert.Equal(exists ? "precious" : null, File.Exists(victim) ? File.ReadAllText(victim) : null);
+    }
+
     [Fact]
     public async Task AdoptCluster_Once_StaysAndRefusesAnother()
     {
