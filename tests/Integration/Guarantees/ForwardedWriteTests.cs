@@ -1,5 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Requests;
@@ -69,6 +72,30 @@ public sealed class ForwardedWriteTests(RoutedCluster routed)
         var reply = await forwarder.SendAsync(token: null, new([new(1)], Prolong: true));
 
         Assert.Equal(DoozerErrorCode.Unavailable, reply.Status.Error);
+    }
+
+    [Fact]
+    public async Task Quota_FollowerHasNotAppliedAnAcknowledgedWrite_AdmitsNoFurtherOne()
+    {
+        var time = new FakeTimeProvider();
+        var node = (StoreNode)routed.Follower.Store;
+        var services = routed.Follower.Services.GetRequiredService<StoreHostServices>();
+        var limiter = new TokenLimiter("shop", node, services.Memory, services.Metrics, time, TimeSpan.FromSeconds(1));
+        var ahead = new CommandResult(CommandStatus.Applied, default, new(node.Current.Revision.Value + 100), default);
+        using var interception = InterceptProposals(call =>
+        {
+            call.Response = Serialization.Invocation.Response.FromResult(new ProposeReply([ahead]));
+            return Task.CompletedTask;
+        });
+        Assert.Equal(DoozerErrorCode.None, (await WriteAsync("a")).Error);
+
+        var second = WriteAsync("b");
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(DoozerErrorCode.Unavailable, (await second).Error);
+
+        Task<WriteReply> WriteAsync(string name) => limiter.WriteAsync(
+            new(node.NewRequestId(), WriteKind.Set, $"{_path}/{name}", new byte[600], Revision.Clobber), new(Quota: 1_000));
     }
 
     private static async Task FailAsync(IOutgoingGrainCallContext call, Fault fault)

@@ -22,7 +22,12 @@ internal static partial class Catalog
         // The first writes warm up the nodes, so that the results are comparable with those of other systems.
         async Task WarmUpAsync(DrillRun run)
         {
-            await files.WaitForWritesAsync(20_000 - files.Count);
+            // Each wait has a time limit, which must detect only a hang.
+            while (files.Count < 20_000)
+            {
+                await files.WaitForWritesAsync(1000);
+            }
+
             files.Load.ResetGap();
         }
 
