@@ -1,3 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Storage;
+
 namespace Orleans.Doozer.Migration.Tests;
 
 [Trait(Tier.Name, Tier.Scheduled)]
@@ -13,7 +17,7 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
 
     [Fact]
     public Task Application_MovedFromTablesAndBack_KeepsEveryStateReminderAndSubscription() =>
-        RoundTrip.RunAsync(servers.DeployOnTables(_serviceId), servers.Doozer);
+        RoundTrip.RunAsync(servers.DeployOnTables(_serviceId) with { AmbiguousKinds = 1 }, servers.Doozer);
 
     [Fact]
     public async Task Finish_OldSiloRunsOrClusterIdIsWrong_Fails()
@@ -41,5 +45,52 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
 
         await Doozer.CopyTo(servers.DeployOnTables(_serviceId)).FinishAsync()
             .FailsAsync(CopyProblemKind.VerificationFailed, "keeps the IDs apart");
+    }
+
+    [Fact]
+    public Task SingleCall_Blobs_KeepsEveryAnswer() => SingleCallTrip.RunAsync(servers.DeployOnBlobs(_serviceId), servers.Doozer);
+
+    [Fact]
+    public Task SingleCall_Tables_KeepsEveryAnswer() =>
+        SingleCallTrip.RunAsync(servers.DeployOnTables(_serviceId), servers.Doozer, hasAmbiguousKeys: true);
+
+    [Fact]
+    public Task SingleCall_RandomIdsInATable_RecoversOrReportsEach() =>
+        RandomIds.RunAsync(servers.DeployOnTables(_serviceId), servers.Doozer);
+
+    [Fact]
+    public async Task SingleCall_TableFromSettingsAndStreamWithUnderscores_MovesAfterItsAnswer()
+    {
+        var app = new MovingShop(servers.Deploy(_serviceId, (_, _) => { }), servers.Doozer.ConnectionString);
+        app.Settings["ConnectionStrings:tables"] = servers.Connection;
+        app.Settings["EmptyStorages"] = "Default, named";
+        foreach (var storage in Shop.Storages)
+        {
+            app.Settings[$"Orleans:GrainStorage:{storage}:ProviderType"] = "AzureTableStorage";
+            app.Settings[$"Orleans:GrainStorage:{storage}:ConnectionName"] = "tables";
+        }
+
+        const string Stream = "pubsubrendezvous/events/chat_room/a_b";
+        await app.RunOnOldAsync(shop => shop.Services.GetRequiredKeyedService<IGrainStorage>("PubSubStore")
+            .WriteStateAsync("PubSubRendezvousGrain", GrainId.Parse(Stream), new GrainState<Text>(new())));
+
+        await app.FailsAsync("in finish", CopyProblemKind.AmbiguousKey, "AsStream");
+        app.Configure = move => move.Identify =
+            record => record.AsStream("events", "news") ?? record.AsStream("events", "chat_room");
+        await app.SucceedsAsync("in finish");
+
+        var path = $"/grain/{_serviceId}/PubSubStore/{DoozerPath.Escape(Stream)}/PubSubRendezvousGrain";
+        Assert.NotNull(await servers.Doozer.Client.GetAsync(path));
+    }
+
+    [Fact]
+    public Task SingleCall_OwnContainerFactory_Fails()
+    {
+        var usual = new AzureBlobStorageOptions().BuildContainerFactory;
+        var blobs = servers.DeployOnBlobs(_serviceId).With(silo => silo.Services.Configure<AzureBlobStorageOptions>(
+            "named", options => options.BuildContainerFactory = (services, own) => usual(services, own)));
+
+        return new MovingShop(blobs, servers.Doozer.ConnectionString)
+            .FailsAsync("in rehearse", CopyProblemKind.Configuration, "BuildContainerFactory");
     }
 }

@@ -67,7 +67,7 @@ public sealed class ConfigurationTests
 
     private static ProviderCopy Create(CopySide source, CopySide target) => new("shop", source, target);
 
-    private sealed class OwnStorage : IGrainStorage
+    internal sealed class OwnStorage : IGrainStorage
     {
         public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Task.CompletedTask;
 

@@ -1,3 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Storage;
+
 namespace Orleans.Doozer.Migration.Tests;
 
 [Trait(Tier.Name, Tier.Scheduled)]
@@ -9,6 +13,8 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
 
     private Deployment Doozer => Deployment.InDoozer(servers.Doozer, _serviceId);
 
+    private MovingShop App => field ??= new(Sql, servers.Doozer.ConnectionString);
+
     [Fact]
     public Task Application_MovedToDoozerAndBack_KeepsEveryStateReminderAndSubscription()
     {
@@ -17,7 +23,7 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
         var keys = StateKeys.FromGrainIds(token => rows.ListAsync(token).Concat(others.ToAsyncEnumerable()), rows.CountAsync);
 
         return RoundTrip.RunAsync(
-            Sql.WithKeys(keys),
+            Sql.WithKeys(keys) with { AmbiguousKinds = 3 },
             servers.Doozer,
             shop => others.AddRange([shop.Account.GetGrainId(), .. shop.OtherGrains.Select(grain => grain.GetGrainId())]));
     }
@@ -63,6 +69,8 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
 
         await copy.RehearseAsync().FailsAsync(CopyProblemKind.VerificationFailed, "keeps the IDs apart");
         await copy.FinishAsync().FailsAsync(CopyProblemKind.VerificationFailed, "keeps the IDs apart");
+        await new MovingShop(Sql with { ClusterId = Doozer.ClusterId }, servers.Doozer.ConnectionString)
+            .FailsAsync("out finish", CopyProblemKind.VerificationFailed, "keeps the IDs apart");
     }
 
     [Fact]
@@ -80,4 +88,87 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
 
         Assert.Equal(1, report.States["Default"].Removed);
     }
+
+    [Fact]
+    public async Task WayBack_ListSpellsALiveRowDifferently_KeepsTheRow()
+    {
+        await Doozer.RunAsync(shop => shop.Cart("beef").SetAsync("live"));
+        var keys = ListOf("cart/BEEF");
+
+        await Doozer.CopyTo(Sql.WithKeys(ListOf())).RehearseAsync().SucceedsAsync();
+        await Doozer.CopyTo(Sql.WithKeys(keys)).FinishAsync().SucceedsAsync();
+
+        await Sql.RunAsync(async shop => Assert.Equal("live", await shop.Cart("beef").GetAsync()));
+    }
+
+    [Theory]
+    [InlineData("cart/007", "cart/7")]
+    [InlineData("voucher/7", "wallet/7")]
+    public async Task Pass_ListGuessesAnId_Warns(string real, string listed)
+    {
+        await Sql.RunAsync(shop => shop.Grains.GetGrain<IText>(GrainId.Parse(real)).SetAsync("text"));
+
+        var report = await Sql.WithKeys(ListOf(listed)).CopyTo(Doozer).FinishAsync();
+
+        Assert.Contains(report.Warnings, warning => warning.Contains(listed, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public Task SingleCall_ThereAndBack_KeepsEveryAnswer() =>
+        SingleCallTrip.RunAsync(Sql, servers.Doozer, hasAmbiguousKeys: true);
+
+    [Fact]
+    public Task SingleCall_TwoConnectionsToOneTable_KeepsEveryAnswer() =>
+        SingleCallTrip.RunAsync(Sql.With(UseSecondConnection), servers.Doozer, hasAmbiguousKeys: true);
+
+    [Fact]
+    public Task SingleCall_RandomIds_RecoversOrReportsEach() => RandomIds.RunAsync(Sql, servers.Doozer);
+
+    [Fact]
+    public async Task SingleCall_AnswerIsCorrectedAfterARehearsal_RemovesTheWrongState()
+    {
+        await Sql.RunAsync(shop => shop.Cart("007").SetAsync("bond"));
+        App.Configure = move => move.Identify = _ => GrainId.Parse("cart/8");
+        await App.FailsAsync("in rehearse", CopyProblemKind.AmbiguousKey, "cart/8", "Problems: 1.");
+        App.Configure = move => move.Identify = record => record.AsNumber("cart", digits: 2);
+        await App.SucceedsAsync("in rehearse");
+
+        App.Configure = move => move.ExtraGrains.Add(GrainId.Parse("cart/007"));
+        await App.SucceedsAsync("in finish", "1 written, 0 unchanged, 1 removed");
+
+        await App.RunOnDoozerAsync(async shop => Assert.Equal("bond", await shop.Cart("007").GetAsync()));
+    }
+
+    [Fact]
+    public async Task SingleCall_RowsOfASkippedStorageAndARemovedClass_SurviveTheWayBack()
+    {
+        var removed = new GrainState<List<int>>([1]);
+        await Sql.RunAsync(shop => Task.WhenAll(
+            shop.Cart("ann").SetAsync("ann"), StorageOf(shop).WriteStateAsync("cart", GrainId.Parse("basket/bob"), removed)));
+        App.Configure = move => move.SkippedStorages.Add("named");
+        await App.FailsAsync("in finish", CopyProblemKind.UnknownKey, "System.Collections.Generic.List`1/cart");
+        App.Configure += move => move.LeftBehind.Add("System.Collections.Generic.List`1/cart");
+        await App.SucceedsAsync("in finish", "Default: 0 written, 1 unchanged");
+        await App.RunOnDoozerAsync(shop => shop.Grains.GetGrain<ICoupon>(1).SetAsync("stays"));
+
+        await App.FailsAsync("out rehearse overwrite", CopyProblemKind.AmbiguousKey, "'coupon' or 'voucher' or 'wallet'");
+        App.Configure += move => move.Identify = record => record.OfType("coupon");
+        await App.SucceedsAsync("out finish");
+
+        await using var back = await Sql.StartAsync();
+        await StorageOf(back).ReadStateAsync("cart", GrainId.Parse("basket/bob"), removed);
+        Assert.Equal([1], removed.State);
+        Assert.Equal("stays", await back.Grains.GetGrain<ICoupon>(1).GetAsync());
+
+        static IGrainStorage StorageOf(Shop shop) => shop.Services.GetRequiredService<IGrainStorage>();
+    }
+
+    private void UseSecondConnection(ISiloBuilder silo) => silo.Services.Configure<AdoNetGrainStorageOptions>("named", sql =>
+    {
+        sql.ConnectionString = null;
+        sql.DataSource = servers.Database;
+    });
+
+    private StateKeys ListOf(params string[] grains) => StateKeys.FromGrainIds(
+        _ => grains.Select(GrainId.Parse).ToAsyncEnumerable(), new SqlKeys(servers.Database, _serviceId).CountAsync);
 }

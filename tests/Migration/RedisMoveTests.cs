@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Orleans.Doozer.Migration.Tests;
 
 [Collection(nameof(RedisFixture))]
@@ -68,5 +70,27 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
 
         Assert.Equal(1, report.Reminders.Written);
         Assert.Empty(report.States);
+    }
+
+    [Fact]
+    public async Task Pass_OtherSerializerDatabaseAndExpiry_WarnsOfEach()
+    {
+        var old = WithOptions("named", redis =>
+        {
+            UseSecondDatabase(redis);
+            redis.GrainStorageSerializer = new NamingSerializer(JsonNamingPolicy.SnakeCaseLower);
+            redis.EntryExpiry = TimeSpan.FromDays(1);
+        });
+        var target = Doozer.With(silo => silo.AddDoozerGrainStorage(
+            "named", Servers.Doozer.ConnectionString, storage => storage.GrainStorageSerializer = new NamingSerializer(null)));
+        await FillRedisAsync("ann");
+
+        var report = await old.CopyTo(target).FinishAsync().SucceedsAsync();
+
+        string[] topics = ["not a database", "expire", "serializer"];
+        Assert.All(topics, topic => Assert.Contains(
+            "'named'",
+            Assert.Single(report.Warnings, warning => warning.Contains(topic, StringComparison.Ordinal)),
+            StringComparison.Ordinal));
     }
 }

@@ -27,6 +27,8 @@ public sealed class SampleTests(RedisFixture servers, ITestOutputHelper output) 
         await _sample.StopDoozerdAsync();
         await _sample.StartEmbeddedSilosAsync();
         Assert.Equal("[tea, rice], expires", await _sample.Http.GetStringAsync("/carts/ann"));
+        await Wait.UntilAsync(async () => await PassesAsync("/livez") && await PassesAsync("/readyz"), "the probes pass");
+        Assert.Equal(2, (await _sample.CopyAsync("in")).ExitCode);
 
         await SendAsync(HttpMethod.Post, "ann/salt");
         await CopyAsync("in finish", exitCode: 1, "runs on the target");
@@ -42,6 +44,12 @@ public sealed class SampleTests(RedisFixture servers, ITestOutputHelper output) 
 
         Assert.Equal("[tea, rice, salt], expires", await _sample.Http.GetStringAsync("/carts/ann"));
         Assert.Equal("[]", await _sample.Http.GetStringAsync("/carts/bob"));
+    }
+
+    private async Task<bool> PassesAsync(string probe)
+    {
+        using var response = await _sample.Http.GetAsync(probe);
+        return response.IsSuccessStatusCode;
     }
 
     private async Task SendAsync(HttpMethod method, params string[] paths)

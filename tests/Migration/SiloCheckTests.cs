@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 
 namespace Orleans.Doozer.Migration.Tests;
@@ -56,11 +55,8 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
     public async Task Finish_StaleSiloSendsALateHeartbeatDuringThePass_Fails()
     {
         await FillRedisAsync("ann");
-        var longAgo = DateTime.UtcNow.AddHours(-1);
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleans(silo => Redis.AddProviders(
-            silo.Configure<ClusterOptions>(ids => (ids.ClusterId, ids.ServiceId) = (Redis.ClusterId, ServiceId))));
-        using var unstarted = builder.Build();
+        var longAgo = DateTime.UtcNow.AddDays(-3);
+        using var unstarted = Shop.CreateBuilder(ServiceId, Redis.ClusterId, Redis.AddProviders).Build();
         var table = unstarted.Services.GetRequiredService<IMembershipTable>();
         await table.InitializeMembershipTableAsync(tryInitTableVersion: false, default);
         var row = await AddRowAsync(table, longAgo);
@@ -68,6 +64,20 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
         using var hook = new ProgressHook("Verifying states", () => table.UpdateIAmAliveAsync(row, default).Wait());
 
         await Redis.CopyTo(Doozer, progress: hook).FinishAsync().FailsAsync(CopyProblemKind.SiloRunning, "during the pass");
+    }
+
+    [Fact]
+    public async Task Finish_RunningSilosHeartbeatLooksHoursOld_Fails()
+    {
+        await FillRedisAsync("ann");
+        using var unstarted = Shop.CreateBuilder(ServiceId, Redis.ClusterId, Redis.AddProviders).Build();
+        var table = unstarted.Services.GetRequiredService<IMembershipTable>();
+        await table.InitializeMembershipTableAsync(tryInitTableVersion: false, default);
+        var row = await AddRowAsync(table, DateTime.UtcNow.AddHours(-8), SiloStatus.Active);
+        row.IAmAliveTime += TimeSpan.FromSeconds(30);
+        using var hook = new ProgressHook("Checking whether", () => table.UpdateIAmAliveAsync(row, default).Wait());
+
+        await Redis.CopyTo(Doozer, progress: hook).FinishAsync().FailsAsync(CopyProblemKind.SiloRunning, "still runs");
     }
 
     [Fact]
@@ -130,14 +140,15 @@ public sealed class SiloCheckTests(RedisFixture servers) : RedisTest(servers)
         Assert.Empty(await Servers.DumpAsync(ServiceId + "x"));
     }
 
-    private static async Task<MembershipEntry> AddRowAsync(IMembershipTable table, DateTime heartbeat)
+    private static async Task<MembershipEntry> AddRowAsync(
+        IMembershipTable table, DateTime heartbeat, SiloStatus status = SiloStatus.Joining)
     {
         var row = new MembershipEntry
         {
             SiloAddress = SiloAddress.New(IPAddress.Loopback, TestPorts.Take(), 1),
             SiloName = "killed",
             HostName = "killed",
-            Status = SiloStatus.Joining,
+            Status = status,
             StartTime = heartbeat,
             IAmAliveTime = heartbeat,
         };

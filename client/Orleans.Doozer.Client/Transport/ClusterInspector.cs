@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Orleans.Doozer.Clustering;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Request = Orleans.Doozer.Protocol.Request;
@@ -19,15 +20,26 @@ internal sealed class ClusterInspector(DoozerClient client)
 
     /// <summary>Reads the rows of the cluster's membership register. Only the heartbeats are not linearizable.</summary>
     /// <exception cref="IOException">No node returned the rows.</exception>
-    public async Task<List<SiloRow>> ReadSilosAsync(CancellationToken cancellationToken)
+    public Task<List<SiloRow>> ReadSilosAsync(CancellationToken cancellationToken) =>
+        AskRegistersAsync(node => MembershipRegisterClient.ReadSilosAsync(node, Uri.Identity), cancellationToken);
+
+    /// <summary>Reads the cluster's name, which is the <c>ClusterId</c> of its silos.</summary>
+    /// <exception cref="IOException">No node returned it.</exception>
+    public async Task<string> ReadClusterNameAsync(CancellationToken cancellationToken)
+    {
+        var table = await AskRegistersAsync(
+            node => MembershipRegisterClient.QueryAsync(node, Uri.Identity, () => { }), cancellationToken).ConfigureAwait(false);
+        return table.ClusterName;
+    }
+
+    private async Task<T> AskRegistersAsync<T>(Func<NodeAddress, Task<T>> ask, CancellationToken cancellationToken)
     {
         var failures = new List<string>();
         foreach (var node in ClusterAddress.RegistersOf(Uri))
         {
             try
             {
-                return await MembershipRegisterClient.ReadSilosAsync(node, Uri.Identity)
-                    .WaitAsync(cancellationToken).ConfigureAwait(false);
+                return await ask(node).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (IOException exception)
             {

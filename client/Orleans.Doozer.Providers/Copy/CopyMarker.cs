@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Orleans.Providers;
 
 namespace Orleans.Doozer;
 
@@ -9,7 +10,7 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class CopyMarker
 {
-    private const string Name = "doozer-copy";
+    public const string Name = "doozer-copy";
 
     private readonly CopyScope _scope;
     private readonly List<string> _silos;
@@ -30,6 +31,10 @@ internal sealed class CopyMarker
 
     public static bool IsMarker(GrainId grain, string state) => grain == Grain && state == Name;
 
+    /// <summary>Sorts storages so that the first one has the marker.</summary>
+    public static IEnumerable<string> OrderStorages(IEnumerable<string> storages) => storages
+        .OrderBy(name => name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME).ThenBy(name => name, StringComparer.Ordinal);
+
     /// <summary>Reads the target's marker.</summary>
     /// <param name="scope">The sides.</param>
     /// <param name="silos">The addresses of all application silos in the target's membership table.</param>
@@ -47,6 +52,26 @@ internal sealed class CopyMarker
 
         var marker = await ReadAsync(scope, list.Side, cancellationToken).ConfigureAwait(false);
         return marker.Bytes is null ? 0 : 1;
+    }
+
+    /// <summary>Reports a source that only rehearsals have filled.</summary>
+    public static async Task CheckSourceAsync(CopyScope scope, PassLog log, CancellationToken cancellationToken)
+    {
+        if (scope.Storages.Count == 0
+            || IsSealedOrAbsent(await ReadAsync(scope, scope.Source, cancellationToken).ConfigureAwait(false)))
+        {
+            return;
+        }
+
+        var marker = scope.Source[scope.MarkerStorage].Doozer?.Files.Of(Grain, Name) ?? $"the {KeyOf(scope)}";
+        var message = "The source is an unfinished copy, so the target may have newer data. To abandon the move, start the silos "
+            + $"on the target without a pass. Only if the source has the newer data, delete its marker, {marker}.";
+        if (scope.Copy.RequireFinishedSource)
+        {
+            throw new CopyException(CopyProblemKind.UnfinishedSource, message);
+        }
+
+        log.Warn(message);
     }
 
     /// <summary>Stops the pass unless it may write to the target.</summary>
@@ -90,6 +115,20 @@ internal sealed class CopyMarker
             $"read the marker in the {side.Role}",
             () => side[scope.MarkerStorage].ReadAsync(KeyOf(scope), cancellationToken),
             cancellationToken);
+
+    private static bool IsSealedOrAbsent(RawRecord record)
+    {
+        try
+        {
+            return record.Bytes is null
+                || JsonSerializer.Deserialize(record.Bytes, MarkerJson.Default.MarkerRecord) is { IsSealed: true };
+        }
+        catch (JsonException)
+        {
+            // An invalid marker does not show that the copy has finished, which the caller reports.
+            return false;
+        }
+    }
 
     private MarkerRecord? Parse()
     {

@@ -37,7 +37,9 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
         // The keys are listed only after this, because a silo that still runs can add grains.
         log.Show("Checking the silos");
         var targetSilos = await _targetTable.WaitUntilStoppedAsync().ConfigureAwait(false);
+        await _targetTable.RequireClusterIdAsync().ConfigureAwait(false);
         var sourceSilos = await CheckSourceSilosAsync().ConfigureAwait(false);
+        await CopyMarker.CheckSourceAsync(scope, log, cancellationToken).ConfigureAwait(false);
         var marker = await CopyMarker.ReadAsync(scope, targetSilos.ConvertAll(silo => silo.Address), cancellationToken)
             .ConfigureAwait(false);
 
@@ -84,25 +86,28 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
     private async Task CopyAsync(CopyMarker marker)
     {
         var finder = new KeyFinder(scope, log, cancellationToken);
-        var targetLists = await finder.ListAsync(scope.Target).ConfigureAwait(false);
+        var sourceLists = await finder.ListAsync(scope.Source, []).ConfigureAwait(false);
+        var targetLists = await finder.ListAsync(scope.Target, sourceLists).ConfigureAwait(false);
         var reminders = scope.Copy.SkipReminders
             ? null
             : await ReminderCopier.ReadAsync(scope, log, cancellationToken).ConfigureAwait(false);
         marker.RequireWritable(targetLists.Exists(list => list.HasRecords) || reminders is { TargetHasReminders: true });
 
-        var sourceLists = await finder.ListAsync(scope.Source).ConfigureAwait(false);
         var stores = new TargetStores(scope, log);
         await stores.OpenAsync(reminders?.Target, cancellationToken).ConfigureAwait(false);
-        var states = new StateCopier(scope, marker, stores, log, cancellationToken);
+        var states = new StateCopier(scope, sourceLists, marker, stores, log, cancellationToken);
         await states.CopyAsync(finder.Combine([.. sourceLists, .. targetLists])).ConfigureAwait(false);
         RequireData(scope.Storages.Count > 0 ? states.HasFoundState : reminders is { SourceHasReminders: true });
+        var warnings = new SourceWarnings(scope, log, cancellationToken);
         foreach (var list in sourceLists)
         {
             await states.CheckSourceAsync(list).ConfigureAwait(false);
+            await warnings.CheckListAsync(list, states.Present).ConfigureAwait(false);
         }
 
         foreach (var storage in scope.Storages)
         {
+            warnings.CheckOptions(storage);
             await states.RemoveAsync(storage).ConfigureAwait(false);
         }
 

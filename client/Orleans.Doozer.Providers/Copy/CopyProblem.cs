@@ -17,7 +17,8 @@ public enum CopyProblemKind
     /// <summary>A silo of the application runs, or has started during the pass.</summary>
     SiloRunning,
 
-    /// <summary>A membership table has no silo, so its <c>ClusterId</c> is probably wrong.</summary>
+    /// <summary>A membership table has no silo, so its <c>ClusterId</c> is probably wrong, or <c>doozerd</c> has another
+    /// one than the silos.</summary>
     UnknownCluster,
 
     /// <summary>The target may have an application's data, and <see cref="ProviderCopy.Overwrite"/> is not set.</summary>
@@ -41,4 +42,10 @@ public enum CopyProblemKind
 
     /// <summary>The target does not return what was written, for example because two IDs share one record there.</summary>
     VerificationFailed,
+
+    /// <summary>A record fits several grain IDs, and <see cref="ProviderCopy.Identify"/> has not chosen one.</summary>
+    AmbiguousKey,
+
+    /// <summary>The source was filled by a copy whose last pass has not succeeded, so its data may be outdated.</summary>
+    UnfinishedSource,
 }

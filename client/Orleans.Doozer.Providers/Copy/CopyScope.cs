@@ -1,5 +1,3 @@
-using Orleans.Providers;
-
 namespace Orleans.Doozer;
 
 /// <summary>Decides which storages a pass copies. It leaves none out unless the caller has named it.</summary>
@@ -17,9 +15,7 @@ internal sealed class CopyScope(ProviderCopy copy, ProviderHost source, Provider
         [.. source.StorageNames.Union(target.StorageNames).Except(copy.SkippedStorages)];
 
     /// <summary>Gets the storage that has the marker. The choice is the same in both directions.</summary>
-    public string MarkerStorage => (Storages.Count > 0 ? Storages.AsEnumerable() : target.StorageNames)
-        .OrderBy(name => name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME)
-        .ThenBy(name => name, StringComparer.Ordinal).First();
+    public string MarkerStorage => CopyMarker.OrderStorages(Storages.Count > 0 ? Storages : target.StorageNames).First();
 
     /// <summary>Opens the storages. Returns false after it has reported an incomplete configuration.</summary>
     public async Task<bool> OpenAsync(PassLog log, CancellationToken cancellationToken)

@@ -26,6 +26,9 @@ public sealed class CopySide
 
     internal bool IsEmbedded { get; private init; }
 
+    /// <summary>Gets the cluster ID that embedded silos require of their data, if the caller has named it.</summary>
+    internal string? EmbeddedClusterId { get; private set; }
+
     /// <summary>Describes the store of silos that call <c>UseEmbeddedDoozer</c>, with its default grain storage,
     /// <c>PubSubStore</c> and reminders. While the silos are stopped, <c>doozerd --settings</c> must serve it.</summary>
     /// <param name="cluster">The storage silos: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>
@@ -43,5 +46,17 @@ public sealed class CopySide
             silo.UseDoozer(cluster).AddDoozerGrainStorageAsDefault();
             configure?.Invoke(silo);
         }
+    }
+
+    /// <summary>Describes the store of embedded silos, and checks that <c>doozerd</c> serves it with their cluster ID.</summary>
+    /// <param name="cluster">The storage silos.</param>
+    /// <param name="clusterId">The silos' setting <c>Orleans:ClusterId</c>, or <c>local</c> if they have none.</param>
+    /// <param name="configure">Adds further storages, and sets the storages' options.</param>
+    public static CopySide Embedded(string cluster, string clusterId, Action<ISiloBuilder>? configure)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(clusterId);
+        var side = Embedded(cluster, configure);
+        side.EmbeddedClusterId = clusterId;
+        return side;
     }
 }

@@ -3,10 +3,13 @@ namespace Orleans.Doozer;
 /// <summary>Lists the states of both sides, and reports each key that it cannot assign to exactly one state.</summary>
 internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken cancellationToken)
 {
-    private const string DeclareRemedy =
-        "Run the copy in the program that has the grain classes, or add the state to ExtraStates. If it is obsolete, delete it.";
+    private IEnumerable<StateKey> ExtraKeys =>
+        scope.Copy.ExtraGrains.SelectMany(scope.Declared.Of).Where(key => scope.Storages.Contains(key.Storage));
 
-    public async Task<List<KeyList>> ListAsync(ProviderHost side)
+    /// <summary>Lists the states of one side.</summary>
+    /// <param name="side">The side.</param>
+    /// <param name="sourceLists">The lists whose IDs identify the target's rows, or none for the source itself.</param>
+    public async Task<List<KeyList>> ListAsync(ProviderHost side, List<KeyList> sourceLists)
     {
         log.Show($"Listing the keys of the {side.Role}");
         var lists = scope.GroupByList(side).Select(storages => new KeyList(side, storages)).ToList();
@@ -16,6 +19,14 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
                 .ConfigureAwait(false);
         }
 
+        var sourceKeys = sourceLists.SelectMany(list => list.Keys);
+        foreach (var list in lists.Where(list => list.Functions?.RowFormat is not null))
+        {
+            await new RowIdentifier(scope, list, log, cancellationToken).IdentifyAsync(sourceKeys.Concat(ExtraKeys))
+                .ConfigureAwait(false);
+        }
+
+        await ReportStraysAsync(lists).ConfigureAwait(false);
         return lists;
     }
 
@@ -23,7 +34,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
     public HashSet<StateKey> Combine(List<KeyList> lists)
     {
         var keys = lists.SelectMany(list => list.Keys).ToHashSet();
-        keys.UnionWith(scope.Copy.ExtraGrains.SelectMany(scope.Declared.Of).Where(key => scope.Storages.Contains(key.Storage)));
+        keys.UnionWith(ExtraKeys);
         foreach (var list in lists.Where(list => list.ShortenedFiles.Count > 0))
         {
             var known = keys.Where(key => list.Storages.Contains(key.Storage))
@@ -45,6 +56,15 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
         if (list.Functions is not { } functions)
         {
             await AddDoozerStatesAsync(list).ConfigureAwait(false);
+            return list;
+        }
+
+        if (functions is { ListRows: { } listRows, RowFormat: { } format })
+        {
+            var marker = format.Locate(CopyMarker.Grain, CopyMarker.Name);
+            var rows = await listRows(scope.Copy.ServiceId, cancellationToken).ToListAsync(cancellationToken)
+                .ConfigureAwait(false);
+            list.Rows.AddRange(rows.Where(row => row is [var first, ..] && format.Locate(first.Grain, first.State) != marker));
             return list;
         }
 
@@ -77,7 +97,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
                 }
                 else if (!CopyMarker.IsMarker(grain, name))
                 {
-                    ReportUnknown(list, $"No grain class declares the {new StateKey(storage, grain, name)}", DeclareRemedy);
+                    list.Strays.Add(new($"{grain}", UndeclaredRecords.KindOf(new(grain, name)), []));
                 }
             }
         }
@@ -91,7 +111,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
             list.Keys.UnionWith(states.Where(key => list.Storages.Contains(key.Storage)));
             if (states.Count == 0 && grain != CopyMarker.Grain)
             {
-                ReportUnknown(list, $"No grain class declares a state for the ID {grain}", DeclareRemedy);
+                list.Strays.Add(new($"{grain}", UndeclaredRecords.KindOf(new(grain, UndeclaredRecords.Unknown)), []));
             }
         }
     }
@@ -127,7 +147,6 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
 
         var declared = readings.SelectMany(reading => scope.Declared.Of(reading.Grain).Where(key => key.Name == reading.State))
             .ToList();
-        var skipped = declared.FindAll(key => scope.Copy.SkippedStorages.Contains(key.Storage));
         var listed = declared.FindAll(key => list.Storages.Contains(key.Storage));
         if (listed.Count == 1)
         {
@@ -135,27 +154,50 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
         }
         else if (listed.Count > 1)
         {
-            ReportUnknown(
-                list,
-                $"The key '{name}' is ambiguous: it names the {listed[0]}, and the {listed[1]}",
-                "List these storages with StateKeys.FromGrainIds.");
+            list.HasUnknownNames = true;
+            log.Problem(
+                CopyProblemKind.UnknownKey,
+                $"The key '{name}' is ambiguous: it names the {listed[0]}, and the {listed[1]}. It is in the list of {list}. "
+                    + "List these storages with StateKeys.FromGrainIds.");
         }
-        else if (declared.Count == 0)
+        else if (readings.Count == 0)
         {
-            ReportUnknown(list, $"No grain class declares the state with the key '{name}'", DeclareRemedy);
+            list.Strays.Add(new(name, $"{UndeclaredRecords.Unknown}/{UndeclaredRecords.Unknown}", []));
         }
-        else if (skipped.Count == 0)
+        else
         {
-            ReportUnknown(
-                list,
-                $"The key '{name}' belongs to the storage '{declared[0].Storage}'",
-                "Add that storage to both sides and give it the same list, or add its name to SkippedStorages.");
+            var (grain, state) = readings.MinBy(reading => reading.State.Length);
+            var key = new StateKey(list.Storages.First(), grain, state);
+            list.Strays.Add(new(name, UndeclaredRecords.KindOf(new(grain, state)), declared, key));
         }
     }
 
-    private void ReportUnknown(KeyList list, string failure, string remedy)
+    private async Task ReportStraysAsync(List<KeyList> lists)
     {
-        list.HasUnknownNames = true;
-        log.Problem(CopyProblemKind.UnknownKey, $"{failure}. It is in the list of {list}. {remedy}");
+        var undeclared = new UndeclaredRecords(scope.Copy, log);
+        foreach (var list in lists)
+        {
+            var strays = list.Strays.FindAll(stray => !stray.Owners.Exists(IsHandled));
+            await log.ForEachAsync("Reading undeclared records", strays, stray => AddAsync(list, stray), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        undeclared.Report();
+
+        // Storages with lists of their own may still share a database.
+        bool IsHandled(StateKey key) =>
+            scope.Copy.SkippedStorages.Contains(key.Storage) || lists.Exists(list => list.Reaches(key));
+
+        async Task AddAsync(KeyList list, StrayRecord stray)
+        {
+            if (scope.Copy.LeftBehind.Contains(stray.Kind) || !await IsClearedAsync(list, stray).ConfigureAwait(false))
+            {
+                undeclared.Add(list, stray.Kind, stray.Name);
+            }
+        }
     }
+
+    private async Task<bool> IsClearedAsync(KeyList list, StrayRecord stray) => stray.Unread is { } key
+        && await list.Side[key.Storage].ReadAsync(key, cancellationToken).ConfigureAwait(false)
+            is { Bytes: null, ETag.Length: > 0 };
 }

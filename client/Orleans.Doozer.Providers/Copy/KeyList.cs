@@ -1,5 +1,15 @@
 namespace Orleans.Doozer;
 
+/// <summary>A listed record that no state of the list's own storages fits.</summary>
+/// <param name="Name">Its name, for people.</param>
+/// <param name="Kind">Its entry in <see cref="ProviderCopy.LeftBehind"/>.</param>
+/// <param name="Owners">The states of other storages that fit.</param>
+/// <param name="Unread">A key that reads the record, if it may be cleared.</param>
+internal sealed record StrayRecord(string Name, string Kind, List<StateKey> Owners, StateKey? Unread = null)
+{
+    public override string ToString() => $"record '{Name}'";
+}
+
 /// <summary>The states that one side lists for some of its storages.</summary>
 internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> storages)
 {
@@ -19,15 +29,32 @@ internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> s
     /// <summary>Gets or sets the caller's count, which is taken before the list.</summary>
     public long Count { get; set; }
 
-    /// <summary>Gets or sets whether the list has a name that belongs to no declared state.</summary>
+    /// <summary>Gets the possible readings of each row, if the provider does not store whole IDs.</summary>
+    public List<Reading[]> Rows { get; } = [];
+
+    /// <summary>Gets the records of those rows.</summary>
+    public HashSet<RecordId> Records { get; } = [];
+
+    public List<StrayRecord> Strays { get; } = [];
+
+    /// <summary>Gets or sets whether a record was reported because its state is unknown.</summary>
     public bool HasUnknownNames { get; set; }
+
+    /// <summary>Gets or sets whether the list has undeclared records, even if they are left behind.</summary>
+    public bool HasOtherRecords { get; set; }
 
     public bool ListsGrains => Functions?.ListGrains is not null;
 
-    public bool HasRecords => ListsGrains ? Count > 0 : Keys.Count > 0 || ShortenedFiles.Count > 0 || HasUnknownNames;
+    public bool HasRecords => ListsGrains
+        ? Count > 0
+        : Keys.Count > 0 || ShortenedFiles.Count > 0 || HasUnknownNames || HasOtherRecords;
+
+    /// <summary>Determines whether a key reads one of the listed records.</summary>
+    public bool Reaches(StateKey key) => Keys.Contains(key)
+        || (Functions?.RowFormat is { } format && Storages.Contains(key.Storage) && Records.Contains(format.Locate(key)));
 
     public Task<long> CountAsync(CancellationToken cancellationToken) => CopyException.RequireAsync(
-        $"count the records of {this}", () => Functions!.CountAsync(cancellationToken), cancellationToken);
+        $"count the records of {this}", () => Functions!.CountAsync!(cancellationToken), cancellationToken);
 
     /// <summary>Determines whether a number of records matches the caller's count, which is taken again.</summary>
     /// <param name="found">The number of records that the list has led to.</param>

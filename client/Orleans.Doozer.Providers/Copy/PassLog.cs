@@ -51,6 +51,19 @@ internal sealed class PassLog(ProviderCopy copy, bool isLast)
         }
     }
 
+    /// <summary>Records a finding that running silos can cause, and that is therefore only a warning in a rehearsal.</summary>
+    public void ProblemIfLast(CopyProblemKind kind, string message)
+    {
+        if (isLast)
+        {
+            Problem(kind, message);
+        }
+        else
+        {
+            Warn(message);
+        }
+    }
+
     public void Warn(string warning)
     {
         lock (_lock)

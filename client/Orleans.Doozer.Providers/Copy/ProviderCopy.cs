@@ -28,6 +28,10 @@ public sealed class ProviderCopy
     /// back needs this. No pass writes to a target on which a silo runs.</summary>
     public bool Overwrite { get; init; }
 
+    /// <summary>Gets whether a source that is itself an unfinished copy stops the pass. By default, that is a warning. Set it for
+    /// the way back, where the data of a rehearsal would replace newer data.</summary>
+    public bool RequireFinishedSource { get; init; }
+
     /// <summary>Gets the names of the grain storages that are not copied, such as one that stays in its database.</summary>
     public ISet<string> SkippedStorages { get; } = new HashSet<string>(StringComparer.Ordinal);
 
@@ -46,8 +50,16 @@ public sealed class ProviderCopy
     public ICollection<StateDeclaration> ExtraStates { get; } = [];
 
     /// <summary>Gets grains that are copied in addition to the listed ones. Name a grain here if an earlier release of Doozer
-    /// stored only the start of its long ID.</summary>
+    /// stored only the start of its long ID. An ambiguous record that exactly one of them fits belongs to that grain.</summary>
     public ICollection<GrainId> ExtraGrains { get; } = [];
+
+    /// <summary>Gets the kinds of undeclared records that are neither copied nor cleared, such as those of a removed grain class.
+    /// A pass reports each kind as <c>TYPE/STATE</c>. A declared state is always copied.</summary>
+    public ISet<string> LeftBehind { get; } = new HashSet<string>(StringComparer.Ordinal);
+
+    /// <summary>Gets the function that returns the grain of a record that fits several IDs, or null if it cannot tell. It is
+    /// called for one record at a time. A record without an answer that fits is a problem.</summary>
+    public Func<AmbiguousRecord, GrainId?>? Identify { get; init; }
 
     /// <summary>Gets the number of records that are copied at once, which also bounds the states in memory. The default is 64.
     /// Keep it below a database's connection limit.</summary>

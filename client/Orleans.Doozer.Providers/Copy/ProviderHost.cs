@@ -60,6 +60,16 @@ internal sealed class ProviderHost : IAsyncDisposable
     /// <summary>Gets a storage that has been opened.</summary>
     public RawStorage this[string storage] => _storages[storage];
 
+    public StorageSettings DescribeStorage(string storage) => _serializer.Storages[storage];
+
+    /// <summary>Determines whether two keys have a value, and the same version and bytes.</summary>
+    public async Task<bool> ReadsSameRecordAsync(StateKey one, StateKey other, CancellationToken cancellationToken)
+    {
+        var first = await this[one.Storage].ReadAsync(one, cancellationToken).ConfigureAwait(false);
+        var second = await this[other.Storage].ReadAsync(other, cancellationToken).ConfigureAwait(false);
+        return first.Bytes is not null && first.ETag == second.ETag && first.Bytes.AsSpan().SequenceEqual(second.Bytes);
+    }
+
     public async Task OpenStorageAsync(string name, CancellationToken cancellationToken)
     {
         _storages[name] = await OpenAsync($"the storage '{name}'", StartAsync, cancellationToken).ConfigureAwait(false);
@@ -67,7 +77,7 @@ internal sealed class ProviderHost : IAsyncDisposable
         async Task<RawStorage> StartAsync(CancellationToken token)
         {
             var storage = Services.GetRequiredKeyedService<IGrainStorage>(name);
-            if (!_serializer.Storages.Contains(name))
+            if (!_serializer.Storages.ContainsKey(name))
             {
                 throw new CopyException(
                     CopyProblemKind.Configuration,

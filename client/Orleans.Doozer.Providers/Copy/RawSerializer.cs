@@ -10,11 +10,14 @@ internal sealed class RawState
     public byte[]? Bytes { get; init; }
 }
 
+/// <summary>The options of a storage that affect what a grain reads from it.</summary>
+internal sealed record StorageSettings(IGrainStorageSerializer? Serializer, TimeSpan? Expiry);
+
 /// <summary>Passes the stored bytes through, so that a copy needs no state class.</summary>
 internal sealed class RawSerializer : IGrainStorageSerializer
 {
-    /// <summary>Gets the names of the storages that use this serializer.</summary>
-    public ConcurrentBag<string?> Storages { get; } = [];
+    /// <summary>Gets the original options of the storages that use this serializer, by their names.</summary>
+    public ConcurrentDictionary<string, StorageSettings> Storages { get; } = [];
 
     public BinaryData Serialize<T>(T? input) => new(((RawState)(object)input!).Bytes!);
 
@@ -28,7 +31,9 @@ internal sealed class UseRawSerializer<TOptions>(RawSerializer serializer) : IPo
 {
     public void PostConfigure(string? name, TOptions options)
     {
+        // This is a public option of Orleans' Redis provider.
+        var expiry = typeof(TOptions).GetProperty("EntryExpiry")?.GetValue(options) as TimeSpan?;
+        serializer.Storages[name ?? Options.DefaultName] = new(options.GrainStorageSerializer, expiry);
         options.GrainStorageSerializer = serializer;
-        serializer.Storages.Add(name);
     }
 }

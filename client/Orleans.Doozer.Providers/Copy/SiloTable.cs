@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -9,7 +10,7 @@ namespace Orleans.Doozer;
 /// <param name="Host">The machine.</param>
 /// <param name="Status">The status in its row.</param>
 /// <param name="Heartbeat">The time of its last known heartbeat, in UTC ticks.</param>
-/// <param name="MayRun">Whether its row is neither dead nor stale.</param>
+/// <param name="MayRun">Whether its row is neither dead nor days old.</param>
 internal sealed record ListedSilo(string Address, string? Host, SiloStatus Status, long Heartbeat, bool MayRun)
 {
     public override string ToString() => $"{Address} on {Host}";
@@ -21,11 +22,15 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
     // Orleans stores the name of a silo's program as its role.
     private const string ServerRole = "doozerd";
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTolerance = TimeSpan.FromSeconds(10);
+
+    // A wrong time zone makes a fresh heartbeat look up to 26 hours old.
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(2);
 
     private readonly ClusterMembershipOptions _options =
         side.Services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
     private IMembershipTable? _table;
+    private bool _isDevelopment;
 
     private TimeSpan StaleAfter => _options.IAmAliveTablePublishTimeout * _options.NumMissedTableIAmAliveLimit;
 
@@ -34,35 +39,53 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
         side.Side.IsEmbedded ? ReadRegisterAsync : ReadTableAsync,
         cancellationToken);
 
-    /// <summary>Waits until each silo is dead or stale, and returns them all. A heartbeat stops the pass.</summary>
+    /// <summary>Waits until each row is dead, or has been watched for the stale period without a change, and returns them all. A
+    /// heartbeat stops the pass.</summary>
     public async Task<List<ListedSilo>> WaitUntilStoppedAsync()
     {
-        var started = TimeProvider.System.GetTimestamp();
-        var heartbeats = new Dictionary<string, long>();
+        var timer = Stopwatch.StartNew();
+        var watched = new Dictionary<string, (ListedSilo Silo, TimeSpan Since)>();
+
+        // A silo may change its row while it stops, and be killed afterward.
+        var limit = (side.Side.IsEmbedded ? StaleAfter : 2 * StaleAfter) + StopTolerance;
         while (true)
         {
+            var readAt = timer.Elapsed;
             var silos = await ReadAsync().ConfigureAwait(false);
-            if (!silos.Exists(silo => silo.MayRun))
+            var open = silos.FindAll(silo => silo.MayRun);
+            open.ForEach(silo => Watch(watched, silo, timer.Elapsed));
+            if (open.Find(silo => side.Side.IsEmbedded || readAt - watched[silo.Address].Since < StaleAfter) is not { } running)
             {
                 return silos;
             }
 
-            var isLate = TimeProvider.System.GetElapsedTime(started) > StaleAfter + ClockTolerance;
-            foreach (var silo in silos.Where(silo => silo.MayRun))
+            if (readAt > limit)
             {
-                if (heartbeats.TryAdd(silo.Address, silo.Heartbeat))
-                {
-                    log.Show($"Checking whether the silo {silo} of the {side.Role} still runs. If it was killed, its row is stale "
-                        + $"within {StaleAfter.TotalSeconds:0} s.");
-                }
-
-                if (isLate || (silo.Status == SiloStatus.Active && silo.Heartbeat > heartbeats[silo.Address]))
-                {
-                    throw new CopyException(CopyProblemKind.SiloRunning, DescribeRunning(silo));
-                }
+                throw new CopyException(CopyProblemKind.SiloRunning, DescribeRunning(running));
             }
 
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Stops the pass if embedded silos would reject the directories that doozerd serves.</summary>
+    public async Task RequireClusterIdAsync()
+    {
+        if (side.Side.EmbeddedClusterId is not { } wanted)
+        {
+            return;
+        }
+
+        var inspector = new ClusterInspector((DoozerClient)side.Services.GetRequiredService<IDoozer>());
+        var found = await CopyException.RequireAsync(
+            $"read the cluster ID of the {side.Role}", () => inspector.ReadClusterNameAsync(cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        if (found != wanted)
+        {
+            throw new CopyException(
+                CopyProblemKind.UnknownCluster,
+                $"Nothing was copied, because doozerd has the cluster ID '{found}', and silos with '{wanted}' would reject "
+                    + $"its data. Stop each doozerd, and start it on a new data directory with Orleans__ClusterId={wanted}.");
         }
     }
 
@@ -71,7 +94,7 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
     {
         var known = earlier.ToDictionary(silo => silo.Address);
         var silos = await ReadAsync().ConfigureAwait(false);
-        foreach (var silo in silos.Where(silo => silo.MayRun || HasRun(known.GetValueOrDefault(silo.Address), silo)))
+        foreach (var silo in silos.Where(silo => HasRun(known.GetValueOrDefault(silo.Address), silo)))
         {
             log.Problem(
                 CopyProblemKind.SiloRunning,
@@ -80,7 +103,27 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
         }
     }
 
-    // A silo whose row was stale may only have been paused, or its clock may be behind. Only a running silo changes a row.
+    private void Watch(Dictionary<string, (ListedSilo Silo, TimeSpan Since)> watched, ListedSilo silo, TimeSpan now)
+    {
+        var before = watched.GetValueOrDefault(silo.Address).Silo;
+        if (_isDevelopment || (silo.Status == SiloStatus.Active && silo.Heartbeat > before?.Heartbeat))
+        {
+            throw new CopyException(CopyProblemKind.SiloRunning, DescribeRunning(silo));
+        }
+
+        if (before is null)
+        {
+            log.Show($"Checking whether the silo {silo} of the {side.Role} still runs. If it was killed, this takes up to "
+                + $"{StaleAfter.TotalSeconds:0} s.");
+        }
+
+        if (before is null || (!side.Side.IsEmbedded && before != silo))
+        {
+            watched[silo.Address] = (silo, now);
+        }
+    }
+
+    // A silo whose row was stale may only have been paused. Only a running silo changes a row.
     private bool HasRun(ListedSilo? before, ListedSilo now)
     {
         if (before is null)
@@ -89,7 +132,7 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
         }
 
         // Each register has received other heartbeats, and its store rejects a dead silo.
-        return !side.Side.IsEmbedded && (before.Status != now.Status || before.Heartbeat != now.Heartbeat);
+        return side.Side.IsEmbedded ? now.MayRun : before.Status != now.Status || before.Heartbeat != now.Heartbeat;
     }
 
     // The rows that describe Doozer's stores have no port.
@@ -120,6 +163,18 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
 
     private async Task<List<ListedSilo>> ReadTableAsync()
     {
+        if (DevelopmentSilo.Find(side.Services) is { } primary)
+        {
+            if (!_isDevelopment)
+            {
+                log.Warn($"The {side.Role} uses localhost or development clustering, so the pass checks only the port {primary}. "
+                    + "Run it on that silo's machine, and make sure yourself that all other silos have stopped.");
+            }
+
+            _isDevelopment = true;
+            return [await DevelopmentSilo.ProbeAsync(primary, cancellationToken).ConfigureAwait(false)];
+        }
+
         _table ??= await side.OpenAsync("the membership table", OpenTableAsync, cancellationToken).ConfigureAwait(false);
         MembershipTableData table;
         try
@@ -131,12 +186,12 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             return [];
         }
 
-        var staleBefore = (DateTime.UtcNow - StaleAfter).Ticks;
+        var abandonedBefore = (DateTime.UtcNow - AbandonedAfter).Ticks;
         return [..
             from row in table.Members.Select(member => member.Item1)
             where IsApplication(row.SiloAddress, role: null)
             let heartbeat = Math.Max(row.StartTime.Ticks, row.IAmAliveTime.Ticks)
-            let mayRun = row.Status != SiloStatus.Dead && heartbeat >= staleBefore
+            let mayRun = row.Status != SiloStatus.Dead && heartbeat >= abandonedBefore
             select new ListedSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)];
     }
 

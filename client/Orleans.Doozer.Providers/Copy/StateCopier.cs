@@ -7,7 +7,8 @@ namespace Orleans.Doozer;
 
 /// <summary>Makes the target's states equal to the source's. It keeps a digest of each state instead of its value.</summary>
 internal sealed class StateCopier(
-    CopyScope scope, CopyMarker marker, TargetStores stores, PassLog log, CancellationToken cancellationToken)
+    CopyScope scope, List<KeyList> sourceLists, CopyMarker marker, TargetStores stores, PassLog log,
+    CancellationToken cancellationToken)
 {
     private const string CollisionRemedy = "SQL ignores a grain's type and the case and leading zeros of a hexadecimal key, and "
         + "Azure Table replaces / \\ # ? with _. Use a provider that keeps the IDs apart, or rename one of the states.";
@@ -17,6 +18,7 @@ internal sealed class StateCopier(
 
     // The digest that the target must return for each key, or null if the state must be absent. A key with a problem is missing.
     private readonly ConcurrentDictionary<StateKey, UInt128?> _expected = [];
+    private HashSet<StateKey> _keys = [];
     private volatile bool _hasWritten;
 
     private enum SourceState
@@ -26,10 +28,18 @@ internal sealed class StateCopier(
         Present,
     }
 
-    public bool HasFoundState => _inSource.Any(state => state.Value == SourceState.Present);
+    /// <summary>Gets the states that have a value in the source.</summary>
+    public IEnumerable<StateKey> Present =>
+        _inSource.Where(state => state.Value == SourceState.Present).Select(state => state.Key);
+
+    public bool HasFoundState => Present.Any() || sourceLists.Exists(list => list.HasUnknownNames);
 
     /// <summary>Writes the states that differ. Those that only the target has are removed in a later step.</summary>
-    public Task CopyAsync(HashSet<StateKey> keys) => log.ForEachAsync("Copying states", keys, CopyAsync, cancellationToken);
+    public Task CopyAsync(HashSet<StateKey> keys)
+    {
+        _keys = keys;
+        return log.ForEachAsync("Copying states", keys, CopyAsync, cancellationToken);
+    }
 
     /// <summary>Compares a list of the source with the records that its storages have returned.</summary>
     public async Task CheckSourceAsync(KeyList list)
@@ -48,6 +58,12 @@ internal sealed class StateCopier(
     /// <summary>Clears the states that a storage of the source was found not to have, unless it has no record at all.</summary>
     public async Task RemoveAsync(string storage)
     {
+        // A record that was not identified may be one of the states that seem obsolete. The pass has failed already.
+        if (sourceLists.Exists(list => list.HasUnknownNames && list.Storages.Contains(storage)))
+        {
+            return;
+        }
+
         var obsolete = _obsolete.Keys.Where(key => key.Storage == storage).ToList();
 
         // Even a cleared state shows that the connection is right.
@@ -64,7 +80,11 @@ internal sealed class StateCopier(
                 + "pass may fail once they are gone.");
         }
 
-        await log.ForEachAsync("Removing states", obsolete, RemoveAsync, cancellationToken).ConfigureAwait(false);
+        // A state whose read has failed may be live too.
+        var live = _keys.Where(key => _inSource.GetValueOrDefault(key, SourceState.Present) == SourceState.Present);
+        var shared = new SharedRecords(scope.Target, live);
+        await log.ForEachAsync("Removing states", obsolete, key => RemoveAsync(key, shared), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Reads all states back after all writes, because a write to SQL can replace the record of another key.</summary>
@@ -78,7 +98,14 @@ internal sealed class StateCopier(
         // After another problem, the counts differ anyway.
         foreach (var list in targetLists.Where(list => list.Functions is not null && log.ProblemCount == 0))
         {
-            await CheckTargetCountAsync(list).ConfigureAwait(false);
+            if (list.Functions!.RowFormat is { } format)
+            {
+                ReportCollisions(list, format);
+            }
+            else
+            {
+                await CheckTargetCountAsync(list).ConfigureAwait(false);
+            }
         }
     }
 
@@ -87,9 +114,20 @@ internal sealed class StateCopier(
     private int CountPresent(HashSet<string> storages) =>
         _inSource.Count(state => state.Value == SourceState.Present && storages.Contains(state.Key.Storage));
 
+    private Task<RawRecord> ReadSourceAsync(StateKey key)
+    {
+        // An earlier pass may have copied a row under an ID that the application has corrected since.
+        if (sourceLists.Exists(list => list.Records.Count > 0 && list.Reaches(key) && !list.Keys.Contains(key)))
+        {
+            return Task.FromResult(new RawRecord(null, null));
+        }
+
+        return scope.Source[key.Storage].ReadAsync(key, cancellationToken);
+    }
+
     private async Task CopyAsync(StateKey key)
     {
-        var wanted = await scope.Source[key.Storage].ReadAsync(key, cancellationToken).ConfigureAwait(false);
+        var wanted = await ReadSourceAsync(key).ConfigureAwait(false);
         _inSource[key] = wanted switch
         {
             { Bytes: not null } => SourceState.Present,
@@ -143,8 +181,14 @@ internal sealed class StateCopier(
         }
     }
 
-    private async Task RemoveAsync(StateKey key)
+    private async Task RemoveAsync(StateKey key, SharedRecords shared)
     {
+        if (await shared.FindOwnerAsync(key, cancellationToken).ConfigureAwait(false) is { } owner)
+        {
+            RequireOneList(key, owner);
+            return;
+        }
+
         await marker.StoreAsync().ConfigureAwait(false);
         _hasWritten = true;
         try
@@ -165,6 +209,30 @@ internal sealed class StateCopier(
         if (Digest(found.Bytes) != _expected[key])
         {
             ReportDifference(key);
+        }
+    }
+
+    // Rows of two databases can have the same version and bytes by chance.
+    private void RequireOneList(StateKey obsolete, StateKey owner)
+    {
+        if (!scope.GroupByList(scope.Target).Any(list => list.Contains(obsolete.Storage) && list.Contains(owner.Storage)))
+        {
+            log.Problem(
+                CopyProblemKind.VerificationFailed,
+                $"The target keeps the obsolete {obsolete}, because its record may be that of the {owner}. If the storages share "
+                    + "a table, give them the same connection string and list. Otherwise, delete the obsolete record.");
+        }
+    }
+
+    // Reading back does not reveal a shared record while the states are equal.
+    private void ReportCollisions(KeyList list, RowFormat format)
+    {
+        var records = Present.Where(key => list.Storages.Contains(key.Storage)).GroupBy(format.Locate);
+        foreach (var keys in records.Where(keys => keys.Count() > 1))
+        {
+            log.Problem(
+                CopyProblemKind.VerificationFailed,
+                $"The {keys.First()} and the {keys.Last()} share one record in the target. {CollisionRemedy}");
         }
     }
 
@@ -197,14 +265,7 @@ internal sealed class StateCopier(
     {
         var message = $"The list of {list} names {count} records that its provider does not find, such as the {first}. Unless a "
             + "silo has just deleted them, make the list and the provider use the same database.";
-        if (log.IsLast)
-        {
-            log.Problem(CopyProblemKind.KeyMismatch, message);
-        }
-        else
-        {
-            log.Warn(message);
-        }
+        log.ProblemIfLast(CopyProblemKind.KeyMismatch, message);
     }
 
     private async Task<int> CountRecordsAsync(KeyList list) =>

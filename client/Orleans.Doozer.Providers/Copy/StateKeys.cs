@@ -13,7 +13,18 @@ public sealed class StateKeys
         CountAsync = count;
     }
 
-    internal Func<CancellationToken, Task<long>> CountAsync { get; }
+    private StateKeys(RowFormat format, Func<string, CancellationToken, IAsyncEnumerable<Reading[]>> list)
+    {
+        RowFormat = format;
+        ListRows = list;
+    }
+
+    internal Func<CancellationToken, Task<long>>? CountAsync { get; }
+
+    internal RowFormat? RowFormat { get; }
+
+    /// <summary>Gets the function that lists the possible readings of each row of a service.</summary>
+    internal Func<string, CancellationToken, IAsyncEnumerable<Reading[]>>? ListRows { get; }
 
     internal Func<CancellationToken, IAsyncEnumerable<GrainId>>? ListGrains { get; private init; }
 
@@ -41,7 +52,7 @@ public sealed class StateKeys
         return new(count) { ListNames = list, Format = RecordNames.AzureBlobs };
     }
 
-    /// <summary>Takes the states of the given grains, for SQL, Azure Table and other keys that lose the ID.</summary>
+    /// <summary>Takes the states of the given grains, for other providers and custom keys. The IDs must be exact.</summary>
     /// <param name="list">Lists the grains, including Orleans' <c>pubsubrendezvous</c> grains. A grain needs no state.</param>
     /// <param name="count">Counts the service's records that have a value. Cleared records do not count.</param>
     public static StateKeys FromGrainIds(
@@ -49,5 +60,23 @@ public sealed class StateKeys
     {
         ArgumentNullException.ThrowIfNull(list);
         return new(count) { ListGrains = list };
+    }
+
+    /// <summary>Derives the states from the rows of Orleans' ADO.NET provider, and reports each ambiguous one.</summary>
+    /// <param name="list">Lists all rows of the service whose <c>PayloadBinary</c> is not null.</param>
+    public static StateKeys FromSqlRows(Func<CancellationToken, IAsyncEnumerable<SqlStateRow>> list)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        return new(RowFormat.Sql, (_, token) => list(token).Select(SqlFormat.Read));
+    }
+
+    /// <summary>Derives the states from the rows of Orleans' Azure Table provider, and reports each ambiguous one.</summary>
+    /// <param name="list">Lists all rows that have <c>Data</c> or <c>StringData</c>. Those of other services are ignored.</param>
+    public static StateKeys FromAzureTable(Func<CancellationToken, IAsyncEnumerable<(string PartitionKey, string RowKey)>> list)
+    {
+        ArgumentNullException.ThrowIfNull(list);
+        return new(
+            RowFormat.AzureTable,
+            (service, token) => list(token).Select(row => AzureTableFormat.Read(service, row.PartitionKey, row.RowKey)));
     }
 }

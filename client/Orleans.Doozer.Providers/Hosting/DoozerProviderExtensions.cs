@@ -126,6 +126,8 @@ public static class DoozerProviderExtensions
         var store = cluster.AddStore(
             builder.Services,
             provider => provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name).Store);
+        builder.Services.AddSingleton(new RegisteredStorage(name, store))
+            .TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, UnfinishedCopyCheck>());
         builder.Services.AddSingleton<IConfigurationValidator>(provider => new StorageKeyValidator(
             name,
             provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>(),

@@ -19,7 +19,7 @@ public sealed class AzuriteFixture : IAsyncLifetime
 
     private TableServiceClient Tables => new(Connection);
 
-    private string Connection => $"DefaultEndpointsProtocol=http;AccountName={Account};AccountKey={_key};"
+    public string Connection => $"DefaultEndpointsProtocol=http;AccountName={Account};AccountKey={_key};"
         + $"BlobEndpoint=http://127.0.0.1:{_blobs!.Port}/{Account};TableEndpoint=http://127.0.0.1:{_tables!.Port}/{Account}";
 
     public async Task InitializeAsync()
@@ -41,7 +41,7 @@ public sealed class AzuriteFixture : IAsyncLifetime
     {
         var deployment = Deploy(serviceId, (silo, storage) => silo.AddAzureBlobGrainStorage(
             storage, blobs => (blobs.BlobServiceClient, blobs.ContainerName) = (Blobs, ContainerOf(storage))));
-        return deployment with { KeysOf = storage => Snippets.ListBlobs(Blobs.GetBlobContainerClient(ContainerOf(storage))) };
+        return deployment with { KeysOf = storage => AzureKeys.ListBlobs(Blobs.GetBlobContainerClient(ContainerOf(storage))) };
 
         string ContainerOf(string storage) => $"{serviceId}-{storage.ToLowerInvariant()}";
     }
@@ -52,10 +52,10 @@ public sealed class AzuriteFixture : IAsyncLifetime
         var deployment = Deploy(
             serviceId, (silo, storage) => silo.AddAzureTableGrainStorage(storage, table => table.TableServiceClient = Tables));
         var table = Tables.GetTableClient("OrleansGrainState");
-        return deployment.WithKeys(Snippets.ListRows(table, serviceId, GrainId.Parse("cart/with/slash-and-dash")));
+        return deployment.WithKeys(AzureKeys.ListRows(table, serviceId, GrainId.Parse("cart/with/slash-and-dash")));
     }
 
-    private Deployment Deploy(string serviceId, Action<ISiloBuilder, string> addStorage) => new(serviceId, serviceId, silo =>
+    internal Deployment Deploy(string serviceId, Action<ISiloBuilder, string> addStorage) => new(serviceId, serviceId, silo =>
     {
         silo.UseAzureStorageClustering(table => table.TableServiceClient = Tables);
         silo.UseAzureTableReminderService(table => table.TableServiceClient = Tables);

@@ -8,6 +8,9 @@ internal sealed record Deployment(string ServiceId, string ClusterId, Action<ISi
     /// <summary>Gets the function that returns a storage's keys, or null for Doozer.</summary>
     public Func<string, StateKeys>? KeysOf { get; init; }
 
+    /// <summary>Gets for how many kinds of the shop's states a handwritten list causes a warning.</summary>
+    public int AmbiguousKinds { get; init; }
+
     /// <summary>Returns an ID that no other test uses, and that is a valid part of each database's names.</summary>
     public static string NewId() => $"s{Guid.NewGuid():N}"[..13];
 
@@ -23,7 +26,7 @@ internal sealed record Deployment(string ServiceId, string ClusterId, Action<ISi
             }
         });
 
-    public Task<Shop> StartAsync() => Shop.StartAsync(ServiceId, ClusterId, AddProviders);
+    public Task<Shop> StartAsync() => Shop.StartAsync(Shop.CreateBuilder(ServiceId, ClusterId, AddProviders));
 
     /// <summary>Starts a silo, uses it, and stops it.</summary>
     public async Task RunAsync(Func<Shop, Task> use)
@@ -31,6 +34,8 @@ internal sealed record Deployment(string ServiceId, string ClusterId, Action<ISi
         await using var shop = await StartAsync();
         await use(shop);
     }
+
+    public Deployment With(Action<ISiloBuilder> configure) => this with { AddProviders = AddProviders + configure };
 
     public Deployment WithKeys(StateKeys keys) => this with { KeysOf = _ => keys };
 

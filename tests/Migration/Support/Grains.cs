@@ -143,3 +143,41 @@ public sealed class ListenerGrain(Signals signals) : Grain, IListener, IRemindab
 
     private Task OnNextAsync(string text, StreamSequenceToken? token) => signals.Raise($"{this.GetPrimaryKeyString()} {text}");
 }
+
+public interface ILink<T> : IText, IGrainWithStringKey;
+
+public interface IWallet : IClearable, IGrainWithIntegerKey;
+
+public interface IVoucher : IClearable, IGrainWithIntegerKey;
+
+public interface IGift : IClearable, IGrainWithGuidKey;
+
+public interface ICoupon : IClearable, IGrainWithIntegerKey;
+
+[GenerateSerializer]
+public sealed class Link<T>
+{
+    [Id(0)]
+    public ICart? Cart { get; set; }
+}
+
+/// <summary>Stores a grain reference. In SQL, only its state's class shows its type and its generic argument.</summary>
+public sealed class LinkGrain<T> : Grain<Link<T>>, ILink<T>
+{
+    public Task<string> GetAsync() => State.Cart!.GetAsync();
+
+    public Task SetAsync(string text)
+    {
+        State.Cart = GrainFactory.GetGrain<ICart>(text);
+        return WriteStateAsync();
+    }
+}
+
+// These classes share the name and the class of their state.
+public sealed class WalletGrain([PersistentState("credit")] IPersistentState<Text> state) : TextGrain(state), IWallet;
+
+public sealed class VoucherGrain([PersistentState("credit")] IPersistentState<Text> state) : TextGrain(state), IVoucher;
+
+public sealed class GiftGrain([PersistentState("credit")] IPersistentState<Text> state) : TextGrain(state), IGift;
+
+public sealed class CouponGrain([PersistentState("credit", "named")] IPersistentState<Text> state) : TextGrain(state), ICoupon;

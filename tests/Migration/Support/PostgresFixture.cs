@@ -29,7 +29,7 @@ public sealed class PostgresFixture : IAsyncLifetime
         await RunPostgresAsync("pg_ctl", "start", "-D", Data, "-l", $"{Data}.log", "-o", $"-F -h 127.0.0.1 -p {_port} -k ''");
         Database = NpgsqlDataSource.Create(Connection);
         await using var schema = Database.CreateCommand(
-            await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Support", "schema.sql")));
+            await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Support", "postgres.sql")));
         await schema.ExecuteNonQueryAsync();
         Doozer = await DoozerTestCluster.StartAsync(nodes: 1);
     }

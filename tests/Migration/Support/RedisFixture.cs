@@ -7,6 +7,8 @@ namespace Orleans.Doozer.Migration.Tests;
 /// <summary>A Redis and a Doozer cluster that tests share. Each test uses a service ID of its own.</summary>
 public sealed class RedisFixture : IAsyncLifetime
 {
+    public const string Timeouts = "asyncTimeout=60000,connectTimeout=60000";
+
     private LocalServer _server = null!;
     private ConnectionMultiplexer _redis = null!;
 
@@ -14,7 +16,7 @@ public sealed class RedisFixture : IAsyncLifetime
 
     public IDatabase Database => _redis.GetDatabase();
 
-    public string Address => $"127.0.0.1:{_server.Port},asyncTimeout=60000,connectTimeout=60000";
+    public string Address => $"127.0.0.1:{_server.Port},{Timeouts}";
 
     public async Task InitializeAsync()
     {
@@ -40,11 +42,13 @@ public sealed class RedisFixture : IAsyncLifetime
         .Select(async (string key, CancellationToken _) => $"{key} {Convert.ToHexString((await Database.KeyDumpAsync(key))!)}")
         .ToListAsync();
 
-    internal Deployment Deploy(string serviceId)
-    {
-        var deployment = new Deployment(serviceId, "blue", silo =>
+    internal Deployment Deploy(string serviceId) =>
+        Deploy(serviceId, Address).WithKeys(StateKeys.FromRedis(_ => ListKeys(serviceId), _ => CountKeysAsync(serviceId)));
+
+    internal static Deployment Deploy(string serviceId, string address) =>
+        new(serviceId, serviceId, silo =>
         {
-            var redis = ConfigurationOptions.Parse(Address);
+            var redis = ConfigurationOptions.Parse(address);
             silo.UseRedisClustering(options => options.ConfigurationOptions = redis);
             silo.UseRedisReminderService(options => options.ConfigurationOptions = redis);
             foreach (var storage in Shop.Storages)
@@ -52,8 +56,6 @@ public sealed class RedisFixture : IAsyncLifetime
                 silo.AddRedisGrainStorage(storage, options => options.ConfigurationOptions = redis);
             }
         });
-        return deployment.WithKeys(StateKeys.FromRedis(_ => ListKeys(serviceId), _ => CountKeysAsync(serviceId)));
-    }
 }
 
 [CollectionDefinition(nameof(RedisFixture))]

@@ -1,3 +1,7 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Persistence;
+using StackExchange.Redis;
+
 namespace Orleans.Doozer.Migration.Tests;
 
 /// <summary>The base of tests that move one service between Redis and Doozer.</summary>
@@ -30,4 +34,10 @@ public abstract class RedisTest
 
     protected async Task AssertDoozerIsEmptyAsync() =>
         Assert.Empty(await Servers.Doozer.Client.WalkAsync($"/*/{ServiceId}*/**").ToListAsync());
+
+    protected void UseSecondDatabase(RedisStorageOptions redis) =>
+        redis.ConfigurationOptions = ConfigurationOptions.Parse($"{Servers.Address},defaultDatabase=1");
+
+    private protected Deployment WithOptions(string storage, Action<RedisStorageOptions> configure) =>
+        Redis.With(silo => silo.Services.Configure(storage, configure));
 }

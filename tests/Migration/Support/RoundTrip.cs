@@ -22,7 +22,7 @@ internal static class RoundTrip
         await old.RunAsync(async shop =>
         {
             onStarted?.Invoke(shop);
-            await UseOldAsync(shop, old.CopyTo(doozer));
+            await UseOldAsync(shop, old, old.CopyTo(doozer));
         });
         var moved = await old.CopyTo(doozer).FinishAsync().SucceedsAsync();
         Assert.Equal(new CopyCounts(Written: 0, Unchanged: 2, Removed: 0), moved.Reminders);
@@ -37,7 +37,7 @@ internal static class RoundTrip
         await old.RunAsync(CheckReturnAsync);
     }
 
-    private static async Task UseOldAsync(Shop shop, ProviderCopy copy)
+    private static async Task UseOldAsync(Shop shop, Deployment old, ProviderCopy copy)
     {
         await shop.AdvanceAsync(1);
         await shop.Cart("cleared-before").SetAsync("old");
@@ -48,7 +48,10 @@ internal static class RoundTrip
 
         var rehearsal = await copy.RehearseAsync().SucceedsAsync();
         Assert.Equal([11, 5, 1], Shop.Storages.Select(storage => rehearsal.States[storage].Written));
-        Assert.Empty(rehearsal.Warnings);
+
+        // The copy cannot know that a list of IDs is exact.
+        Assert.True(rehearsal.Warnings.Count == old.AmbiguousKinds, rehearsal.ToString());
+        Assert.All(rehearsal.Warnings, warning => Assert.Contains("is ambiguous", warning, StringComparison.Ordinal));
 
         await shop.AdvanceAsync(2);
         await shop.Cart("cleared-before").ClearAsync();

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -24,12 +25,14 @@ internal sealed class Shop(IHost host) : IAsyncDisposable
 
     public IServiceProvider Services => host.Services;
 
-    /// <summary>Gets the grains whose IDs the guide's SQL query does not build.</summary>
+    /// <summary>Gets the grains whose IDs <see cref="SqlKeys"/> does not build.</summary>
     public IText[] OtherGrains =>
     [
         Grains.GetGrain<IBox<int>>("ints"), Grains.GetGrain<IBox<List<string>>>("lists"), Grains.GetGrain<INote>("note"),
         Grains.GetGrain<ILedger<int>>("ledger"), Grains.GetGrain<IDraft>("draft"),
     ];
+
+    public IText Link => Grains.GetGrain<ILink<int>>("link");
 
     public IAccount Account => Grains.GetGrain<IAccount>("account");
 
@@ -41,10 +44,12 @@ internal sealed class Shop(IHost host) : IAsyncDisposable
         .. OtherGrains,
     ];
 
-    public static async Task<Shop> StartAsync(string serviceId, string clusterId, Action<ISiloBuilder> addProviders)
+    public static HostApplicationBuilder CreateBuilder(
+        string serviceId, string clusterId, Action<ISiloBuilder> addProviders, Dictionary<string, string?>? settings = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<Signals>();
+        builder.Configuration.AddInMemoryCollection(settings);
+        builder.Services.AddSingleton<Signals>().Configure<DoozerClientOptions>(client => client.RequestTimeout = TestTimes.Hang);
         builder.UseOrleans(silo => addProviders(silo
             .Configure<ClusterOptions>(ids => (ids.ClusterId, ids.ServiceId) = (clusterId, serviceId))
             .Configure<ClusterMembershipOptions>(BeatOften)
@@ -53,6 +58,11 @@ internal sealed class Shop(IHost host) : IAsyncDisposable
             .AddMemoryStreams(Streams, streams => streams.ConfigurePartitioning(1))
             .AddLogStorageBasedLogConsistencyProvider()
             .UseTransactions()));
+        return builder;
+    }
+
+    public static async Task<Shop> StartAsync(HostApplicationBuilder builder)
+    {
         var host = builder.Build();
         await host.StartAsync().WaitAsync(TestTimes.Hang);
         return new(host);

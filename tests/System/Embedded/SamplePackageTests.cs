@@ -1,6 +1,8 @@
+using System.Reflection;
+
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Builds the embedded sample as a new application that references only one package.</summary>
+/// <summary>Builds samples as new applications that reference only one of Doozer's packages.</summary>
 [Collection(NodeTests.Name)]
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<PackageFolder>
@@ -23,11 +25,36 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         Assert.Equal("2", await StartOrderAndKillAsync(program, ports[0], ports[1]));
     }
 
-    private static async Task<string> StartOrderAndKillAsync(string program, int doozerPort, int httpPort)
+    [Fact]
+    public async Task MigrationSample_SwitchedWhileRedisIsOff_Serves()
+    {
+        var sample = Path.Combine(Programs.Root, "client/Samples/Migration");
+        var orleans = typeof(Grain).Assembly.GetCustomAttribute<AssemblyFileVersionAttribute>()!.Version;
+        string[] items =
+        [
+            $"""<Compile Include="{sample}/CartGrain.cs" />""",
+            $"""<PackageReference Include="Orleans.Doozer.Migration" Version="{folder.Version}" />""",
+            $"""<PackageReference Include="Microsoft.Orleans.Server" Version="{orleans}" />""",
+            $"""<PackageReference Include="Microsoft.Orleans.Clustering.Redis" Version="{orleans}" />""",
+            $"""<PackageReference Include="Microsoft.Orleans.Reminders.Redis" Version="{orleans}" />""",
+        ];
+        folder.WriteProject("carts", items, await File.ReadAllTextAsync($"{sample}/Program.cs"), "Microsoft.NET.Sdk.Web");
+        var (build, program) = await folder.TryBuildAsync("carts");
+        Assert.True(build.ExitCode == 0, $"the application did not build: {build.Output}");
+        var ports = TestPorts.Take(3, 5_000, 10_000, 15_000, 20_000);
+
+        Assert.Empty(await StartOrderAndKillAsync(
+            program, ports[0], ports[1], "/carts/ann/tea",
+            "--UseDoozer=true", $"--ConnectionStrings:redis=127.0.0.1:{ports[2]}"));
+    }
+
+    private static async Task<string> StartOrderAndKillAsync(
+        string program, int doozerPort, int httpPort, string path = "/orders/north", params string[] settings)
     {
         var url = $"http://127.0.0.1:{httpPort}";
         using var silo = new ChildProcess(Programs.StartInfo(
-            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}"], Path.GetDirectoryName(program)!));
+            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}", .. settings],
+            Path.GetDirectoryName(program)!));
         var line = "";
         while (!line.Contains("Application started", StringComparison.Ordinal))
         {
@@ -36,7 +63,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         }
 
         using var http = new HttpClient();
-        using var response = await http.PostAsync(new Uri($"{url}/orders/north"), null);
+        using var response = await http.PostAsync(new Uri($"{url}{path}"), null);
         return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 }

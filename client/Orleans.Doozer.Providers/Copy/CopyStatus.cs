@@ -1,0 +1,85 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Orleans.Doozer;
+
+/// <summary>The progress of a <see cref="ProviderCopy"/> into a silo's Doozer storages.</summary>
+public enum CopyStage
+{
+    /// <summary>The marker is invalid, or the silo lacks the permission or the key to read it.</summary>
+    Unknown,
+
+    /// <summary>No storage has a marker.</summary>
+    NoMarker,
+
+    /// <summary>A pass has written to the storages, but no last pass has succeeded.</summary>
+    Unfinished,
+
+    /// <summary>A last pass has succeeded.</summary>
+    Finished,
+}
+
+/// <summary>The result of reading the marker of a <see cref="ProviderCopy"/> in a silo.</summary>
+/// <param name="Stage">The progress, for programs.</param>
+/// <param name="Message">The finding and any remedy, for people.</param>
+public sealed record CopyStatus(CopyStage Stage, string Message)
+{
+    /// <summary>Reads the marker from the Doozer storages of a silo.</summary>
+    /// <exception cref="DoozerException">A store did not answer.</exception>
+    public static async Task<CopyStatus> ReadAsync(IServiceProvider silo, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(silo);
+        var storages = silo.GetServices<RegisteredStorage>().ToLookup(storage => storage.Name);
+        try
+        {
+            // A marker in a later storage is left over from a pass that skipped the earlier ones.
+            foreach (var name in CopyMarker.OrderStorages(storages.Select(storage => storage.Key)))
+            {
+                if (await ReadAsync(silo, storages[name].Last(), cancellationToken).ConfigureAwait(false) is { } status)
+                {
+                    return status;
+                }
+            }
+        }
+        catch (Exception exception)
+            when (exception is JsonException or ValueCodecException or DoozerException { Code: DoozerErrorCode.AccessDenied })
+        {
+            return new(CopyStage.Unknown, $"The marker of a copy cannot be read: {exception.Message}");
+        }
+
+        return new(
+            CopyStage.NoMarker,
+            "The silo's Doozer storages have no marker of a copy, so they may lack the application's earlier state. If it should "
+                + "have moved, stop the silos, and check the ServiceId and the data directory or the cluster's URI.");
+    }
+
+    private static async Task<CopyStatus?> ReadAsync(IServiceProvider silo, RegisteredStorage storage, CancellationToken token)
+    {
+        var serviceId = silo.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+        var path = new StateFiles(serviceId, storage.Name).Of(CopyMarker.Grain, CopyMarker.Name);
+        var doozer = storage.Store.GetClient(silo);
+        var file = await doozer.GetAsync(path, default, token).ConfigureAwait(false);
+        if (file is null || OrleansFiles.IsCleared(path, file.Value.Span))
+        {
+            return null;
+        }
+
+        var keys = silo.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage.Name).EncryptionKeys;
+        var json = ValueCodec.Create(keys).Decode(path, file.Value);
+        if (JsonSerializer.Deserialize(json.Span, MarkerJson.Default.MarkerRecord) is { IsSealed: true })
+        {
+            return new(CopyStage.Finished, "The last pass of the copy to Doozer has succeeded.");
+        }
+
+        return new(
+            CopyStage.Unfinished,
+            "The copy to Doozer is unfinished: no last pass has succeeded, so states may be outdated or missing. Stop all silos, "
+                + "and run the last pass with overwrite, which discards what these silos wrote. To accept the data as it is, for "
+                + $"example in a test environment, run: doozer --store {doozer.Store} del {path} {file.Revision}");
+    }
+}
+
+/// <summary>A Doozer grain storage of the silo.</summary>
+internal sealed record RegisteredStorage(string Name, ProviderStore Store);

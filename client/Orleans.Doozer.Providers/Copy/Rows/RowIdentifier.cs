@@ -1,0 +1,191 @@
+using System.Collections.Concurrent;
+
+namespace Orleans.Doozer;
+
+/// <summary>Derives the state that each row of one list belongs to, or reports that it cannot.</summary>
+internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, CancellationToken cancellationToken)
+{
+    private readonly RowFormat _format = list.Functions!.RowFormat!;
+    private readonly ConcurrentDictionary<string, StoredType> _types = [];
+    private readonly RecordTally<(string Doubt, string Answer)> _ambiguous = new();
+    private readonly RecordTally<string> _missing = new();
+    private readonly Lock _lock = new();
+    private ILookup<RecordId, StateKey> _known = null!;
+
+    private bool IsTarget => list.Side == scope.Target;
+
+    /// <summary>Adds the states of the list's rows to its keys.</summary>
+    /// <param name="known">States whose IDs are certain. For the target, these are the source's.</param>
+    public async Task IdentifyAsync(IEnumerable<StateKey> known)
+    {
+        _known = known.Where(key => list.Storages.Contains(key.Storage)).Distinct().ToLookup(_format.Locate);
+        var rows = list.Rows.GroupBy(readings => readings[^1]).Select(same => new Row(same.First(), same.Count())).ToList();
+        await log.ForEachAsync($"Identifying the rows of the {list.Side.Role}", rows, ReadAsync, cancellationToken)
+            .ConfigureAwait(false);
+        Report();
+    }
+
+    private async Task ReadAsync(Row row)
+    {
+        var unread = row.Count;
+        foreach (var reading in row.Readings.OrderBy(each => _format.FindCandidates(each, null, scope.Declared).Count == 0))
+        {
+            if (await ReadAsync(reading).ConfigureAwait(false) is { } bytes)
+            {
+                // The application's function need not be thread-safe.
+                lock (_lock)
+                {
+                    Assign(reading, bytes);
+                }
+
+                unread--;
+            }
+
+            if (unread == 0)
+            {
+                return;
+            }
+        }
+
+        _missing.Add(row.Readings[0].State, row.Readings[0].Grain.Key.ToString());
+    }
+
+    // Storages that share a table may hash their keys differently.
+    private async Task<byte[]?> ReadAsync(Reading row)
+    {
+        foreach (var storage in list.Storages)
+        {
+            var key = new StateKey(storage, row.Grain, row.State);
+            if (await list.Side[storage].ReadAsync(key, cancellationToken).ConfigureAwait(false) is { Bytes: { } bytes })
+            {
+                return bytes;
+            }
+        }
+
+        return null;
+    }
+
+    private void Assign(Reading row, byte[] bytes)
+    {
+        var record = _format.Locate(row.Grain, row.State);
+        list.Records.Add(record);
+        if (IsTarget && _known.Contains(record))
+        {
+            list.Keys.UnionWith(_known[record]);
+            return;
+        }
+
+        var stored = StoredType.ReadName(bytes) is { } name ? _types.GetOrAdd(name, StoredType.Resolve) : null;
+        var declared = _format.FindCandidates(row, stored, scope.Declared);
+        var candidates = declared.FindAll(MayUseTable);
+        if (!candidates.Exists(IsCopied))
+        {
+            list.Strays.Add(new(row.Grain.Key.ToString(), KindOf(row, stored), declared));
+        }
+        else if (IsTarget && candidates.TrueForAll(IsCopied))
+        {
+            // No state of the source reaches this row, so it is obsolete whichever candidate wrote it.
+            list.Keys.Add(candidates[0] with { Name = row.State });
+        }
+        else if (Choose(record, candidates, bytes) is { } key && IsCopied(key))
+        {
+            list.Keys.Add(key);
+        }
+    }
+
+    private StateKey? Choose(RecordId record, List<StateKey> candidates, byte[] bytes)
+    {
+        if (candidates is [var only] && HasOneSpelling(only.Grain) && !DeclaredStates.LacksArguments(only.Grain.Type))
+        {
+            return only;
+        }
+
+        if (_known[record].Where(key => candidates.Exists(other => HaveOneClass(key, other))).ToList() is [var named])
+        {
+            return named;
+        }
+
+        var question = new AmbiguousRecord(candidates, bytes, grain => FindState(record, grain) is not null, HasOneSpelling);
+        var answer = scope.Copy.Identify?.Invoke(question);
+        if (answer is { } chosen && FindState(record, chosen) is { } state)
+        {
+            return state;
+        }
+
+        var example = candidates[0].Grain.Key.ToString();
+        _ambiguous.Add(Explain(question), answer is null ? example : $"{example}', which is not Identify's '{answer}");
+        return null;
+    }
+
+    private StateKey? FindState(RecordId record, GrainId grain)
+    {
+        if (grain.Type.IsDefault || DeclaredStates.LacksArguments(grain.Type) || !scope.Declared.AcceptsKey(grain))
+        {
+            return null;
+        }
+
+        var states = scope.Declared.Of(grain).Where(key => MayUseTable(key) && _format.Locate(key) == record).ToList();
+        return states is [var only] ? only : null;
+    }
+
+    private bool IsCopied(StateKey key) => list.Storages.Contains(key.Storage);
+
+    // Two connection strings can name one database, so a skipped storage of the same provider may always own the row.
+    private bool MayUseTable(StateKey key) => IsCopied(key) || (scope.Copy.SkippedStorages.Contains(key.Storage)
+        && list.Side.Side.Keys.TryGetValue(key.Storage, out var keys) && keys.RowFormat == _format);
+
+    private bool HasOneSpelling(GrainId grain) => _format.Respell(grain, scope.Declared) is null;
+
+    private static bool HaveOneClass(StateKey one, StateKey other) =>
+        DeclaredStates.WithoutArguments($"{one.Grain.Type}") == DeclaredStates.WithoutArguments($"{other.Grain.Type}");
+
+    private string KindOf(Reading row, StoredType? stored) => _format == RowFormat.Sql && stored is not null
+        ? $"{stored.Name}/{DeclaredStates.WithoutArguments(row.State)}"
+        : UndeclaredRecords.KindOf(row);
+
+    private (string Doubt, string Answer) Explain(AmbiguousRecord record)
+    {
+        var first = record.Candidates[0];
+        var types = string.Join(" or ", record.Candidates.Select(grain => $"'{grain.Type}'").Distinct());
+        var doubt = $"The state '{record.StateName}' belongs to the grain type {types}";
+        if (DeclaredStates.LacksArguments(first.Type))
+        {
+            return ($"{doubt}, whose generic arguments are not stored",
+                $"`Identify = record => record.OfType(\"{first.Type}[[int]]\")` if the argument is always int");
+        }
+
+        if (HasOneSpelling(first))
+        {
+            return (doubt, $"`Identify = record => record.OfType(\"{first.Type}\")` if all have that type");
+        }
+
+        return ($"{doubt}, and the spelling of these keys is not stored",
+            $"{_format.SuggestSpelling(first)}, or name the real keys with `record.AsOneOf(\"{first.Type}\", \"KEY\", ...)`");
+    }
+
+    private void Report()
+    {
+        foreach (var ((doubt, answer), records) in _ambiguous.Describe())
+        {
+            list.HasUnknownNames = true;
+            log.Problem(
+                CopyProblemKind.AmbiguousKey,
+                $"The grain ID is ambiguous for {records} in {list}. {doubt}. Set {answer}. A wrong answer leaves the real grain "
+                    + "empty, so if you cannot tell, add the storage to SkippedStorages.");
+        }
+
+        foreach (var (state, records) in _missing.Describe())
+        {
+            log.ProblemIfLast(
+                CopyProblemKind.KeyMismatch,
+                $"The table of {list} has {records} of the state '{state}' that its provider does not find. Unless a silo has "
+                    + "just cleared them, check the provider's queries and its HashPicker.");
+        }
+    }
+
+    /// <summary>The rows that have the same listed columns.</summary>
+    private sealed record Row(Reading[] Readings, int Count)
+    {
+        public override string ToString() => $"row '{Readings[0].Grain.Key}' of the state '{Readings[0].State}'";
+    }
+}

@@ -1,0 +1,30 @@
+using Orleans.Storage;
+
+namespace Orleans.Doozer.Migration;
+
+/// <summary>A Doozer storage in place of one of the application's. It serves no unfinished copy.</summary>
+internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate) : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
+{
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadStateAsync(stateName, grainId, grainState, default);
+
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        WriteStateAsync(stateName, grainId, grainState, default);
+
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ClearStateAsync(stateName, grainId, grainState, default);
+
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken token) =>
+        gate.RunAsync(() => doozer.ReadStateAsync(stateName, grainId, grainState, token), token);
+
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken token) =>
+        gate.RunAsync(() => doozer.WriteStateAsync(stateName, grainId, grainState, token), token);
+
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken token) =>
+        gate.RunAsync(() => doozer.ClearStateAsync(stateName, grainId, grainState, token), token);
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        // The old provider's registration casts the storage of its name to this interface. Nothing has to be started.
+    }
+}

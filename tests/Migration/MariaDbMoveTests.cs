@@ -1,0 +1,18 @@
+namespace Orleans.Doozer.Migration.Tests;
+
+[Trait(Tier.Name, Tier.Scheduled)]
+public sealed class MariaDbMoveTests(MariaDbFixture servers) : IClassFixture<MariaDbFixture>
+{
+    private readonly Deployment _sql = servers.Deploy(Deployment.NewId());
+
+    [Fact]
+    public Task SingleCall_ThereAndBack_KeepsEveryAnswer() =>
+        SingleCallTrip.RunAsync(_sql, servers.Doozer, hasAmbiguousKeys: true);
+
+    [Fact]
+    public Task SingleCall_RandomIds_RecoversOrReportsEach() => RandomIds.RunAsync(_sql, servers.Doozer);
+
+    [Fact]
+    public Task Finish_LocalhostSiloStillRuns_Fails() => _sql.RunAsync(_ => new MovingShop(_sql, servers.Doozer.ConnectionString)
+        .FailsAsync("in finish", CopyProblemKind.SiloRunning, "checks only the port"));
+}
