@@ -55,6 +55,10 @@ internal sealed class DeclaredStates(ProviderHost host, ProviderCopy copy)
 
     public bool AcceptsKey(GrainId grain) => KeyKinds.Accepts(FindDefinition(grain.Type), grain);
 
+    // Every silo has this Grain<T>, whose key is the cluster ID. With any key, it would make every other Grain<T> ambiguous.
+    public bool IsForeignVersionStore(GrainId grain) =>
+        grain.Type.ToString() == "versionstore" && grain.Key.ToString() != host.Side.ClusterId;
+
     /// <summary>Adds the generic arguments to a type, if the name or the class of one of its states shows them all.</summary>
     public GrainType Construct(GrainType type, string state, StoredType? stored)
     {

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Doozer.Embedded;
-using Orleans.Doozer.Runtime;
 using Orleans.Storage;
 
 namespace Orleans.Doozer.Migration;

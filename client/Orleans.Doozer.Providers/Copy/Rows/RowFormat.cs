@@ -34,7 +34,7 @@ internal abstract class RowFormat
             where declared.AcceptsKey(grain)
             from state in declared.DescribeStates(grain)
             where Locate(grain, state.Name) == record || IsOpenLog(grain, state)
-            where stored is null || stored.Fits(state)
+            where stored?.Fits(state) ?? !declared.IsForeignVersionStore(grain)
             select new StateKey(state.Storage, grain, state.Name);
         return [.. candidates.Distinct()];
 
