@@ -1,9 +1,11 @@
 using Carts;
+using Orleans.Configuration;
 using StackExchange.Redis;
 
 var builder = WebApplication.CreateBuilder(args);
 var redis = ConfigurationOptions.Parse(builder.Configuration.GetConnectionString("redis")!);
 builder.UseOrleans(silo => silo
+    .Configure<ClusterOptions>(cluster => cluster.ClusterId = "blue")
     .UseRedisClustering(options => options.ConfigurationOptions = redis)
     .UseRedisReminderService(options => options.ConfigurationOptions = redis)
     .AddRedisGrainStorageAsDefault(options => options.ConfigurationOptions = redis));
