@@ -11,14 +11,34 @@ internal static class FaultToleranceWait
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Waits, and reports each new reason for waiting on standard error.</summary>
+    /// <returns>The survey that allows a stop, which the caller disposes, and its result.</returns>
     /// <exception cref="CommandException">The timeout expired.</exception>
-    internal static async Task RunAsync(VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
+    internal static async Task<(ClusterSurvey Survey, StoreStates Stores)> RunAsync(
+        VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : DefaultTimeout;
         long start = context.Console.Time.GetTimestamp();
         string? reported = null;
-        while (await FindObstacleAsync(context, omitted, cancellationToken) is { } obstacle)
+        while (true)
         {
+            string? obstacle;
+            try
+            {
+                (ClusterSurvey survey, StoreStates stores) = await SurveyAsync(context, omitted, cancellationToken);
+                obstacle = stores.RestartObstacle;
+                if (obstacle is null)
+                {
+                    return (survey, stores);
+                }
+
+                survey.Dispose();
+            }
+            catch (CommandException exception) when (exception is not UsageException)
+            {
+                // While nodes restart, they may be unreachable, have the old credentials, or still belong to a replaced cluster.
+                obstacle = exception.Message;
+            }
+
             if (context.Console.Time.GetElapsedTime(start) >= timeout)
             {
                 throw new CommandException(string.Create(
@@ -36,14 +56,13 @@ internal static class FaultToleranceWait
         }
     }
 
-    /// <summary>Returns why no voter may stop, or null if one may.</summary>
-    private static async Task<string?> FindObstacleAsync(
+    private static async Task<(ClusterSurvey Survey, StoreStates Stores)> SurveyAsync(
         VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
     {
+        DoozerUri uri = await context.FindClusterAsync(cancellationToken);
+        var survey = new ClusterSurvey(uri, ClusterSurvey.AnswerTimeout, context.Console.Time);
         try
         {
-            DoozerUri uri = await context.FindClusterAsync(cancellationToken);
-            using var survey = new ClusterSurvey(uri, ClusterSurvey.AnswerTimeout, context.Console.Time);
             ClusterState state = await survey.SurveyAsync(cancellationToken);
             omitted.Check(state);
             StoreStates stores = await StoreStates.SurveyAsync(
@@ -57,12 +76,12 @@ internal static class FaultToleranceWait
                     "status");
             }
 
-            return stores.RestartObstacle;
+            return (survey, stores);
         }
-        catch (CommandException exception) when (exception is not UsageException)
+        catch
         {
-            // While nodes restart, they may be unreachable, have the old credentials, or still belong to a replaced cluster.
-            return exception.Message;
+            survey.Dispose();
+            throw;
         }
     }
 }

@@ -74,26 +74,26 @@ internal sealed class StatusCommand : Verb
         ClusterSurvey? survey = null;
         try
         {
+            StoreStates stores;
             if (context.Get(Wait))
             {
-                await FaultToleranceWait.RunAsync(context, omitted, cancellationToken);
-                timeout = ClusterSurvey.AnswerTimeout;
+                (survey, stores) = await FaultToleranceWait.RunAsync(context, omitted, cancellationToken);
+            }
+            else
+            {
+                DoozerUri uri = await context.FindClusterAsync(cancellationToken);
+                survey = new ClusterSurvey(uri, timeout, context.Console.Time);
+                ClusterState state = await survey.SurveyAsync(cancellationToken);
+                omitted.Check(state);
+                stores = await StoreStates.SurveyAsync(
+                    survey, state, omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             }
 
-            DoozerUri uri = await context.FindClusterAsync(cancellationToken);
-            survey = new ClusterSurvey(uri, timeout, context.Console.Time);
-            ClusterState state = await survey.SurveyAsync(cancellationToken);
-            omitted.Check(state);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            StoreStates stores = await StoreStates.SurveyAsync(
-                survey, state, omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
 
             // A full store must not fail the rolling restart that gives it more room.
-            bool isSuccess = context.Get(Wait)
-                ? stores.All.All(store => store.State is { IsHealthy: true, Split: null })
-                : stores.TakesWrites;
-            return isSuccess ? ExitCode.Success : ExitCode.Failure;
+            return context.Get(Wait) || stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
         }
         catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)
         {

@@ -242,6 +242,33 @@ public sealed class StatusCommandTests
         Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", result.Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Wait_VoterFailsAfterSomeReports_SucceedsOnlyWithASurveyThatAllowsAStop(int answered)
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        var run = new CommandRun();
+        int reports = 0;
+        store.Before = (id, request) =>
+        {
+            if (id != "NODE3" || request.Verb != DoozerVerb.Status || run.Pauses.Count > 0)
+            {
+                return null;
+            }
+
+            reports++;
+            return reports > answered ? new Response { ErrCode = ServerError.Other } : null;
+        };
+
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={addresses[0]}", "status", "--wait"], []);
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", result.Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Wait_NoNodeAnswers_FailsAtTheTimeoutWithTheReason()
     {
