@@ -29,7 +29,8 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
     public async Task MigrationSample_SwitchedWhileRedisIsOff_Serves()
     {
         var sample = Path.Combine(Programs.Root, "client/Samples/Migration");
-        var orleans = typeof(Grain).Assembly.GetCustomAttribute<AssemblyFileVersionAttribute>()!.Version;
+        var orleans = typeof(Grain).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+            .InformationalVersion.Split('+', ' ')[0].TrimEnd('.');
         string[] items =
         [
             $"""<Compile Include="{sample}/CartGrain.cs" />""",
