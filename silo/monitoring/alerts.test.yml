@@ -2,6 +2,24 @@
 # In each test, db1 has the problem and db2 does not.
 rule_files: [alerts.yml]
 tests:
+  # db2 serves alone, loses its quorum, restarts twice, and recovers. The alert must have no gap.
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_writable{job="doozer",instance="db1"}', values: 0 0 0 stale }
+      - { series: 'doozer_writable{job="doozer",instance="db2"}', values: 1 1 1 0 0 stale 0 stale _x20 1 }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: DoozerUnavailable, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: DoozerUnavailable
+        exp_alerts: &unavailable
+          - exp_labels: { severity: critical, job: doozer }
+            exp_annotations:
+              summary: "No node reports that it accepts writes."
+              description: "Run 'doozer status'. If it succeeds, check the targets and the token of the scrape job 'doozer'."
+      - { eval_time: 5m, alertname: DoozerUnavailable, exp_alerts: *unavailable }
+      - { eval_time: 6m, alertname: DoozerUnavailable, exp_alerts: *unavailable }
+      - { eval_time: 25m, alertname: DoozerUnavailable, exp_alerts: *unavailable }
+      - { eval_time: 29m, alertname: DoozerUnavailable, exp_alerts: [] }
   - interval: 1m
     input_series:
       - { series: 'up{job="doozer",instance="db1"}', values: 0+0x30 }

@@ -2,6 +2,14 @@
 groups:
   - name: doozer
     rules:
+      # This needs no answer from any node, so it keeps firing while the nodes restart, reject the token or leave discovery.
+      - alert: DoozerUnavailable
+        expr: absent(doozer_writable{job="doozer"} == 1)
+        for: 1m
+        labels: { severity: critical, job: doozer }
+        annotations:
+          summary: "No node reports that it accepts writes."
+          description: "Run 'doozer status'. If it succeeds, check the targets and the token of the scrape job 'doozer'."
       - alert: DoozerNodeDown
         expr: up{job="doozer"} == 0
         for: 2m
