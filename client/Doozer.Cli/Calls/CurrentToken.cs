@@ -26,6 +26,15 @@ internal sealed class CurrentToken(Session session, CliConsole console)
         return null;
     }
 
+    /// <summary>Explains that an empty list covers only the token's permissions, if there is a token.</summary>
+    internal void QualifyEmptyList(int count, string entries)
+    {
+        if (count == 0 && token is not null)
+        {
+            console.WriteError($"doozer: only the {entries} that the access token may read were searched");
+        }
+    }
+
     /// <summary>Lists all files below a directory or, if that is denied, those that the token's patterns cover.</summary>
     /// <remarks><paramref name="glob"/> is the directory followed by <c>/**</c>.</remarks>
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken)

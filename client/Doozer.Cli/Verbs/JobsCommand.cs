@@ -169,18 +169,28 @@ internal sealed class JobsCommand : Verb
 
     private static async Task ListAsync(VerbContext context, Session session, CancellationToken cancellationToken)
     {
-        var files = (await new CurrentToken(session, context.Console).ListAsync($"{JobFiles.Directory}/**", cancellationToken))
+        var token = new CurrentToken(session, context.Console);
+        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken))
             .ToDictionary(file => file.Path, file => file.Value);
         List<JobReport> jobs = [];
         foreach ((string path, Google.Protobuf.ByteString content) in files)
         {
-            if (JobFiles.Find(path) is (var name, IsState: true) && JobState.Parse(content.Span) is { } state)
+            if (JobFiles.Find(path) is not (var name, IsState: true))
             {
-                string? owner = files.TryGetValue(JobFiles.ClaimOf(name), out var claim) ? LockList.Split(claim).Owner : null;
-                jobs.Add(new(Uri.UnescapeDataString(name), state, owner, context.Console.Time.GetUtcNow()));
+                continue;
             }
+
+            if (JobState.Parse(content.Span) is not { } state)
+            {
+                context.Console.WriteWarning($"{path} is not listed, because it is not a job's state; read it with 'doozer get'");
+                continue;
+            }
+
+            string? owner = files.TryGetValue(JobFiles.ClaimOf(name), out var claim) ? LockList.Split(claim).Owner : null;
+            jobs.Add(new(Uri.UnescapeDataString(name), state, owner, context.Console.Time.GetUtcNow()));
         }
 
+        token.QualifyEmptyList(jobs.Count, "jobs");
         if (context.Get(Json))
         {
             context.Output.Write(JobReport.ToJson(jobs));

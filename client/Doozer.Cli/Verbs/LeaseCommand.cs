@@ -48,6 +48,7 @@ internal sealed class LeaseCommand : Verb
         }
 
         List<Response> files = await session.ListAsync($"{LeaseId.Directory}/*", cancellationToken);
+        new CurrentToken(session, context.Console).QualifyEmptyList(files.Count, "leases");
         if (files.Count == 0)
         {
             return ExitCode.Success;

@@ -37,6 +37,7 @@ internal sealed class LocksCommand : Verb
             table.Add(entry.Name, entry.State, entry.Since, entry.Owner, entry.Path);
         }
 
+        token.QualifyEmptyList(entries.Count, "locks");
         context.Output.Write(entries.Count == 0 ? "" : table.ToString());
         return ExitCode.Success;
     }

@@ -15,7 +15,7 @@ internal sealed class LockReader(StoreView view)
     private const string Elections = LockQueueFiles.EscapedElectionPrefix;
 
     /// <summary>Returns the totals and the first matching locks: contended locks first, then ordered by name.</summary>
-    public (int Count, int Waiting, int Matching, IReadOnlyList<LockInfo> Shown) Read(LockFilter filter)
+    public (int Count, int Unexamined, int Waiting, int Matching, IReadOnlyList<LockInfo> Shown) Read(LockFilter filter)
     {
         var queues = ListQueues(LockFile.Locks).Concat(ListQueues(LockFile.Semaphores)).ToList();
         var matching = queues.FindAll(queue => Matches(queue, filter));
@@ -25,7 +25,8 @@ internal sealed class LockReader(StoreView view)
             .Take(LocksMax);
         var others = new[] { LockFile.Locks, LockFile.Semaphores }
             .Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
-        return (queues.Count + others, queues.Sum(queue => queue.Waiting ?? 0), matching.Count, [.. shown.Select(Describe)]);
+        var waiting = queues.Sum(queue => queue.Waiting ?? 0);
+        return (queues.Count + others, others, waiting, matching.Count, [.. shown.Select(Describe)]);
     }
 
     private bool Matches(Queue queue, LockFilter filter)

@@ -27,6 +27,20 @@ public sealed class AccessCommandTests(PrivateNode shared)
     }
 
     [Fact]
+    public async Task Member_HasNothingToList_LearnsThatOthersWereNotSearched()
+    {
+        var token = (await AsOperatorAsync("access", "add", "idle", "--for", "idle")).Output.Trim();
+        await AsOperatorAsync("put", "/job/idle/state", "damaged");
+
+        ProgramResult[] lists =
+            [await AsMemberAsync(token, "jobs"), await AsMemberAsync(token, "locks"), await AsMemberAsync(token, "lease")];
+
+        Assert.All(lists, list => Assert.Equal(0, list.ExitCode));
+        Assert.All(lists, list => Assert.Contains("that the access token may read", list.Error, StringComparison.Ordinal));
+        Assert.Contains("/job/idle/state is not listed", lists[0].Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Secret_IsChanged_ReportsExpiringTokensAndARenewedOneStillWorks()
     {
         const string Ending = "these access tokens expire with the old secret: ";

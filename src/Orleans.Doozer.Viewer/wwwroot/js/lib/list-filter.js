@@ -14,6 +14,9 @@ export class ListFilter {
     #count = h('span', { 'data-testid': 'list-count' });
     #more = h('button', { type: 'button', class: 'button small', hidden: true }, 'Show more');
 
+    /** Whether there may be entries that the search does not cover. */
+    isPartial = false;
+
     /** The line below the list, which counts the entries if not all are shown. */
     rest = h('p', { class: 'list-rest', hidden: true }, this.#count, this.#more);
 
@@ -83,6 +86,7 @@ export class ListFilter {
     count(shown, matching) {
         const isEmptyResult = this.isActive && matching === 0;
         set(this.rest, 'hidden', shown === matching && !isEmptyResult);
-        setText(this.#count, isEmptyResult ? 'Nothing matches.' : `Showing ${integer(shown)} of ${integer(matching)}.`);
+        const noMatch = this.isPartial ? 'No match so far, but not all entries were searched.' : 'Nothing matches.';
+        setText(this.#count, isEmptyResult ? noMatch : `Showing ${integer(shown)} of ${integer(matching)}.`);
     }
 }

@@ -1,12 +1,14 @@
 // @ts-check
 // The files that match a filter, as rows: loaded page by page as one scrolls, and kept up to date by a watch.
 
+import { ApiError } from '../api/http.js';
 import { compareWalk } from '../lib/paths.js';
 import { resolveFilter } from './filter-globs.js';
 
 /** @typedef {import('../types.js').FoundFile} FoundFile */
 
 const PAGE = 500;
+const RETRY_MS = 5000;
 
 export class FilterModel {
     /** @type {FoundFile[]} in walking order */
@@ -17,6 +19,8 @@ export class FilterModel {
     revision = null;
     text = '';
     hint = '';
+    /** Why the search is incomplete, or an empty string. */
+    problem = '';
     /** @type {string[] | null} null until the text is resolved */
     #globs = null;
     /** The index of the glob whose pages are being loaded. */
@@ -47,6 +51,7 @@ export class FilterModel {
         this.#abort = new AbortController();
         this.text = text;
         this.hint = '';
+        this.problem = '';
         this.#globs = null;
         this.#current = 0;
         this.revision = revision;
@@ -102,7 +107,15 @@ export class FilterModel {
                 return;
             }
             this.more = false;
-            this.onProblem(error instanceof Error ? error.message : String(error));
+            this.problem = error instanceof Error ? error.message : String(error);
+            this.onProblem(this.problem);
+            if (error instanceof ApiError && (error.status === 0 || error.status >= 500)) {
+                setTimeout(() => {
+                    if (!signal.aborted) {
+                        void this.start(this.text, this.revision);
+                    }
+                }, RETRY_MS);
+            }
             return;
         } finally {
             if (!signal.aborted) {

@@ -55,6 +55,7 @@ export class PolledPage {
             this.#report('');
         } catch (error) {
             if (error instanceof ApiError) {
+                fill(this.summary, 'The current state is unknown. Retrying.');
                 this.#report(error.message);
             } else if (!isAborted(error)) {
                 throw error;

@@ -67,7 +67,7 @@ class ClusterView {
             h('span', { class: 'vote-mark', 'aria-hidden': 'true' }), visible(names.get(node.node) ?? ''), node.reachable ? '' : ' (unreachable)')));
         set(this.verdict, 'data-state', frame.standing);
         setText(this.verdict, voters.length === 0 ? 'This node knows no voters.'
-            : `${here} of ${plural(voters.length, 'voter')} ${here === 1 ? 'is' : 'are'} reachable; the majority is ${majority}. ${leader ? `The leader is ${leader}.` : 'There is no leader now.'}`);
+            : `${here} of ${plural(voters.length, 'voter')} ${here === 1 ? 'is' : 'are'} reachable; the majority is ${majority}. ${leader ? `The leader is ${leader}.` : 'No leader is known.'}`);
     }
 }
 

@@ -18,6 +18,9 @@ export class JobModel {
     /** Long values are fetched separately, and may arrive out of order. @type {Map<string, number>} */
     #revisions = new Map();
 
+    /** The paths of the states that cannot be parsed. @type {Set<string>} */
+    unreadable = new Set();
+
     get jobs() {
         return [...this.#jobs.values()].filter((job) => job.state !== null).sort((left, right) => (left.path < right.path ? -1 : 1));
     }
@@ -29,6 +32,7 @@ export class JobModel {
 
     clear() {
         this.#jobs.clear();
+        this.unreadable.clear();
         this.#revisions.clear();
     }
 
@@ -46,6 +50,10 @@ export class JobModel {
         } else if (file === 'state') {
             job.revision = revision;
             job.state = parse(value);
+            this.unreadable.delete(path);
+            if (value !== null && job.state === null) {
+                this.unreadable.add(path);
+            }
         }
     }
 }

@@ -106,12 +106,18 @@ class JobsView {
 
         // A job that a link names precedes them, because the list renders only its first rows.
         jobs.sort((left, right) => Number(this.#linked.includes(right.job.name)) - Number(this.#linked.includes(left.job.name)));
-        if (jobs.length === 0) {
+        const { unknown } = this.feed;
+        this.filter.isPartial = unknown !== '';
+        if (jobs.length === 0 && unknown !== '') {
+            fill(this.summary, visible(unknown));
+        } else if (jobs.length === 0 && this.app.session.current.value?.token) {
+            fill(this.summary, 'There are no jobs that this access token may read.');
+        } else if (jobs.length === 0) {
             fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
             fill(this.summary, plural(jobs.length, 'job'),
                 problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`,
-                this.feed.isPartial && '; the store has further jobs, which "doozer jobs" lists');
+                unknown !== '' && visible(`. ${unknown}`));
         }
         const canWrite = this.app.session.current.value?.access === 'write';
         const shown = this.filter.select(jobs, ({ job }) => job.name, ({ status }) => status.problem !== '');

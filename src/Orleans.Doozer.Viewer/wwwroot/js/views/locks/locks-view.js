@@ -9,6 +9,7 @@ import { visible } from '../../lib/visible.js';
 import { confirmFree } from './free-dialog.js';
 import { LockCard } from './lock-card.js';
 import { LockSearch } from './lock-search.js';
+import { describeUnexamined } from './unexamined.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -33,7 +34,10 @@ class LocksView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
-        this.search = new LockSearch(app.http, this.filter, (frame) => this.#draw(frame), (message) => this.#report(`The search failed: ${message}`));
+        this.search = new LockSearch(app.http, this.filter, (frame) => this.#draw(frame), (message) => {
+            set(this.filter.rest, 'hidden', true);
+            this.#report(`The search failed: ${message}`);
+        });
     }
 
     show() {
@@ -70,10 +74,12 @@ class LocksView {
         if (frame.count === 0) {
             fill(this.summary, 'No locks are held. ', h('code', {}, 'doozer lock NAME -- COMMAND'), ' acquires one.');
         } else {
-            fill(this.summary, `${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`);
+            fill(this.summary, `${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`,
+                frame.unexamined > 0 && `. ${describeUnexamined(frame)}`);
         }
         this.#report(frame.problem === undefined ? '' : `The remaining lease times are unknown: ${frame.problem}`);
         arrange(this.cards, this.#cards, frame.locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
+        this.filter.isPartial = frame.unexamined > 0;
         this.filter.count(frame.locks.length, this.filter.isActive ? frame.matching : frame.count);
     }
 }

@@ -9,6 +9,7 @@ import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
 import { statusOf } from '../jobs/job-status.js';
+import { describeUnexamined } from '../locks/unexamined.js';
 import { describeCapacity, drawCapacity } from '../space/capacity.js';
 
 /**
@@ -67,6 +68,8 @@ class OverviewView {
             return;
         }
         this.#shown = true;
+        this.#locks = null;
+        this.#drawWaiting();
         this.#unfollow = this.app.live.feed('locks', (frame) => {
             this.#locks = frame;
             this.#drawWaiting();
@@ -118,12 +121,17 @@ class OverviewView {
             .flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
         const jobs = this.jobs.model.jobs.map((job) => [job.name, statusOf(job, frame?.at ?? Date.now()).problem])
             .filter(([, problem]) => problem !== '');
-        this.#put(this.soon, JSON.stringify([soon, jobs]), () => (soon.length + jobs.length === 0
+        const unknown = [this.jobs.unknown, describeSilentNodes(frame)].filter((text) => text !== '');
+        if (this.app.session.current.value?.token) {
+            unknown.push('Only the jobs that this access token may read are examined.');
+        }
+        this.#put(this.soon, JSON.stringify([soon, jobs, unknown]), () => (soon.length + jobs.length + unknown.length === 0
             ? [h('p', { class: 'quiet' }, 'No job has failed or is late, and no certificate expires within two weeks.')]
             : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))),
                 ...jobs.slice(0, JOBS).map(([name, problem]) => h('li', { class: 'notice warning' },
                     'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ': ', visible(problem))),
-                jobs.length > JOBS && h('li', {}, h('a', { href: '/jobs' }, plural(jobs.length - JOBS, 'more job'))))]));
+                jobs.length > JOBS && h('li', {}, h('a', { href: '/jobs' }, plural(jobs.length - JOBS, 'more job'))),
+                ...unknown.map((text) => h('li', { class: 'quiet' }, visible(text))))]));
     }
 
     async #ask() {
@@ -147,7 +155,7 @@ class OverviewView {
     /** @param {StoreEvent[]} changes newest first */
     #drawChanges(changes) {
         this.#put(this.changes, JSON.stringify(changes.map(({ path, revision }) => [path, revision])), () => (changes.length === 0
-            ? [h('p', { class: 'quiet' }, 'The history has no application changes.')]
+            ? [h('p', { class: 'quiet' }, `The history has no application changes${this.app.session.current.value?.token ? ' that this access token may read' : ''}.`)]
             : [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...changes.map((change) => h('tr', {},
                     h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
@@ -160,9 +168,20 @@ class OverviewView {
         const locks = (this.#locks?.locks ?? []).filter((lock) => (lock.waiting ?? 0) > 0).slice(0, LOCKS);
         const now = this.#locks?.at ?? Date.now();
         const rows = locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` }));
-        this.#put(this.waiting, JSON.stringify(rows), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, 'No process is waiting for a lock.')]
-            : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))))]));
+        const unknown = this.#locks === null ? 'Loading the locks.' : describeUnexamined(this.#locks);
+        this.#put(this.waiting, JSON.stringify([rows, unknown]), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, unknown || 'No process is waiting for a lock.')]
+            : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))),
+                unknown !== '' && h('li', { class: 'quiet' }, unknown))]));
     }
+}
+
+/** @param {ClusterFrame | null} frame @returns {string} */
+function describeSilentNodes(frame) {
+    if (frame === null) {
+        return 'Loading the nodes.';
+    }
+    const silent = frame.nodes.filter((node) => !node.reachable).length;
+    return silent > 0 ? `The warnings of ${plural(silent, 'unreachable node')} are unknown.` : '';
 }
 
 /** @param {string} title @param {HTMLElement} body @param {string} [href] @param {string} [more] */

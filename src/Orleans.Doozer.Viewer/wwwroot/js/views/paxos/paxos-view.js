@@ -202,7 +202,7 @@ class PaxosView {
         const { voters, majority } = quorumOf(this.#state);
         const slots = this.#traffic.perSecond('decided');
         setText(this.summary, this.#state.nodes.size === 0 ? 'Loading the Paxos messages.'
-            : `${this.#state.leader ? `${this.#name(this.#state.leader)} is the leader with ballot ${shortBallot(this.#state.ballot)}.` : 'There is no leader now.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
+            : `${this.#state.leader ? `${this.#name(this.#state.leader)} is the leader with ballot ${shortBallot(this.#state.ballot)}.` : 'No leader is known.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
             + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`));
         this.#drawElections();
     }

@@ -127,12 +127,17 @@ export function create(app) {
             return;
         }
         const services = Map.groupBy(found.files, directoryOf);
+        filter.isPartial = found.more;
         const shown = filter.select(
             found.files,
             (file) => [nameOf(directoryOf(file)), file.value, file.author].join('\n'),
             (file) => findProblem(file) !== '');
         arrange(page.content, cards, [...Map.groupBy(shown, directoryOf)], ([directory]) => directory, () => new ServiceCard(),
             (card, [directory, files]) => card.draw(directory, files, services.get(directory) ?? []));
+        if (services.size === 0 && app.session.current.value?.token) {
+            fill(page.summary, 'No service that this access token may read is announced.');
+            return;
+        }
         if (services.size === 0) {
             fill(page.summary, 'No service is announced. An application announces itself with ', h('code', {}, 'AnnounceDoozerEndpoint'), '.');
             return;

@@ -179,8 +179,8 @@ class TreeView {
 
     #changed() {
         if (this.#filterText !== '') {
-            const { files, more, text, hint } = this.filter;
-            this.#say(`${plural(files.length, 'file')}${more ? ' so far' : ''} ${files.length === 1 ? 'matches' : 'match'} ${text}${hint && `. ${hint}`}`);
+            const { files, more, text, hint, problem } = this.filter;
+            this.#say(problem || `${plural(files.length, 'file')}${more ? ' so far' : ''} ${files.length === 1 ? 'matches' : 'match'} ${text}${hint && `. ${hint}`}`);
         }
         this.grid.refresh();
     }
