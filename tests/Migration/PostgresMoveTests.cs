@@ -69,8 +69,10 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
 
         await copy.RehearseAsync().FailsAsync(CopyProblemKind.VerificationFailed, "keeps the IDs apart");
         await copy.FinishAsync().FailsAsync(CopyProblemKind.VerificationFailed, "keeps the IDs apart");
-        await new MovingShop(Sql with { ClusterId = Doozer.ClusterId }, servers.Doozer.ConnectionString)
-            .FailsAsync("out finish", CopyProblemKind.VerificationFailed, "keeps the IDs apart");
+        var app = new MovingShop(Sql with { ClusterId = Doozer.ClusterId }, servers.Doozer.ConnectionString);
+        await app.FailsAsync("out finish overwrite", CopyProblemKind.UnfinishedSource, "AcceptSource");
+        app.Settings["AcceptSource"] = "true";
+        await app.FailsAsync("out finish", CopyProblemKind.VerificationFailed, "keeps the IDs apart");
     }
 
     [Fact]
@@ -161,6 +163,37 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
         Assert.Equal("stays", await back.Grains.GetGrain<ICoupon>(1).GetAsync());
 
         static IGrainStorage StorageOf(Shop shop) => shop.Services.GetRequiredService<IGrainStorage>();
+    }
+
+    [Fact]
+    public async Task SingleCall_TwoClassesFitANumber_DoesNotLetASpellingChooseTheType()
+    {
+        await Sql.RunAsync(shop => shop.Cart("7").SetAsync("tea"));
+        App.Configure = move => move.ExtraStates.Add(new("basket", "cart", "Default"));
+        App.Configure += move => move.Identify = record => record.AsNumber("basket") ?? record.AsNumber("cart");
+
+        await App.FailsAsync("in finish", CopyProblemKind.AmbiguousKey, "'basket' or 'cart'", "ExtraGrains");
+    }
+
+    [Fact]
+    public async Task SingleCall_AnswerNamesAClassWithAnotherStateType_IsRejected()
+    {
+        await Sql.RunAsync(shop => shop.Grains.GetGrain<ILink<int>>("7").SetAsync("ann"));
+        App.Configure = move => move.Identify = _ => GrainId.Parse("note/7");
+
+        await App.FailsAsync("in finish", CopyProblemKind.AmbiguousKey, "note/7");
+    }
+
+    [Fact]
+    public async Task SingleCall_TwoConnectionsClaimOneRow_Fails()
+    {
+        await Sql.RunAsync(shop => shop.Grains.GetGrain<IWallet>(1).SetAsync("money"));
+        var app = new MovingShop(Sql.With(UseSecondConnection), servers.Doozer.ConnectionString)
+        {
+            Configure = move => move.Identify = record => record.OfType("wallet"),
+        };
+
+        await app.FailsAsync("in finish", CopyProblemKind.AmbiguousKey, "one row");
     }
 
     private void UseSecondConnection(ISiloBuilder silo) => silo.Services.Configure<AdoNetGrainStorageOptions>("named", sql =>

@@ -109,14 +109,18 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Pass_CustomKeyFunction_FailsUntilTheApplicationListsTheKeys()
     {
-        var app = Move(WithOptions("Default", redis => redis.GetStorageKey = (state, grain) => $"{ServiceId}:{grain}:{state}"));
-        await app.RunOnOldAsync(shop => shop.Cart("ann").SetAsync("ann"));
+        var app = Move(WithOptions("Default", redis => redis.GetStorageKey = KeyOf));
+        await app.RunOnOldAsync(shop => shop.Cart("eu_ann").SetAsync("ann"));
 
         await app.FailsAsync("in rehearse", CopyProblemKind.Configuration, "GetStorageKey", "Keys[\"Default\"]");
         app.Configure = move => move.Keys["Default"] = StateKeys.FromGrainIds(
-            _ => AsyncEnumerable.Repeat(GrainId.Parse("cart/ann"), 1), _ => Task.FromResult(1L));
+            _ => AsyncEnumerable.Repeat(GrainId.Parse("cart/eu_ann"), 1), _ => Task.FromResult(1L));
 
-        await app.SucceedsAsync("in finish", "Default: 1 written");
+        await app.SucceedsAsync("in finish", "Default: 1 written", "was not checked");
+
+        // The function rejects the other spelling that the copy tries.
+        RedisKey KeyOf(string state, GrainId grain) =>
+            grain.Key.ToString() == "eu/ann" ? throw new FormatException() : $"{ServiceId}:{grain}:{state}";
     }
 
     [Fact]

@@ -54,24 +54,33 @@ internal sealed class CopyMarker
         return marker.Bytes is null ? 0 : 1;
     }
 
-    /// <summary>Reports a source that only rehearsals have filled.</summary>
+    /// <summary>Reports a source that no last pass has filled.</summary>
     public static async Task CheckSourceAsync(CopyScope scope, PassLog log, CancellationToken cancellationToken)
     {
-        if (scope.Storages.Count == 0
-            || IsSealedOrAbsent(await ReadAsync(scope, scope.Source, cancellationToken).ConfigureAwait(false)))
+        if (scope.Storages.Count == 0)
         {
             return;
         }
 
-        var marker = scope.Source[scope.MarkerStorage].Doozer?.Files.Of(Grain, Name) ?? $"the {KeyOf(scope)}";
-        var message = "The source is an unfinished copy, so the target may have newer data. To abandon the move, start the silos "
-            + $"on the target without a pass. Only if the source has the newer data, delete its marker, {marker}.";
-        if (scope.Copy.RequireFinishedSource)
+        var record = await ReadAsync(scope, scope.Source, cancellationToken).ConfigureAwait(false);
+        if (IsSealed(record))
         {
-            throw new CopyException(CopyProblemKind.UnfinishedSource, message);
+            return;
         }
 
-        log.Warn(message);
+        const string Doubt = "No last pass has filled the source, so the target may have newer data.";
+        if (scope.Copy.RequireFinishedSource)
+        {
+            throw new CopyException(
+                CopyProblemKind.UnfinishedSource,
+                $"{Doubt} To abandon the move, start the silos on the target without a pass. Only if the source has all the "
+                    + "data, set AcceptSource=true, or turn off RequireFinishedSource in your own ProviderCopy.");
+        }
+
+        if (record.Bytes is not null)
+        {
+            log.Warn(Doubt);
+        }
     }
 
     /// <summary>Stops the pass unless it may write to the target.</summary>
@@ -116,12 +125,12 @@ internal sealed class CopyMarker
             () => side[scope.MarkerStorage].ReadAsync(KeyOf(scope), cancellationToken),
             cancellationToken);
 
-    private static bool IsSealedOrAbsent(RawRecord record)
+    private static bool IsSealed(RawRecord record)
     {
         try
         {
-            return record.Bytes is null
-                || JsonSerializer.Deserialize(record.Bytes, MarkerJson.Default.MarkerRecord) is { IsSealed: true };
+            return record.Bytes is not null
+                && JsonSerializer.Deserialize(record.Bytes, MarkerJson.Default.MarkerRecord) is { IsSealed: true };
         }
         catch (JsonException)
         {

@@ -46,6 +46,6 @@ public enum CopyProblemKind
     /// <summary>A record fits several grain IDs, and <see cref="ProviderCopy.Identify"/> has not chosen one.</summary>
     AmbiguousKey,
 
-    /// <summary>The source was filled by a copy whose last pass has not succeeded, so its data may be outdated.</summary>
+    /// <summary>No last pass has filled the source, so its data may be incomplete or outdated.</summary>
     UnfinishedSource,
 }

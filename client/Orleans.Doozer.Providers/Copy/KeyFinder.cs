@@ -26,6 +26,11 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
                 .ConfigureAwait(false);
         }
 
+        if (side == scope.Source)
+        {
+            await ReportSharedRowAsync(lists).ConfigureAwait(false);
+        }
+
         await ReportStraysAsync(lists).ConfigureAwait(false);
         return lists;
     }
@@ -169,6 +174,27 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
             var (grain, state) = readings.MinBy(reading => reading.State.Length);
             var key = new StateKey(list.Storages.First(), grain, state);
             list.Strays.Add(new(name, UndeclaredRecords.KindOf(new(grain, state)), declared, key));
+        }
+    }
+
+    // With two connection strings to one table, each list would give the same row to a state of its own.
+    private async Task ReportSharedRowAsync(List<KeyList> lists)
+    {
+        var rows = lists.Where(list => list.Functions?.RowFormat == RowFormat.Sql).SelectMany(list => list.Keys)
+            .GroupBy(RowFormat.Sql.Locate);
+        foreach (var (one, other) in rows.SelectMany(keys => keys.Zip(keys.Skip(1))))
+        {
+            var isShared = await CopyException.RequireAsync(
+                $"read the {one}", () => scope.Source.ReadsSameRecordAsync(one, other, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            if (isShared)
+            {
+                log.Problem(
+                    CopyProblemKind.AmbiguousKey,
+                    $"The {one} and the {other} seem to be one row. Give storages that share a table the same connection "
+                        + "string. If their tables differ, write one of the states again, which changes its version.");
+                return;
+            }
         }
     }
 

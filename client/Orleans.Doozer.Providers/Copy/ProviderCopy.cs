@@ -28,8 +28,8 @@ public sealed class ProviderCopy
     /// back needs this. No pass writes to a target on which a silo runs.</summary>
     public bool Overwrite { get; init; }
 
-    /// <summary>Gets whether a source that is itself an unfinished copy stops the pass. By default, that is a warning. Set it for
-    /// the way back, where the data of a rehearsal would replace newer data.</summary>
+    /// <summary>Gets whether the pass stops unless a last pass has filled the source. By default, an unfinished copy is a
+    /// warning. Set it for the way back, where incomplete data would replace the real data.</summary>
     public bool RequireFinishedSource { get; init; }
 
     /// <summary>Gets the names of the grain storages that are not copied, such as one that stays in its database.</summary>

@@ -32,14 +32,22 @@ internal sealed class SourceWarnings(CopyScope scope, PassLog log, CancellationT
         }
 
         var listed = present.Where(key => list.Storages.Contains(key.Storage));
-        foreach (var key in listed.Take(1))
+        try
         {
-            await CheckConnectionsAsync(list, key).ConfigureAwait(false);
-        }
+            foreach (var key in listed.Take(1))
+            {
+                await CheckConnectionsAsync(list, key).ConfigureAwait(false);
+            }
 
-        if (list.ListsGrains)
+            if (list.ListsGrains)
+            {
+                await CheckIdsAsync(list, listed).ConfigureAwait(false);
+            }
+        }
+        catch (CopyException exception)
         {
-            await CheckIdsAsync(list, listed).ConfigureAwait(false);
+            // An application's key function may reject the IDs that these checks invent.
+            log.Warn($"The list of {list} was not checked for guessed IDs or another database. {exception.Message}");
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed class CopyPlan : IAsyncDisposable
         var copy = new ProviderCopy(Ids.ServiceId, source, target)
         {
             Overwrite = overwrite,
-            RequireFinishedSource = !movesIn,
+            RequireFinishedSource = !movesIn && !_application.ReadFlag("AcceptSource"),
             SkipReminders = !_application.MovesReminders,
             EmptyReminders = _application.ReadFlag(nameof(ProviderCopy.EmptyReminders)),
             Identify = _options.Identify,
@@ -97,12 +97,6 @@ internal sealed class CopyPlan : IAsyncDisposable
             side.Keys[name] = _options.Keys.TryGetValue(name, out var own)
                 ? own
                 : await _lists.CreateAsync(name, cancellationToken);
-        }
-
-        // A row does not show its grain's type, so the copy must know which other storages may have written it.
-        foreach (var name in Staying.Where(name => _old[name] is AdoNetGrainStorage))
-        {
-            side.Keys[name] = await _lists.CreateAsync(name, cancellationToken);
         }
 
         return side;

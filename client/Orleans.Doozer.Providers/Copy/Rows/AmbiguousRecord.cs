@@ -31,6 +31,8 @@ public sealed class AmbiguousRecord
     /// <summary>Gets the state as its serializer wrote it.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
+    internal bool HasOneType => Candidates.All(grain => grain.Type == Candidates[0].Type);
+
     /// <summary>Determines whether a grain declares this state, and reads this record.</summary>
     public bool Fits(GrainId grain) => _fits(grain);
 
@@ -42,11 +44,11 @@ public sealed class AmbiguousRecord
     /// <param name="grainType">The grain type, such as <c>cart</c>.</param>
     /// <param name="digits">The length to which the application pads its keys. By default, they have no leading zeros.</param>
     public GrainId? AsNumber(string grainType, int digits = 1) =>
-        Choose(grainType, key => key.All(char.IsAsciiDigit) ? key.PadLeft(digits, '0') : null);
+        Spell(grainType, key => key.All(char.IsAsciiDigit) ? key.PadLeft(digits, '0') : null);
 
     /// <summary>Chooses a hexadecimal key in lowercase: a GUID of 32 digits, or a number without leading zeros.</summary>
     public GrainId? AsLowercase(string grainType) =>
-        Choose(grainType, key => key.All(char.IsAsciiHexDigit) ? key.ToLowerInvariant() : null);
+        Spell(grainType, key => key.All(char.IsAsciiHexDigit) ? key.ToLowerInvariant() : null);
 
     /// <summary>Chooses the only one of some keys that fits. For many keys, use <see cref="ProviderCopy.ExtraGrains"/>.</summary>
     public GrainId? AsOneOf(string grainType, params IEnumerable<string> keys) =>
@@ -54,7 +56,7 @@ public sealed class AmbiguousRecord
 
     /// <summary>Chooses the key in which each underscore of an Azure Table row stands for the same character.</summary>
     public GrainId? WithSeparator(string grainType, char separator) =>
-        Choose(grainType, key => key.Contains('_', StringComparison.Ordinal) ? key.Replace('_', separator) : null);
+        Spell(grainType, key => key.Contains('_', StringComparison.Ordinal) ? key.Replace('_', separator) : null);
 
     /// <summary>Chooses the subscriptions of a stream in Azure Table whose key has none of <c>/ \ # ?</c>.</summary>
     public GrainId? AsStream(string provider, string streamNamespace)
@@ -64,6 +66,9 @@ public sealed class AmbiguousRecord
             DeclaredStates.StreamType,
             key => key.Length > prefix.Length ? prefix + key[prefix.Length..].Replace('/', '_') : null);
     }
+
+    // A rule for the spelling says nothing about the type, and would take the records of every other class.
+    private GrainId? Spell(string grainType, Func<string, string?> spell) => HasOneType ? Choose(grainType, spell) : null;
 
     private GrainId? Choose(string grainType, Func<string, string?> spell)
     {

@@ -105,9 +105,9 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
             return named;
         }
 
-        var question = new AmbiguousRecord(candidates, bytes, grain => FindState(record, grain) is not null, HasOneSpelling);
+        var question = new AmbiguousRecord(candidates, bytes, grain => Fit(grain) is not null, HasOneSpelling);
         var answer = scope.Copy.Identify?.Invoke(question);
-        if (answer is { } chosen && FindState(record, chosen) is { } state)
+        if (answer is { } chosen && Fit(chosen) is { } state)
         {
             return state;
         }
@@ -115,6 +115,10 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
         var example = candidates[0].Grain.Key.ToString();
         _ambiguous.Add(Explain(question), answer is null ? example : $"{example}', which is not Identify's '{answer}");
         return null;
+
+        // The candidates exclude the classes that the stored type rules out.
+        StateKey? Fit(GrainId grain) =>
+            FindState(record, grain) is { } key && candidates.Exists(other => HaveOneClass(key, other)) ? key : null;
     }
 
     private StateKey? FindState(RecordId record, GrainId grain)
@@ -130,9 +134,8 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
 
     private bool IsCopied(StateKey key) => list.Storages.Contains(key.Storage);
 
-    // Two connection strings can name one database, so a skipped storage of the same provider may always own the row.
-    private bool MayUseTable(StateKey key) => IsCopied(key) || (scope.Copy.SkippedStorages.Contains(key.Storage)
-        && list.Side.Side.Keys.TryGetValue(key.Storage, out var keys) && keys.RowFormat == _format);
+    // Neither its class nor its connection string proves that a skipped storage uses another table.
+    private bool MayUseTable(StateKey key) => IsCopied(key) || scope.Copy.SkippedStorages.Contains(key.Storage);
 
     private bool HasOneSpelling(GrainId grain) => _format.Respell(grain, scope.Declared) is null;
 
@@ -157,6 +160,11 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
         if (HasOneSpelling(first))
         {
             return (doubt, $"`Identify = record => record.OfType(\"{first.Type}\")` if all have that type");
+        }
+
+        if (!record.HasOneType)
+        {
+            return (doubt, "ExtraGrains to the real IDs, or Identify to a function that finds the type and the key in the state");
         }
 
         return ($"{doubt}, and the spelling of these keys is not stored",
