@@ -151,7 +151,8 @@ public sealed partial class Replica
         mayIdle: !isLast && MayIdle(),
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
-    private bool MayIdle() => _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive
+    // An undecided slot is sent again, which returns the followers to their short timeout.
+    private bool MayIdle() => _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive && _proposer.Next <= Applied.Next
         && VoterOptions.IsLongEnough(_options.Voters.SilenceMs, _options.Times.RestMs);
 
     private Heartbeat CreateHeartbeat() =>

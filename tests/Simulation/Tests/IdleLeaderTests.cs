@@ -101,13 +101,25 @@ public class IdleLeaderTests
         Assert.Single(_node.SentTo<PreVote>(A));
     }
 
-    private static void Answer(OneNode node, int fromMs, int toMs)
+    /// <summary>A repeated proposal ends a follower's longer timeout, so it would campaign between two idle heartbeats.</summary>
+    [Fact]
+    public void Leader_FollowersDiskStalls_KeepsTheNormalHeartbeatInterval()
+    {
+        _node.Lead(1_000);
+        Answer(_node, 1_000, 9_000, votes: false);
+
+        Assert.True(_node.Replica.IsLeading);
+        Assert.NotEmpty(_node.SentTo<Accept>(A));
+        Assert.All(_node.SentTo<Heartbeat>(A), beat => Assert.Equal(0, beat.RestMs));
+    }
+
+    private static void Answer(OneNode node, int fromMs, int toMs, bool votes = true)
     {
         for (var nowMs = fromMs; nowMs < toMs; nowMs = (int)node.Replica.NextTickMs(nowMs))
         {
             node.Tick(nowMs);
             node.Receive(A, new AppliedReply(node.Replica.Applied), nowMs);
-            foreach (var accept in node.SentTo<Accept>(A).ToList())
+            foreach (var accept in node.SentTo<Accept>(A).Where(_ => votes).ToList())
             {
                 node.Receive(A, new Accepted(accept.Entry.Ballot, accept.Entry.Slot), nowMs);
             }
