@@ -65,6 +65,12 @@ internal static class SiloCommand
                 return 0;
             }
 
+            if (RecoveryCommandLine.FindBackupToVerify(result) is { } backup)
+            {
+                await Console.Out.WriteAsync(BackupReader.Verify(backup));
+                return 0;
+            }
+
             var external = ExternalSettings.Read(Environment.CurrentDirectory, Environment.GetEnvironmentVariables());
             if (RecoveryCommandLine.WantsCopyDeleted(result))
             {

@@ -27,6 +27,7 @@ internal static class RecoveryCommandLine
     private const string RestoreCommand = "restore";
     private const string RecoverCommand = "recover";
     private const string DumpCommand = "dump";
+    private const string VerifyCommand = "verify";
     private const string DeleteCopyCommand = "delete-damaged-copy";
     private const string Usage = "For doozerd, give the node's usual options. For UseEmbeddedDoozer, give the silo's variables, "
         + "its --settings, or both. For another embedded silo, give -d, and either --silo and --silos, or --external-membership. "
@@ -135,6 +136,11 @@ internal static class RecoveryCommandLine
         {
             Backup, Selection, Store,
         },
+        new(VerifyCommand, "Read a whole backup, and print the revision and the number of files of each store, but no data. "
+            + "It needs no cluster, and writes nothing.")
+        {
+            Backup,
+        },
         new(DeleteCopyCommand, "Delete the old journal that a self-replacement left in the data directory (-d). The node may be "
             + "running, and must have caught up with that journal. Wait until 'doozer status' shows all voters healthy.")
         {
@@ -167,6 +173,10 @@ internal static class RecoveryCommandLine
     /// <summary>Returns the arguments of <c>doozerd dump</c>, or null for another command.</summary>
     public static (string File, string? Selection)? FindBackupDump(ParseResult result) =>
         result.CommandResult.Command.Name == DumpCommand ? (result.GetValue(Backup)!, result.GetValue(Selection)) : null;
+
+    /// <summary>Returns the argument of <c>doozerd verify</c>, or null for another command.</summary>
+    public static string? FindBackupToVerify(ParseResult result) =>
+        result.CommandResult.Command.Name == VerifyCommand ? result.GetValue(Backup) : null;
 
     public static string? StoreOf(ParseResult result) => result.GetValue(Store);
 

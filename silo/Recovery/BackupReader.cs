@@ -1,3 +1,5 @@
+using System.Globalization;
+using Orleans.Doozer;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Backups;
@@ -28,6 +30,14 @@ internal static class BackupReader
             throw new SettingsException($"the backup cannot be read: {exception.Message}");
         }
     }
+
+    /// <summary>Verifies a backup, and returns one line for each store, with the files that a restore would keep.</summary>
+    /// <exception cref="SettingsException">The file is unreadable or incomplete.</exception>
+    public static string Verify(string file) => string.Concat(
+        from store in Read(file)
+        let files = OfflineDump.FilesOf(store.Value, Glob.Everything).Count()
+        select string.Create(
+            CultureInfo.InvariantCulture, $"store {store.Key}: {files} files at revision {store.Value.Revision}\n"));
 
     private static IEnumerable<byte[]> ReadChunks(Stream stream)
     {

@@ -55,7 +55,7 @@ public sealed class RepairRunbookTests : IDisposable
             Assert.Equal(HttpStatusCode.OK, await OrderAsync());
         }
 
-        await FollowAsync("docs/operations/embedded-silos.md", "Rotate the secret", "NEW=$(doozer secret)\n");
+        await FollowAsync("docs/operations/embedded-silos.md", "Rotate the secret", $"NEW={ClusterSecret.Create()}\n");
         await ShellAsync("until doozer rev; do sleep 1; done");
         _silo!.Dispose();
         await ShellAsync($"rm -r data; cd /; doozerd restore {_root}/backup --settings {_root}/appsettings.json --all-stopped");
@@ -80,12 +80,28 @@ public sealed class RepairRunbookTests : IDisposable
         return response.StatusCode;
     }
 
-    private Task<string> FollowAsync(string page, string heading, string prelude = "") => ShellAsync(
-        prelude + string.Concat(Manual.Blocks(Manual.Section(page, heading), "sh"))
+    private async Task<string> FollowAsync(string page, string heading, string prelude = "")
+    {
+        var output = "";
+        foreach (var block in Manual.Blocks(Manual.Section(page, heading), "sh"))
+        {
+            var pasted = await ShellAsync($"set +e\n{prelude}{Adapt(block)}");
+
+            // A conditional write must fail the second time. Every other block can be repeated.
+            var code = block.Contains("doozer set", StringComparison.Ordinal) ? 1 : 0;
+            await ShellAsync($"set +e\n{prelude}{Adapt(block)}\n[ $? = {code} ]");
+            output += pasted;
+        }
+
+        return output;
+    }
+
+    private static string Adapt(string block) =>
+        block
             .Replace("cart", "shop", StringComparison.Ordinal)
             .Replace("812", "$(cat good)", StringComparison.Ordinal)
             .Replace("/backups/doozer-20260504-020000.backup", "backup", StringComparison.Ordinal)
-            .Replace("/etc/orders/", "", StringComparison.Ordinal));
+            .Replace("/etc/orders/", "", StringComparison.Ordinal);
 
     private async Task<string> ShellAsync(string script)
     {

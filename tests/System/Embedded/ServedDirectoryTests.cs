@@ -47,7 +47,8 @@ public sealed class ServedDirectoryTests
         Assert.All(cluster.Logs, text => Assert.DoesNotContain("warning:", text, StringComparison.Ordinal));
         await cluster.StopServersAsync();
         Assert.Equal("systemctl start orders", steps[3][^1]);
-        await Task.WhenAll(Hosts.Select(host => cluster.ShellAsync(string.Join('\n', steps[3][..^1]), host)));
+        var start = string.Join('\n', steps[3].Prepend("systemctl() { :; }"));
+        await Task.WhenAll(Hosts.Select(host => cluster.ShellAsync(start, host)));
         await cluster.StartSilosAsync(Hosts);
 
         var repaired = new GrainState<string>();

@@ -167,8 +167,12 @@ public sealed class EncryptedDataTests : IAsyncLifetime
         return text.ToString();
     }
 
-    private Task<string> FollowAsync(string page, string heading) => ShellAsync(
-        string.Concat(Manual.Blocks(Manual.Section(page, heading), "sh")).Replace("/backups/", "", StringComparison.Ordinal));
+    private async Task FollowAsync(string page, string heading)
+    {
+        // The blocks share their variables. Only the exit code of a whole block stops the reader.
+        var blocks = Manual.Blocks(Manual.Section(page, heading), "sh").Select(block => $"{{ {block} }} || exit\n");
+        await ShellAsync(string.Concat(blocks).Replace("/backups/", "", StringComparison.Ordinal));
+    }
 
     private async Task<string> ShellAsync(string script)
     {

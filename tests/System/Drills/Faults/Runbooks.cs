@@ -96,57 +96,57 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
                 "# On app2 and app3" => storage[1..],
                 var other => throw new DrillFailure($"{page}: a block must start with its hosts, not with '{other}'"),
             };
-            foreach (var (host, line) in hosts.SelectMany(_ => lines[1..], (host, line) => (host, line)))
+            foreach (var host in hosts)
             {
-                await RunAsync(run, host, line);
+                await FollowAsync(run, host, block);
             }
         }
 
         routing.FindAll(silo => silo.IsStopped).ForEach(silo => silo.Start());
     });
 
-    private async Task RunAsync(DrillRun run, Member host, string line)
+    /// <summary>Pastes a block. One that replaces data is also pasted after a mistake, and a second time.</summary>
+    private async Task FollowAsync(DrillRun run, Member host, string block)
     {
-        if (line is "systemctl stop orders" or "systemctl restart orders" && !host.IsStopped)
-        {
-            await host.StopAsync(TimeSpan.FromSeconds(90));
-        }
-
-        if (line is "systemctl start orders" or "systemctl restart orders")
-        {
-            host.Start();
-        }
-
-        if (!line.StartsWith("systemctl ", StringComparison.Ordinal))
-        {
-            await RunShellAsync(run, host, line);
-        }
-    }
-
-    private async Task RunShellAsync(DrillRun run, Member host, string line)
-    {
-        var isOffline = line.StartsWith("doozerd ", StringComparison.Ordinal);
+        var isOffline = block.Contains("$SILO", StringComparison.Ordinal);
+        var isRestore = block.Contains("doozerd restore", StringComparison.Ordinal);
         if (isOffline && _table is not null)
         {
             await _table.RunCliAsync(["rm", "--recursive", "/orleans/local"]);
-            line += line.StartsWith("doozerd restore", StringComparison.Ordinal) ? " --all-stopped" : "";
+            block = isRestore ? $"SILO=\"$SILO --all-stopped\"\n{block}" : block;
         }
 
+        if (isOffline)
+        {
+            // A restore fails for this name, and a recovery for its missing confirmation.
+            var failed = await PasteAsync(run, host, $"BACKUP=mistyped\n{block}");
+            Require.That(failed.ExitCode != 0 && host.IsStopped, $"'{block}' continued after a failure on {host}: {failed}");
+            if (Confirmation().Match(failed.Error) is { Success: true } question)
+            {
+                block = $"SILO=\"$SILO --yes {question.Groups[1].Value}\"\n{block}";
+            }
+        }
+
+        var result = await PasteAsync(run, host, block);
+        Require.That(result.ExitCode == 0, $"'{block}' failed on {host}: {result}");
+        if (isOffline || block.Contains(" mv ", StringComparison.Ordinal))
+        {
+            var repeated = await PasteAsync(run, host, block);
+            Require.That(repeated.ExitCode != 0, $"'{block}' replaced the data of the running {host}: {repeated}");
+        }
+    }
+
+    private static Task<ProgramResult> PasteAsync(DrillRun run, Member host, string block)
+    {
         var variables = host.ListVariables();
         variables["PATH"] =
             $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(run.Cluster.Setup.Doozerd)}:/usr/bin:/bin";
         variables["SILO"] = string.Join(' ', NodeCommand.LocationOf(host.Plan));
-        var command = line.Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)
+        variables["BACKUP"] = Directory.GetFiles(run.Cluster.Root, "doozer-*.backup").Max() ?? "";
+        variables["DOOZER_URI"] = run.Cluster.Uri;
+        var service = new SystemdHost(() => !host.IsStopped, () => host.Start(), () => host.StopAsync(TimeSpan.FromSeconds(90)));
+        var commands = block.Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)
             .Replace("/backups", run.Cluster.Root, StringComparison.Ordinal);
-        var result = await ShellAsync(command);
-        if (isOffline && Confirmation().Match(result.Error) is { Success: true } question)
-        {
-            result = await ShellAsync($"{command} --yes {question.Groups[1].Value}");
-        }
-
-        Require.That(result.ExitCode == 0, $"'{line}' failed on {host}: {result}");
-
-        Task<ProgramResult> ShellAsync(string script) =>
-            Programs.RunAsync("/bin/sh", ["-ec", script], uri: run.Cluster.Uri, environment: variables, seconds: CommandSeconds);
+        return service.PasteAsync(commands, run.Cluster.Root, variables);
     }
 }
