@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 using Doozer.Cli.Tests.Support;
 using Google.Protobuf;
@@ -68,6 +69,18 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Equal("target", new FileInfo(link.FullName).LinkTarget);
         Assert.Equal(
             (await RunAsync("", "backup", "-")).OutputBytes, await File.ReadAllBytesAsync(Path.Combine(_directory, "target")));
+    }
+
+    [UnixFact("file modes")]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Backup_NamedOrRotated_IsOwnerOnly()
+    {
+        const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+        await RunAsync("", "backup", Path.Combine(_directory, "named"));
+        await RunAsync("", "backup", "--keep", "2", _directory);
+
+        Assert.Equal([Owner, Owner], Directory.GetFiles(_directory).Select(file => File.GetUnixFileMode(file)));
     }
 
     [Fact]

@@ -156,6 +156,8 @@ public sealed class RollbackTests : IAsyncLifetime
             return Task.FromResult<WriteReply?>(null);
         };
         CommandResult stopped = await RunWithStateAsync();
+        FileInfo saved = Assert.Single(state.GetFiles("*", SearchOption.AllDirectories));
+        Assert.True(OperatingSystem.IsWindows() || saved.UnixFileMode == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         Store.OnWrite = null;
         CommandResult elsewhere = await RunAsync(command);
         CommandResult resumed = await RunWithStateAsync();

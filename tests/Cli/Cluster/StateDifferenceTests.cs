@@ -27,6 +27,22 @@ public sealed class StateDifferenceTests
     public void Status_ChecksumsAgreeAtTheCommonSlot_ReportsNothing(string sums) => Assert.Empty(StateOf(sums).Notices);
 
     [Fact]
+    public void Status_OneOfTheMajorityLags_NamesOnlyTheNodeThatDiffers()
+    {
+        ClusterState state = States.Of(change: report =>
+        {
+            int index = report.Voters.IndexOf(report.Node);
+            report.Checksums[16] = Math.Min(index, 1);
+            if (index < 2)
+            {
+                report.Checksums[17] = index;
+            }
+        });
+
+        Assert.Contains("on 10.0.0.1:8046 differs", StatusText.Of(StoreStates.Of(state)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Status_OneReplicaAppliesACommandDifferently_NamesItAlthoughTheLogsAreEqual()
     {
         var logHashes = new HashSet<ulong>();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -59,6 +60,53 @@ public sealed class MembershipMonitorTests : IDisposable
         Check(afterJoining, 4, hasRow: true);
 
         Assert.False(_silo.Terminated.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Read_OlderThanAnEarlierRead_StopsTheSilo()
+    {
+        Write(SiloStatus.Active, 4);
+        var known = _monitor.GetKnownVersion();
+        Check(known, 9, hasRow: true);
+        Check(known, 5, hasRow: true);
+        Assert.False(_silo.Terminated.Task.IsCompleted);
+
+        Check(_monitor.GetKnownVersion(), 8, hasRow: true);
+
+        Assert.True(_silo.Terminated.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Row_OfAnotherSilo_NeverCountsAsItsOwn()
+    {
+        var other = SiloAddress.New(IPAddress.Loopback, 1, 2);
+        _monitor.RecordWrite(new() { SiloAddress = other, Status = SiloStatus.Active }, 3);
+        Assert.Null(_monitor.GetKnownVersion());
+        Write(SiloStatus.Active, 4);
+
+        _monitor.ReportMissingRow(4, other);
+        Assert.False(_silo.Terminated.Task.IsCompleted);
+
+        _monitor.Check(4, 4, [new(_files.Silo(other), default, new Revision(1))]);
+        Assert.True(_silo.Terminated.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Watch_OnlyTheRowIsGone_StopsTheSiloAfterLinearizableReads()
+    {
+        var reads = new ConcurrentQueue<DoozerRead>();
+        _store.OnPosition = () => Task.FromResult(Answer);
+        _store.OnGet = request =>
+        {
+            reads.Enqueue(request.Read);
+            return new(Answer, request.Path == _files.Version ? new DoozerEntry(request.Path, "9"u8.ToArray(), new(5)) : null);
+        };
+        Write(SiloStatus.Active, 4);
+
+        var reason = await _time.RunAsync(_silo.Terminated.Task);
+
+        Assert.Contains("no longer has this silo's row", reason, StringComparison.Ordinal);
+        Assert.All(reads, read => Assert.Equal(ReadConsistency.Linearizable, read.Consistency));
     }
 
     [Fact]

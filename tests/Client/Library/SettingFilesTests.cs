@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 using Microsoft.Extensions.Configuration;
 
@@ -160,6 +161,15 @@ public sealed class SettingFilesTests : IDisposable
         File.WriteAllText(_copy, """{"a": "1"}""");
 
         Assert.Equal("1", new SettingsCache(_copy, new("/c", ["a:1"]), _reports.Add).Read()!["a"]);
+    }
+
+    [UnixFact("file modes")]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Cache_Saved_IsOwnerOnly()
+    {
+        await new SettingsCache(_copy, new("/c", []), _reports.Add).SaveAsync(new() { ["a"] = "1" });
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_copy));
     }
 
     [Fact]

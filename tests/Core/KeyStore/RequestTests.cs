@@ -21,6 +21,9 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public void Window_ByDefault_HasTheGuaranteedSize() => Assert.Equal(100_000, new StateMachineOptions().Requests);
+
+    [Fact]
     public void Request_TwiceInOneBatch_IsDoneOnce()
     {
         var machine = NewMachine();

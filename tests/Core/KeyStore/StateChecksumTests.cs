@@ -130,6 +130,20 @@ public sealed class StateChecksumTests
     }
 
     [Fact]
+    public void MismatchPolicy_LoadsThatNoMismatchCaused_DoNotCountAsFailedReloads()
+    {
+        var policy = new MismatchPolicy();
+        for (var load = 0; load < 3; load++)
+        {
+            policy.OnLoaded([7]);
+        }
+
+        policy.OnMismatch(drift: 8, hasIntactJournal: true);
+
+        Assert.Equal(MismatchStage.ReloadDue, policy.Stage);
+    }
+
+    [Fact]
     public void MismatchPolicy_DriftKeepsChanging_StopsReloadingUntilALoadMatches()
     {
         var policy = new MismatchPolicy();

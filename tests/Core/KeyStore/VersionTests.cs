@@ -140,6 +140,23 @@ public sealed class VersionTests
         Assert.Equal("1", Past("/config/a/port", first).GetEntry("/config/a/port")!.Text);
     }
 
+    [Theory]
+    [InlineData("/config/a", true)]
+    [InlineData("/config", false)]
+    [InlineData("/", false)]
+    public void Apply_SecondPurgeOfADirectory_ErasesTheOverwrittenValuesBelowIt(string directory, bool keepsNeighbor)
+    {
+        Apply(Set(ControlPaths.PurgedVersions, directory));
+        Apply(Set("/config/a/db/password", "hunter2"), Set("/config/ab", "neighbor"));
+        Apply(Set("/config/a/db/password", "new"), Set("/config/ab", "new"));
+
+        Apply(Set(ControlPaths.PurgedVersions, directory));
+
+        var snapshot = _machine.CaptureAt(_machine.Applied).Bytes().AsSpan();
+        Assert.Equal(-1, snapshot.IndexOf("hunter2"u8));
+        Assert.Equal(keepsNeighbor, snapshot.IndexOf("neighbor"u8) >= 0);
+    }
+
     [Fact]
     public void Apply_InvalidListOrEphemeralFile_LeavesTheVersionsUnchanged()
     {

@@ -105,6 +105,40 @@ public sealed class AdmissionTests
         }
     }
 
+    [Fact]
+    public async Task Token_ItsRevocationCannotBeWatched_ClosesTheConnection()
+    {
+        await using var host = await StartAsync(_cluster);
+        var watch = new TaskCompletionSource();
+        host.Store.OnWatch = _ => watch.Task;
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop")));
+        Assert.False((await client.CallAsync(Get("/config/a"))).HasErrCode);
+
+        watch.SetException(new DoozerUnavailableException("the store is closed"));
+
+        Assert.Null(await ReceiveAsync(client));
+    }
+
+    [Fact]
+    public async Task Token_ItsRevocationIsCompactedBeforeTheWatchSeesIt_ClosesTheConnection()
+    {
+        await using var host = await GatewayHost.StartAsync(store: new(history: 5), listen: options => options.UseTls(_cluster));
+        var watch = new TaskCompletionSource();
+        host.Store.OnWatch = _ => watch.Task;
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop")));
+        Assert.False((await client.CallAsync(Get("/config/a"))).HasErrCode);
+
+        Add(host.Store, "shop");
+        for (var i = 0; i < 20; i++)
+        {
+            host.Store.Nop();
+        }
+
+        watch.SetResult();
+
+        Assert.Null(await ReceiveAsync(client));
+    }
+
     /// <summary>The error must name the token, the permission and the path, so that the user can fix the problem.</summary>
     [Fact]
     public async Task Token_LacksPermission_ErrorNamesThePermission()

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -52,6 +53,57 @@ public sealed class EndpointAccessTests
         var settings = Read(isEmbedded, new() { Identity = new() { Secret = secret } }, ("DOOZER_SECRET", secret));
 
         Assert.Equal(["none", "write"], await GetWebAccessAsync(settings, ("Accept", "*/*"), Bearer(secret)));
+    }
+
+    [Theory]
+    [InlineData(false, "127.0.0.1", false, "http")]
+    [InlineData(false, "127.0.0.1", true, "http")]
+    [InlineData(false, "0.0.0.0", false, "https")]
+    [InlineData(true, "127.0.0.1", false, "https")]
+    public async Task WebUi_ByCredentialsAndAddress_ChoosesItsScheme(bool isCertified, string host, bool isRemote, string scheme)
+    {
+        using var authority = new TestCertificateAuthority();
+        authority.Write("node", days: 90);
+        var options = new DoozerEndpointOptions
+        {
+            Listen = _listen,
+            Web = $"{host}:{TestPorts.Take()}",
+            WebRemote = isRemote,
+            Identity = new() { Secret = ClusterSecret.Create() },
+        };
+        if (isCertified)
+        {
+            options.Identity = authority.FilesOf("node") with { Authority = null };
+        }
+
+        using var node = new ViewerNode();
+        await using var web = await WebUi.StartAsync(EmbeddedSettings.Read(options, new(), clustering: null), node, _ => { });
+
+        Assert.Equal(scheme, web!.Host!.Address.Scheme);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Passwords_ClientHasTheSecret_RestrictItOnlyIfOrleansLacksThatSecret(bool isEmbedded)
+    {
+        var secret = ClusterSecret.Create();
+        var settings = Read(
+            isEmbedded,
+            new() { Identity = new() { Secret = secret }, ReadWriteSecret = "rw" },
+            ("DOOZER_SECRET", secret),
+            ("DOOZER_RWSECRET", "rw"));
+        var store = new SingleNodeStore();
+        var startup = new NodeStartup(() => store.Status, "");
+        startup.Complete(store);
+        await using var listener = new ClientListener(settings, _ => { });
+        await listener.OpenAsync(startup, CancellationToken.None);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(settings.Listen!);
+        await using var client =
+            new RawClient(socket, await Handshake.AsClientAsync(new NetworkStream(socket), settings.Identity!, "node", default));
+
+        Assert.Equal(isEmbedded, (await client.CallAsync(Messages.Set("/a", ""))).HasErrCode);
     }
 
     [Theory]

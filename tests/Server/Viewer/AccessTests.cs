@@ -211,6 +211,7 @@ public sealed class AccessTests(OneNode one)
     [InlineData("http://evil.example")]
     [InlineData("https://localhost")]
     [InlineData("null")]
+    [InlineData("http://127.0.0.1:1")]
     public async Task Change_CrossOrigin_IsRejected(string origin)
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
@@ -307,6 +308,51 @@ public sealed class AccessTests(OneNode one)
         Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(next));
         File.Delete(file);
     }
+
+    [Theory]
+    [InlineData("rw", null)]
+    [InlineData(null, "ro")]
+    public async Task ClusterSecret_RevokedBesideAPassword_ClosesOnlyItsOwnSessions(string? readWrite, string? readOnly)
+    {
+        using var scratch = new ScratchDirectory();
+        var file = scratch.Below("secret");
+        var old = ClusterSecret.Create();
+        var time = new FakeTimeProvider();
+        File.WriteAllText(file, $"{ClusterSecret.Create()}\n{old}");
+        await using var site = await Site.StartAsync(one.Node, options =>
+        {
+            options.Cluster = ClusterIdentity.FromSecretFile(file, time);
+            options.ReadWriteSecret = readWrite;
+            options.ReadOnlySecret = readOnly;
+        });
+        Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(old));
+
+        File.WriteAllText(file, ClusterSecret.Create());
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.False((await site.GetSessionAsync()).GetProperty("signedIn").GetBoolean());
+        await site.SignInAsync(readWrite ?? readOnly!);
+        Assert.True((await site.GetSessionAsync()).GetProperty("signedIn").GetBoolean());
+    }
+
+    [Fact]
+    public async Task Probes_OfANodeWithSecrets_ArePublic()
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        foreach (var address in new[] { "/livez", "/readyz" })
+        {
+            using var response = await site.GetAsync(address, ("Host", "other.example"), ("X-Forwarded-For", "192.0.2.1"));
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        }
+    }
+
+    [Theory]
+    [InlineData("localhost.other.example")]
+    [InlineData("otherlocalhost")]
+    [InlineData("127.0.0.1.other.example")]
+    [InlineData("other.doozer.example")]
+    public void Host_ResemblesAKnownOne_IsRejected(string host) =>
+        Assert.Throws<ViewerException>(() => new KnownHosts(new() { HostNames = { "doozer.example" } }).Require(new(host)));
 
     [Fact]
     public void SessionStore_WithTooManySessions_EvictsTheOldest()

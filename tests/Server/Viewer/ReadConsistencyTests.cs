@@ -79,6 +79,22 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData(749, false)]
+    [InlineData(750, true)]
+    public async Task Read_QuorumIsSlow_FallsBackAfter750Milliseconds(int milliseconds, bool isStale)
+    {
+        _store.OnRead = (_, cancellationToken) =>
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            cancellationToken.ThrowIfCancellationRequested();
+            return Task.CompletedTask;
+        };
+
+        Assert.Equal((HttpStatusCode.OK, isStale, false), await GetAsync("/api/file?path=/app/x"));
+        Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync("/api/file?path=/app/x&fresh=true"));
+    }
+
+    [Theory]
     [InlineData("/api/file?path=/app/x")]
     [InlineData("/api/raw?path=/app/x&fresh=false")]
     [InlineData("/api/tree?path=/app&fresh=true")]

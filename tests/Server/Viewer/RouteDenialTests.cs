@@ -217,6 +217,27 @@ public sealed class RouteDenialTests : TenantSiteTest
     }
 
     [Fact]
+    public async Task SignInAndWrite_WithoutTheSecret_AreAuditedWithoutTheirText()
+    {
+        await Site.SignInAsync("guess");
+        await AssertDeniedAsync("signIn", "PUT /api/raw?path=DIR/a&revision=REV 'new'", "/own");
+        await AssertDeniedAsync("signIn", "PUT /api/raw?path=DIR/a%0Aline&revision=REV 'new'", "/own");
+
+        Assert.Equal(["a wrong secret", "a write to /own/a", "a write"], Log.Of(Audit).Select(line => line.Split(": ", 2)[1]));
+    }
+
+    [Fact]
+    public async Task Token_WrongSecretAfterTheCorrectOne_IsDenied()
+    {
+        await ReadAsync("GET /api/file?path=DIR/a", "/own", Bearer(Token));
+
+        var wrong = Token with { Secret = ClusterSecret.Create() };
+
+        await AssertDeniedAsync("signIn", "GET /api/file?path=DIR/a", "/own", Bearer(wrong));
+        Assert.Contains("127.0.0.1 in the web UI was refused: a wrong secret", Log.Of(Audit));
+    }
+
+    [Fact]
     public async Task Write_TokenHasAQuota_IsChargedToIt()
     {
         Store.Set(TokenLimits.PathOf(Token.Name), Encoding.UTF8.GetString(new TokenLimits(1).Encode()));

@@ -1,5 +1,8 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Security;
 
@@ -77,6 +80,7 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("")]
     [InlineData("secret")]
     [InlineData("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")]
+    [InlineData("0123456789abcdefghijklmnopqrstu")]
     public void Secret_Weak_IsRejected(string secret) =>
         Assert.Contains("doozer secret", Assert.Throws<FormatException>(() => ClusterIdentity.FromSecret(secret)).Message, StringComparison.Ordinal);
 
@@ -229,8 +233,181 @@ public sealed class ClusterIdentityTests : IDisposable
     [InlineData("*.example.com", "doozer.example.com", false)]
     [InlineData("*.example.com", "*.example.com", true)]
     [InlineData("node1", "doozer node", false)]
+    [InlineData("doozer.example.com", "example.com", false)]
+    [InlineData("doozer.example.com", "doozer", false)]
     public void Name_Required_IsComparedLiterally(string host, string wanted, bool isAccepted) =>
         Assert.Equal(isAccepted, _authority.Certify(host: host, wanted: wanted).OwnProblem is null);
+
+    [Theory]
+    [InlineData("db1 db2", "common", false)]
+    [InlineData("db1 db2", "db2", true)]
+    [InlineData("db1 192.0.2.1", "192.0.2.1", true)]
+    [InlineData("192.0.2.1", "common", true)]
+    [InlineData("", "common", true)]
+    [InlineData("", "unit", false)]
+    [InlineData("", "comm", false)]
+    public void Name_Required_IsTheCommonNameOnlyWithoutDnsNames(string alternatives, string wanted, bool isAccepted)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=common, OU=unit", key, HashAlgorithmName.SHA256);
+        if (alternatives.Length > 0)
+        {
+            var names = new SubjectAlternativeNameBuilder();
+            var byKind = alternatives.Split(' ').ToLookup(name => IPAddress.IsValid(name));
+            byKind[false].ToList().ForEach(names.AddDnsName);
+            byKind[true].Select(IPAddress.Parse).ToList().ForEach(names.AddIpAddress);
+            request.CertificateExtensions.Add(names.Build());
+        }
+
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(_file, certificate.ExportCertificatePem());
+
+        Assert.Equal(isAccepted, ClusterIdentity.FromCertificates(_file, null, null, wanted).Accepts(certificate, null));
+    }
+
+    [Theory]
+    [InlineData("DOOZER_TOKEN")]
+    [InlineData("DOOZER_TOKEN_FILE")]
+    [InlineData("no token")]
+    public void Client_WithACaAndAName_TrustsOnlyNodesThatHaveBoth(string variable)
+    {
+        using var other = new TestCertificateAuthority();
+        var node = _authority.Certify();
+        var token = AccessToken.Create("shop", node).ToString();
+        File.WriteAllText(_file, token);
+        var variables = new Dictionary<string, string?>
+        {
+            ["DOOZER_TLSCA"] = _authority.FilesOf("").Authority,
+            ["DOOZER_TLSNAME"] = "node",
+            [variable] = variable == "DOOZER_TOKEN" ? token : _file,
+        };
+
+        var client = IdentitySettings.FromEnvironment(variables.GetValueOrDefault).Open(acceptsToken: true)!;
+
+        Assert.True(Trusts(client, node));
+        Assert.False(Trusts(client, _authority.Certify(host: "printer")));
+        Assert.False(Trusts(client, other.Certify()));
+    }
+
+    [Fact]
+    public void Token_IssuedDuringARotation_TrustsOnlyNodesWithEitherSecret()
+    {
+        var client = ClusterIdentity.FromToken(AccessToken.Create("shop", ClusterIdentity.FromSecret($"{Old}\n{New}")));
+
+        Assert.True(Trusts(client, ClusterIdentity.FromSecret(Old)));
+        Assert.True(Trusts(client, ClusterIdentity.FromSecret(New)));
+        Assert.False(Trusts(client, ClusterIdentity.FromSecret(ClusterSecret.Create())));
+        Assert.False(Trusts(client, client));
+    }
+
+    [Fact]
+    public void Secrets_Several_PresentTheFirst() =>
+        Assert.True(Trusts(ClusterIdentity.FromSecret(Old), ClusterIdentity.FromSecret($"{Old}\n{New}")));
+
+    [Fact]
+    public void Secret_WeakOnALaterLine_IsRejected() =>
+        Assert.Throws<FormatException>(() => ClusterIdentity.FromSecret($"{Old}\nsecret"));
+
+    [Fact]
+    public void Secret_Generated_Has190Bits()
+    {
+        var alphabet = Enumerable.Range(0, 200).SelectMany(_ => ClusterSecret.Create()).Distinct().Count();
+
+        Assert.True(Old.Length * Math.Log2(alphabet) >= 190);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Server_ClientShowsNoCertificate_RejectsIt(bool admitsTokens) => Assert.All(
+        [ClusterIdentity.FromSecret(Old).ForServer(admitsTokens), _authority.Certify().ForServer(admitsTokens)],
+        server => Assert.False(
+            server.RemoteCertificateValidationCallback!(this, null, null, SslPolicyErrors.RemoteCertificateNotAvailable)));
+
+    [Fact]
+    public void TlsOptions_OfBothSides_NeitherResumeSessionsNorDownloadCertificates()
+    {
+        var server = ClusterIdentity.FromSecret(Old).ForServer();
+        var client = ClusterIdentity.FromSecret(Old).ForClient("node");
+
+        Assert.False(server.AllowTlsResume);
+        Assert.False(client.AllowTlsResume);
+        Assert.True(server.CertificateChainPolicy!.DisableCertificateDownloads);
+        Assert.True(client.CertificateChainPolicy!.DisableCertificateDownloads);
+    }
+
+    [Fact]
+    public async Task Secret_RevokedOnlyAtTheClient_ClosesItsConnection()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        await using var call =
+            await ConnectionPair.OpenAsync(ClusterIdentity.FromSecretFile(_file, time), ClusterIdentity.FromSecret(Old));
+
+        File.WriteAllText(_file, New);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.False(await call.IsOpenAsync());
+    }
+
+    [Fact]
+    public void Secret_RevokedAfterOtherSessionsClosedAndTheFileWasMissing_ClosesEachRemainingSession()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        var written = File.GetLastWriteTimeUtc(_file);
+        var server = ClusterIdentity.FromSecretFile(_file, time);
+        var closed = 0;
+        server.WhileSecret(Old, () => closed++)!.Dispose();
+        using var first = server.WhileSecret(Old, () => closed++);
+        using var second = server.WhileSecret(Old, () => closed++);
+        server.WhileSecret(Old, () => closed++)!.Dispose();
+        File.Delete(_file);
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(0, closed);
+
+        // A secret that a container receives through a link keeps its timestamp.
+        File.WriteAllText(_file, New);
+        File.SetLastWriteTimeUtc(_file, written);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(2, closed);
+    }
+
+    [Fact]
+    public void Secret_RevocationIsNoticedByASignIn_ClosesTheOtherSessions()
+    {
+        var time = new FakeTimeProvider();
+        File.WriteAllText(_file, Old);
+        var server = ClusterIdentity.FromSecretFile(_file, time);
+        var closed = 0;
+        time.Advance(TimeSpan.FromSeconds(0.5));
+        using var session = server.WhileSecret(Old, () => closed++);
+        File.WriteAllText(_file, New);
+        time.Advance(TimeSpan.FromSeconds(0.5));
+
+        Assert.False(server.IsSecret(Old));
+        Assert.Equal(1, closed);
+    }
+
+    [Fact]
+    public async Task Ca_Added_KeepsAConnectionThatNeedsAnIntermediateCertificate()
+    {
+        var time = new FakeTimeProvider();
+        using var issuing = new TestCertificateAuthority(_authority, "issuing");
+        using var added = new TestCertificateAuthority(name: "added");
+        issuing.Write("client", days: 9);
+        var own = issuing.FilesOf("client");
+        var roots = _authority.FilesOf("").Authority!;
+        File.AppendAllText(own.Certificate!, "\n" + File.ReadAllText(own.Authority!));
+        await using var call = await ConnectionPair.OpenAsync(
+            ClusterIdentity.FromCertificates(roots, own.Certificate, own.Key), _authority.Certify(time: time));
+
+        File.AppendAllText(roots, "\n" + File.ReadAllText(added.FilesOf("").Authority!));
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(await call.IsOpenAsync());
+    }
 
     [Fact]
     public void Token_UsedAsTheSecret_IsReportedAsAToken()
@@ -285,4 +462,8 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.True((await HandshakeResult.OfAsync(client, server)).Succeeded);
         Assert.InRange(server.Expires!.Value - DateTimeOffset.UtcNow, TimeSpan.FromDays(89), TimeSpan.FromDays(91));
     }
+
+    private bool Trusts(ClusterIdentity client, ClusterIdentity node) =>
+        client.ForClient("node").RemoteCertificateValidationCallback!(
+            this, node.ForServer().ServerCertificateContext!.TargetCertificate, null, SslPolicyErrors.None);
 }

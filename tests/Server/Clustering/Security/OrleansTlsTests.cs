@@ -1,8 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Connections.Security;
+using Orleans.Doozer.Hosting;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Clustering.Tests.Security;
@@ -10,6 +12,30 @@ namespace Orleans.Doozer.Clustering.Tests.Security;
 /// <summary>Orleans' own connections, between silos and from its clients.</summary>
 public sealed class OrleansTlsTests
 {
+    [Fact]
+    public void Handshake_OfAnIdlePeer_TimesOutAfterTenSeconds()
+    {
+        var options = OrleansTls.For(ClusterIdentity.FromSecret(ClusterSecret.Create()));
+
+        Assert.Equal(TimeSpan.FromSeconds(10), options.HandshakeTimeout);
+    }
+
+    [Fact]
+    public void Section_WithASecretFile_HasAnIdentityThatFollowsIt()
+    {
+        using var scratch = new ScratchDirectory();
+        var secret = ClusterSecret.Create();
+        File.WriteAllText(scratch.Below("secret"), secret);
+        var section = new ConfigurationBuilder().AddInMemoryCollection().Build().GetSection("Orleans:Clustering");
+        section["SecretFile"] = scratch.Below("secret");
+
+        var identity = new ClusteringSection(section).ReadIdentity();
+
+        Assert.Equal(secret, identity?.Secret);
+        using var registration = identity!.WhileSecret(secret, () => { });
+        Assert.NotNull(registration);
+    }
+
     [Fact]
     public async Task Connection_SecretRevoked_Closes()
     {

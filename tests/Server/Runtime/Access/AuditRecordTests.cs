@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Runtime.Access;
 
@@ -25,6 +26,39 @@ public sealed class AuditRecordTests : IDisposable
         Record(new([], [Control], hasElse ? [new(WriteKind.Delete, "/ctl/b")] : []), error);
 
         Assert.Matches(record, Assert.Single(_log.All));
+    }
+
+    [Fact]
+    public void Write_ControlFileFollowsAnother_IsRecorded()
+    {
+        Record(new([], [new(WriteKind.Set, "/data"), Control], []));
+
+        Assert.EndsWith("Set /data, Set /ctl/a", Assert.Single(_log.All), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Records_OfManyClients_AreLimitedForEachClient()
+    {
+        for (var client = 0; client < 200; client++)
+        {
+            _audit.Refused($"{client}", "a wrong secret");
+            _audit.RecordWrite(new(default, new([], [Control], []), By: $"{client}"), new(DoozerErrorCode.None, null, new(7), 1));
+        }
+
+        // Names are hashed, so a few clients may share a limit.
+        Assert.InRange(_log.All.Count(), 350, 400);
+    }
+
+    [Fact]
+    public void Records_LevelIsWarning_AreOnlyTheDenials()
+    {
+        using var loggers = LoggerFactory.Create(logging => logging.AddProvider(_log).SetMinimumLevel(LogLevel.Warning));
+        var audit = new AuditTrail(loggers, _time);
+
+        audit.RecordWrite(new(default, new([], [Control], []), By: "admin"), new(DoozerErrorCode.None, null, new(7), 1));
+        audit.Refused("guest", "a wrong secret");
+
+        Assert.Equal("guest was refused: a wrong secret", Assert.Single(_log.All));
     }
 
     [Theory]

@@ -61,6 +61,28 @@ public sealed class AuthorizerTests
     }
 
     [Theory]
+    [InlineData("/config/NAME/a", false, false)]
+    [InlineData("/keys/NAME/a", true, false)]
+    [InlineData(ServiceFiles.Root + "/NAME/a", true, true)]
+    [InlineData("/leader/NAME", true, false)]
+    [InlineData("/leader/NAME%2Fa", true, false)]
+    [InlineData("/lock/NAME%2Fa/1", true, false)]
+    [InlineData("/lock/" + LockQueueFiles.EscapedElectionPrefix + "NAME/1", true, false)]
+    [InlineData("/semaphore/NAME/1", true, false)]
+    [InlineData("/job/NAME%2Fa/state", true, false)]
+    public void Token_ForAService_ReachesNoServiceWithALongerName(string path, bool writesOwn, bool readsOther)
+    {
+        var shop = Principal.OfToken("shop", new("key", ServiceGlobs.Reads(["shop"]), ServiceGlobs.Writes(["shop"]), false));
+        var own = path.Replace("NAME", "shop", StringComparison.Ordinal);
+        var other = path.Replace("NAME", "shopping", StringComparison.Ordinal);
+
+        Assert.Null(shop.AuthorizeRead(own));
+        Assert.Equal(writesOwn, shop.AuthorizeWrite(own) is null);
+        Assert.Equal(readsOther, shop.AuthorizeRead(other) is null);
+        Assert.NotNull(shop.AuthorizeWrite(other));
+    }
+
+    [Theory]
     [InlineData("read secret", "permission denied")]
     [InlineData("reader", "permission denied: the access token 'reader' lacks permission to write /lock/a")]
     [InlineData("shop", "permission denied: the access token 'shop' lacks permission to write /lock/a")]

@@ -34,7 +34,7 @@ public sealed class PermittedTreeTests
         store.Set("/b", "");
         var tree = new PermittedTree(Principal.OfToken("shop", new("key", ["/a*"], [], Operates: false)), store.Current);
 
-        for (var examined = 0; examined < PermittedTree.NamesMax; examined++)
+        for (var examined = 0; examined < 20_000; examined++)
         {
             Assert.Equal(1, tree.Stat("/").Length);
         }

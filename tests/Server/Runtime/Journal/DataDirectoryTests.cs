@@ -74,6 +74,27 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Equal(exists ? "precious" : null, File.Exists(victim) ? File.ReadAllText(victim) : null);
     }
 
+    [UnixFact("file modes")]
+    [UnsupportedOSPlatform("windows")]
+    public void Open_NewDirectory_IsOwnerOnly()
+    {
+        using var directory = DataDirectory.Open(_scratch.Below("node"));
+
+        Assert.Equal(
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(directory.Path));
+    }
+
+    [UnixFact("unprivileged links")]
+    public void Journal_WithALinkForItsBound_RefusesAndCreatesNoTarget()
+    {
+        File.CreateSymbolicLink(_scratch.Below(BoundFile.Name), _scratch.Below("victim"));
+
+        var error = Assert.Throws<JournalException>(() => new BoundFile(_scratch.Path));
+
+        Assert.Contains("is a link", error.Message, StringComparison.Ordinal);
+        Assert.False(File.Exists(_scratch.Below("victim")));
+    }
+
     /// <summary>Markers, identity files and backups are all written in this way.</summary>
     [SkippableTheory]
     [InlineData("marker", true)]

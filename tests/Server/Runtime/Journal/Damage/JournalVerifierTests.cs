@@ -45,6 +45,14 @@ public sealed class JournalVerifierTests : IDisposable
     }
 
     [Fact]
+    public async Task Open_WalLostTheFirstPromiseOfASecondStore_NamesThatStore()
+    {
+        var (before, after) = await KillAfterAsync(journal => journal.AppendAsync("b", Promise(4)));
+
+        AssertRefused(after with { Wal = before.Wal }, "of store 'b'");
+    }
+
+    [Fact]
     public async Task Open_DatabaseOrWalIsGone_IsNotTakenForANewDirectory()
     {
         var (image, _) = await KillAfterAsync(_ => Task.CompletedTask);
