@@ -104,7 +104,8 @@ internal sealed class CopyMarker
             throw new CopyException(
                 CopyProblemKind.TargetInUse,
                 $"Nothing was copied, because {use}. If the application has moved to the target, there is nothing to do. Only "
-                    + "if the source has the newer data, set Overwrite for one pass, which discards what differs in the target.");
+                    + "if the source has the newer data, as after an early start of the new silos, add 'overwrite' to one "
+                    + "command, or set Overwrite in your own ProviderCopy. That discards what differs in the target.");
         }
     }
 

@@ -76,8 +76,8 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
         return new(
             CopyStage.Unfinished,
             "The copy to Doozer is unfinished: no last pass has succeeded, so states may be outdated or missing. Stop all silos, "
-                + "and run the last pass with overwrite, which discards what these silos wrote. To accept the data as it is, for "
-                + $"example in a test environment, run: doozer --store {doozer.Store} del {path} {file.Revision}");
+                + "and repeat the passes, the first with overwrite, which discards what these silos wrote. To accept the data "
+                + $"as it is, as in a test environment, run: doozer --store {doozer.Store} del {path} {file.Revision}");
     }
 }
 

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Migration.Tests;
 /// <summary>Moves the <see cref="Shop"/> to Doozer and back with <c>MoveToDoozerAsync</c>, and asks its grains.</summary>
 internal static class SingleCallTrip
 {
-    private static readonly string[] Carts = ["007", "cafe", "42", "01701234567", "john_doe"];
+    private static readonly string[] Carts = ["007", "cafe", "42", "01701234567", "john_doe", "ed+News"];
 
     public static async Task RunAsync(Deployment old, DoozerTestCluster cluster, bool hasAmbiguousKeys = false)
     {

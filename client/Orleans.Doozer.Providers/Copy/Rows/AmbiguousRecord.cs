@@ -31,6 +31,8 @@ public sealed class AmbiguousRecord
     /// <summary>Gets the state as its serializer wrote it.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
+    internal bool IsOfSql { get; init; }
+
     internal bool HasOneType => Candidates.All(grain => grain.Type == Candidates[0].Type);
 
     /// <summary>Determines whether a grain declares this state, and reads this record.</summary>
@@ -47,8 +49,13 @@ public sealed class AmbiguousRecord
         Spell(grainType, key => key.All(char.IsAsciiDigit) ? key.PadLeft(digits, '0') : null);
 
     /// <summary>Chooses a hexadecimal key in lowercase: a GUID of 32 digits, or a number without leading zeros.</summary>
-    public GrainId? AsLowercase(string grainType) =>
-        Spell(grainType, key => key.All(char.IsAsciiHexDigit) ? key.ToLowerInvariant() : null);
+    public GrainId? AsLowercase(string grainType) => Spell(grainType, key =>
+    {
+        // SQL keeps the text after a plus sign as it is.
+        var number = key.Split('+')[0];
+        var isHexadecimal = number.Length > 0 && number.All(char.IsAsciiHexDigit);
+        return isHexadecimal && IsOfSql ? number.ToLowerInvariant() + key[number.Length..] : null;
+    });
 
     /// <summary>Chooses the only one of some keys that fits. For many keys, use <see cref="ProviderCopy.ExtraGrains"/>.</summary>
     public GrainId? AsOneOf(string grainType, params IEnumerable<string> keys) =>

@@ -105,7 +105,10 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
             return named;
         }
 
-        var question = new AmbiguousRecord(candidates, bytes, grain => Fit(grain) is not null, HasOneSpelling);
+        var question = new AmbiguousRecord(candidates, bytes, grain => Fit(grain) is not null, HasOneSpelling)
+        {
+            IsOfSql = _format == RowFormat.Sql,
+        };
         var answer = scope.Copy.Identify?.Invoke(question);
         if (answer is { } chosen && Fit(chosen) is { } state)
         {
@@ -179,7 +182,7 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
             log.Problem(
                 CopyProblemKind.AmbiguousKey,
                 $"The grain ID is ambiguous for {records} in {list}. {doubt}. Set {answer}. A wrong answer leaves the real grain "
-                    + "empty, so if you cannot tell, add the storage to SkippedStorages.");
+                    + "empty, so if you cannot tell, add that state's storage to SkippedStorages.");
         }
 
         foreach (var (state, records) in _missing.Describe())
