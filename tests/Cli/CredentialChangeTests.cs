@@ -1,5 +1,8 @@
+using System.IO.Pipelines;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using Doozer.Cli.Tests.Support;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -84,6 +87,28 @@ public sealed class CredentialChangeTests : IAsyncLifetime
         Assert.IsType<AuthenticationException>(error.InnerException);
     }
 
+    [Fact]
+    public async Task OrleansConnection_NodesSecretIsRevokedAtTheClient_Closes()
+    {
+        using var scratch = new ScratchDirectory();
+        string file = scratch.Below("secret");
+        var time = new FakeTimeProvider();
+        File.WriteAllText(file, Secret);
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(_host.Address);
+        var pipes = new Pipes(PipeReader.Create(socket.GetStream()), PipeWriter.Create(socket.GetStream()));
+        var builder = new ConnectionBuilder(applicationServices: null!);
+        builder.Encrypt(ClusterIdentity.FromSecretFile(file, time));
+        builder.Run(connection =>
+        {
+            File.WriteAllText(file, ClusterSecret.Create());
+            time.Advance(TimeSpan.FromSeconds(1));
+            return Task.Delay(TestTimes.Hang, connection.ConnectionClosed);
+        });
+
+        await Assert.ThrowsAsync<TaskCanceledException>(() => builder.Build()(new DefaultConnectionContext { Transport = pipes }));
+    }
+
     private IEnumerable<AccessEntry> ReadEntries() =>
         _host.Store.Current.Walk(Glob.Parse($"{AccessEntry.Directory}/*")).Select(file => AccessEntry.Parse(file.Text)!);
 
@@ -94,4 +119,6 @@ public sealed class CredentialChangeTests : IAsyncLifetime
         Assert.True(result.ExitCode == 0, result.Error);
         return result.Output;
     }
+
+    private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

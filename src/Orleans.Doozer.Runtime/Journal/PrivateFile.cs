@@ -52,7 +52,8 @@ internal static class PrivateFile
         }
     }
 
-    private static void RequireNoLink(string path)
+    /// <exception cref="JournalException">The path is a symbolic link.</exception>
+    public static void RequireNoLink(string path)
     {
         if (new FileInfo(path).LinkTarget is not null)
         {

@@ -61,11 +61,14 @@ internal sealed class TokenAuthenticator(ViewerNode node, ReadBarrier barrier)
         return _keys.GetOrAdd(token.Secret, static (_, token) => token.Key, token);
     }
 
-    private static AccessToken? TryParse(string text)
+    private AccessToken? TryParse(string text)
     {
         try
         {
-            return AccessToken.Parse(text);
+            // Only the derivation of its key shows that a token's secret is too weak.
+            var token = AccessToken.Parse(text);
+            _ = KeyOf(token);
+            return token;
         }
         catch (FormatException)
         {

@@ -286,6 +286,14 @@ public sealed class RouteDenialTests : TenantSiteTest
         Assert.DoesNotContain(Hidden, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Request_TokenHasAWeakSecret_IsUnauthorized()
+    {
+        using var response = await Site.GetAsync("/api/tree", Bearer("shop:" + new string('a', 32)));
+
+        Assert.Equal(401, (int)response.StatusCode);
+    }
+
     private static bool IsWrite(string row) => !row.StartsWith("GET", StringComparison.Ordinal);
 
     private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);

@@ -17,8 +17,8 @@ internal static class EncryptedConnection
         var plain = context.Transport;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.ConnectionClosed);
         timeout.CancelAfter(HandshakeTimeout);
-        var stream = await Handshake.AsClientAsync(new DuplexStream(plain), identity, "doozer", timeout.Token)
-            .ConfigureAwait(false);
+        var transport = new DuplexStream(plain);
+        var stream = await Handshake.AsClientAsync(transport, identity, "doozer", timeout.Token).ConfigureAwait(false);
         await using (stream.ConfigureAwait(false))
         {
             var encrypted = new DuplexPipe(
@@ -26,6 +26,9 @@ internal static class EncryptedConnection
                 PipeWriter.Create(stream, new StreamPipeWriterOptions(leaveOpen: true)));
             try
             {
+                // The identity disposes the transport when it no longer trusts the node.
+                using var revocation = transport.Closed.Register(
+                    () => context.Abort(new("the node's secret or certificate is no longer trusted")));
                 context.Transport = encrypted;
                 await next(context).ConfigureAwait(false);
             }
@@ -43,6 +46,11 @@ internal static class EncryptedConnection
     {
         private readonly Stream _input = pipe.Input.AsStream(leaveOpen: true);
         private readonly Stream _output = pipe.Output.AsStream(leaveOpen: true);
+#pragma warning disable CA2213 // The token is read after the disposal, and the source holds only memory.
+        private readonly CancellationTokenSource _closed = new();
+#pragma warning restore CA2213
+
+        public CancellationToken Closed => _closed.Token;
 
         public override bool CanRead => true;
 
@@ -75,5 +83,11 @@ internal static class EncryptedConnection
         public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
         public override void SetLength(long value) => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+            _closed.Cancel();
+            base.Dispose(disposing);
+        }
     }
 }

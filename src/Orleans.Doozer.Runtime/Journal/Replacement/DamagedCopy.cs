@@ -18,7 +18,12 @@ internal static class DamagedCopy
     public static bool Exists(string directory) => Path.Exists(PathIn(directory));
 
     /// <summary>Determines whether a move was committed and is unfinished.</summary>
-    public static bool IsMoving(string directory) => Directory.Exists(Path.Combine(directory, StagingName));
+    public static bool IsMoving(string directory)
+    {
+        var staging = Path.Combine(directory, StagingName);
+        PrivateFile.RequireNoLink(staging);
+        return Directory.Exists(staging);
+    }
 
     /// <summary>Performs or finishes the move. The caller holds the directory's lock.</summary>
     public static void Move(string directory)

@@ -282,6 +282,17 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Contains(JournalErrors.ReplaceNodeAdvice, error.Message, StringComparison.Ordinal);
     }
 
+    [UnixFact("unprivileged links")]
+    public void Open_WithALinkForAnUnfinishedMove_RefusesAndMovesNothing()
+    {
+        DataDirectory.Open(_scratch.Below("node")).Dispose();
+        var victim = Directory.CreateDirectory(_scratch.Below("victim"));
+        Directory.CreateSymbolicLink(_scratch.Below("node/damaged-copy.moving"), victim.FullName);
+
+        Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Below("node")));
+        Assert.Empty(victim.GetFiles());
+    }
+
     private static Process StartPython(string script, string argument)
     {
         try
