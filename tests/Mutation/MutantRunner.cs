@@ -30,11 +30,17 @@ internal sealed class MutantRunner(List<XunitCase> tests, RunHistory history, Mu
             if (run.Outcome != Outcome.Passed)
             {
                 await RequirePassWithoutMutantAsync(test, mutant, limit);
-                yield return run;
-                yield break;
+
+                // A flaky test or a stall of the machine must not count, so the failure has to repeat.
+                run = await RunAsync(test, mutant, limit);
             }
 
             yield return run;
+            if (run.Outcome != Outcome.Passed)
+            {
+                active.Write(MutantSwitch.None);
+                yield break;
+            }
         }
     }
 
@@ -44,9 +50,9 @@ internal sealed class MutantRunner(List<XunitCase> tests, RunHistory history, Mu
     {
         active.Write(MutantSwitch.None);
         var control = await RunAsync(test, MutantSwitch.None, limit);
+        active.Write(mutant);
         if (control.Outcome != Outcome.Passed)
         {
-            active.Write(mutant);
             Environment.Exit(1);
         }
     }

@@ -31,11 +31,15 @@ public sealed class LinearizableReadTests(RoutedCluster routed)
             });
 
             var reading = read();
-            var first = await Task.WhenAny(reading, asked.Task).WaitAsync(TestTimes.Hang);
+            await Task.WhenAny(reading, asked.Task).WaitAsync(TestTimes.Hang);
+
+            // The held call may belong to an earlier read. A write takes longer than a local read, and makes no such call.
+            await routed.Cluster.Client.NopAsync();
+            var wasAnswered = reading.IsCompleted;
 
             released.SetResult();
             await reading;
-            Assert.False(first == reading, $"{name} was answered without a majority.");
+            Assert.False(wasAnswered, $"{name} was answered without a majority.");
         }
     }
 

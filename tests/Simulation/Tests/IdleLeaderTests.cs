@@ -106,6 +106,8 @@ public class IdleLeaderTests
     public void Leader_FollowersDiskStalls_KeepsTheNormalHeartbeatInterval()
     {
         _node.Lead(1_000);
+        var nop = CommandCodec.Encode(new(null, WriteKind.Nop, "/", default, Revision.Clobber));
+        _node.Run(effects => _node.Replica.Propose(1, nop, effects));
         Answer(_node, 1_000, 9_000, votes: false);
 
         Assert.True(_node.Replica.IsLeading);
