@@ -46,16 +46,11 @@ public sealed class AmbiguousRecord
     /// <param name="grainType">The grain type, such as <c>cart</c>.</param>
     /// <param name="digits">The length to which the application pads its keys. By default, they have no leading zeros.</param>
     public GrainId? AsNumber(string grainType, int digits = 1) =>
-        Spell(grainType, key => key.All(char.IsAsciiDigit) ? key.PadLeft(digits, '0') : null);
+        SpellNumber(grainType, char.IsAsciiDigit, number => number.PadLeft(digits, '0'));
 
     /// <summary>Chooses a hexadecimal key in lowercase: a GUID of 32 digits, or a number without leading zeros.</summary>
-    public GrainId? AsLowercase(string grainType) => Spell(grainType, key =>
-    {
-        // SQL keeps the text after a plus sign as it is.
-        var number = key.Split('+')[0];
-        var isHexadecimal = number.Length > 0 && number.All(char.IsAsciiHexDigit);
-        return isHexadecimal && IsOfSql ? number.ToLowerInvariant() + key[number.Length..] : null;
-    });
+    public GrainId? AsLowercase(string grainType) =>
+        SpellNumber(grainType, char.IsAsciiHexDigit, number => number.ToLowerInvariant());
 
     /// <summary>Chooses the only one of some keys that fits. For many keys, use <see cref="ProviderCopy.ExtraGrains"/>.</summary>
     public GrainId? AsOneOf(string grainType, params IEnumerable<string> keys) =>
@@ -73,6 +68,13 @@ public sealed class AmbiguousRecord
             DeclaredStates.StreamType,
             key => key.Length > prefix.Length ? prefix + key[prefix.Length..].Replace('/', '_') : null);
     }
+
+    private GrainId? SpellNumber(string type, Func<char, bool> isDigit, Func<string, string> spell) => Spell(type, key =>
+    {
+        // SQL keeps the text after a plus sign as it is.
+        var number = IsOfSql ? key.Split('+')[0] : key;
+        return number.Length > 0 && number.All(isDigit) ? spell(number) + key[number.Length..] : null;
+    });
 
     // A rule for the spelling says nothing about the type, and would take the records of every other class.
     private GrainId? Spell(string grainType, Func<string, string?> spell) => HasOneType ? Choose(grainType, spell) : null;
