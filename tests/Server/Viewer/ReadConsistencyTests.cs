@@ -204,7 +204,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 
         _time.Advance(TimeSpan.FromMilliseconds(999));
         cancellationToken.ThrowIfCancellationRequested();
-        throw new DoozerException(DoozerErrorCode.Unavailable, "no quorum");
+        throw new DoozerUnavailableException("no quorum");
     };
 
     private string UseToken(string[] reads, string[] writes)

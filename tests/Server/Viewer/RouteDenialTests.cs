@@ -294,6 +294,16 @@ public sealed class RouteDenialTests : TenantSiteTest
         Assert.Equal(401, (int)response.StatusCode);
     }
 
+    [Fact]
+    public async Task Compare_TokenCoversOnlyThePathsBelowAFile_OmitsThatFile()
+    {
+        const string Row = "GET /api/compare?path=DIR/a&revision=6&values=true";
+        Permit(reads: ["/owner/a/*/**"], writes: []);
+
+        Assert.Contains(Hidden, await ReadAsync(Row, "/owner", Bearer(Site.ReadSecret)), StringComparison.Ordinal);
+        Assert.DoesNotContain(Hidden, await ReadAsync(Row, "/owner", Bearer(Token)), StringComparison.Ordinal);
+    }
+
     private static bool IsWrite(string row) => !row.StartsWith("GET", StringComparison.Ordinal);
 
     private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
