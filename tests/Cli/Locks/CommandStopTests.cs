@@ -139,6 +139,21 @@ public sealed class CommandStopTests : GatewayTest
         Assert.StartsWith(printed, result.Output + result.Error, StringComparison.Ordinal);
     }
 
+    [SkippableFact]
+    public async Task Job_StoppedBySigterm_KeepsItsClaimUntilItsDescendantsExit()
+    {
+        Store.WallMs = new DateTimeOffset(2026, 6, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Store.Set("/job/job/state", """{"plan":{"cron":"0 0 1 1 *","zone":"UTC"},"next":"2026-01-01T00:00:00Z"}""");
+        using ChildProcess doozer = await StartAsync("job", "trap 'exit 7' TERM; (env -i sh -c \"$0\" &); sleep 600 & wait");
+
+        doozer.Signal("TERM");
+
+        await ExpectAsync(doozer, "stopping");
+        Assert.NotNull(Store.Current.GetEntry("/job/job/claim"));
+        Assert.Equal(7, await FinishCleanupAsync(doozer));
+        Assert.Null(Store.Current.GetEntry("/job/job/claim"));
+    }
+
     private static async Task ExpectAsync(ChildProcess doozer, string? line) =>
         Assert.Equal(line, await doozer.Process.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
 
@@ -158,10 +173,11 @@ public sealed class CommandStopTests : GatewayTest
     private async Task<ChildProcess> StartAsync(string verb, string script, string signals = "--default-signal=HUP")
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "only Linux adopts orphans");
+        string[] schedule = verb == "job" ? ["0 0 1 1 *"] : [];
 
         // Under nohup, the program would inherit an ignored SIGHUP.
         string[] arguments =
-            [signals, Programs.Doozer, verb, "job", "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
+            [signals, Programs.Doozer, verb, "job", .. schedule, "--", "sh", "-c", $"exec 3<&0 4>&1; {script}", Worker];
         var doozer = new ChildProcess(Programs.StartInfo("env", arguments, Path.GetTempPath(), Uri));
         await ExpectAsync(doozer, "up");
         return doozer;

@@ -105,12 +105,50 @@ public sealed class DoozerClientTests
     }
 
     [Fact]
-    public async Task Write_LostThenOverloaded_RetriesUntilTheOutcomeIsKnown()
+    public async Task Write_NodeDoesNotKnowThenUnavailable_OutcomeUnknown()
+    {
+        _store.OnWrite = attempt =>
+            AtTheLimit(attempt, Reply(attempt == 0 ? DoozerErrorCode.OutcomeUnknown : DoozerErrorCode.Unavailable, 0));
+
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(_client.NopAsync()));
+        Assert.Equal(LastAttempt + 1, _store.Writes.Count);
+    }
+
+    [Fact]
+    public async Task Write_LostThenNotSent_OutcomeUnknown()
+    {
+        var notSent = Task.FromException<WriteReply>(new NotSentException("no connection"));
+        _store.OnWrite = attempt => attempt == 0 ? throw new TimeoutException("lost") : AtTheLimit(attempt, notSent);
+
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(_client.NopAsync()));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Write_LostThenTheConnectionIsClosedOrRefused_OutcomeUnknown(bool isClosed)
+    {
+        Action<string> end = isClosed ? _client.Connection.Close : _client.Connection.Refuse;
+        _store.OnWrite = _ =>
+        {
+            end("scripted");
+            throw new TimeoutException("lost");
+        };
+
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => _time.RunAsync(_client.NopAsync()));
+    }
+
+    [Theory]
+    [InlineData(DoozerErrorCode.LimitExceeded)]
+    [InlineData(DoozerErrorCode.AccessDenied)]
+    [InlineData(DoozerErrorCode.UnknownVerb)]
+    [InlineData(DoozerErrorCode.ReadOnly)]
+    public async Task Write_LostThenRejectedByANode_RetriesUntilTheOutcomeIsKnown(DoozerErrorCode rejection)
     {
         _store.OnWrite = attempt => attempt switch
         {
             0 => throw new TimeoutException("lost"),
-            1 => Reply(DoozerErrorCode.LimitExceeded, 0),
+            1 => Reply(rejection, 0),
             _ => Reply(DoozerErrorCode.None, 3),
         };
         Assert.Equal(new Revision(3), await _time.RunAsync(_client.NopAsync()));

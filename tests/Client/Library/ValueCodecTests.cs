@@ -149,6 +149,41 @@ public sealed class ValueCodecTests
         Assert.Equal(own, _codec.Decode(Path, own).ToArray());
     }
 
+    [Fact]
+    public void Encrypt_SameValueTwice_DoesNotRevealTheEquality() =>
+        Assert.NotEqual(_codec.Encrypt(Path, Json).ToArray(), _codec.Encrypt(Path, Json).ToArray());
+
+    [Fact]
+    public void Decode_TagIsMissingOrTheIvsBoundaryHasMoved_IsRejected()
+    {
+        var parts = Encoding.ASCII.GetString(_codec.Encrypt(Path, Json).Span).Split('.');
+        var joined = Base64Url.Encode([.. Base64Url.Decode(parts[2]), .. Base64Url.Decode(parts[3])]);
+
+        Assert.Matches("is truncated", ErrorOf(Encoding.ASCII.GetBytes($"{parts[0]}..{parts[2]}.{parts[3]}.")));
+        Assert.Matches("was altered", ErrorOf(Encoding.ASCII.GetBytes($"{parts[0]}...{joined}.{parts[4]}")));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("doozer:gzip:")]
+    [InlineData(JwePrefix)]
+    public void Encode_PlaintextIsEmptyOrLooksEncoded_IsStillEncrypted(string plain)
+    {
+        var stored = _codec.Encode(Path, Encoding.ASCII.GetBytes(plain), compress: true, encrypt: true);
+
+        Assert.Equal(KeyId, ValueCodec.FindKeyId(Path, stored.Span));
+    }
+
+    [Fact]
+    public void Setting_DecryptedFromTheLastCopy_CountsAsASecret()
+    {
+        var decoder = new SettingDecoder(_codec, new());
+
+        decoder.Decrypt("/config", new() { ["db"] = Encoding.ASCII.GetString(_codec.Encrypt(Path, Json).Span) });
+
+        Assert.True(decoder.HasDecrypted);
+    }
+
     private static byte[] EncryptElsewhere(byte[] key, JweEncryption encryption, JweCompression? zip = null)
     {
         var headers = new Dictionary<string, object> { ["kid"] = KeyId };

@@ -67,6 +67,25 @@ public sealed class ClockTests
         Assert.True(evidence.IsDead(row.Silo, start.AddSeconds(seconds)));
     }
 
+    [Theory]
+    [InlineData(SiloStatus.Active, 10, 1, true)]
+    [InlineData(SiloStatus.Joining, 10, 1, false)]
+    [InlineData(SiloStatus.Active, 1, 600, false)]
+    public void Vote_AfterAnOutage_NeedsObservedSilenceOfAnActiveSilo(SiloStatus status, int steps, int seconds, bool isAdmitted)
+    {
+        var row = new MembershipRow("S", "1", (int)status, "A", "host", null, 0, 0, 0, 0, 0, null);
+        var evidence = new FailureEvidence(Options.SilentAfter);
+        evidence.OnOutage();
+        Assert.False(evidence.AdmitsVote(row.Silo));
+
+        for (var step = 0; step <= steps; step++)
+        {
+            evidence.OnHeartbeats(TimeSpan.FromSeconds(step * seconds), [row], new Dictionary<string, long>());
+        }
+
+        Assert.Equal(isAdmitted, evidence.AdmitsVote(row.Silo));
+    }
+
     private static async Task<SiloStatus> StatusAsync(DoozerMembershipTable table, MembershipEntry silo) =>
         (await table.ReadAllAsync(default)).TryGet(silo.SiloAddress)!.Item1.Status;
 

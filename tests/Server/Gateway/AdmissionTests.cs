@@ -391,6 +391,39 @@ public sealed class AdmissionTests
         Assert.False((await first.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
     }
 
+    [Fact]
+    public async Task Token_MajorityIsSilent_IsAdmittedButStaysUnconfirmed()
+    {
+        await using var host = await StartAsync(_cluster);
+        var token = Add(host.Store, "shop");
+        host.Store.OnRead = (_, cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
+
+        Assert.False((await client.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
+        host.Store.OnRead = LoseMajority;
+
+        Assert.StartsWith("unavailable", (await client.CallAsync(Set("/config/a", "v"))).ErrDetail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Token_UnknownLocallyAndTheMajorityIsSlow_WaitsForIt()
+    {
+        await using var host = await StartAsync(_cluster);
+        var token = AccessToken.Create("shop", _cluster);
+        var readLocally = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        host.Store.OnRead = async (_, _) =>
+        {
+            host.Store.OnRead = null;
+            host.Store.AfterCurrent = () => readLocally.TrySetResult();
+            await readLocally.Task;
+            host.Store.Set(AccessEntry.PathOf("shop"), new AccessEntry(token.Key, ["/**"], [], false).ToString());
+        };
+
+        await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(token));
+
+        Assert.False((await client.CallAsync(Get("/config/a"))).HasErrCode);
+    }
+
     private static Task<GatewayHost> StartAsync(ClusterIdentity identity) => GatewayHost.StartAsync(listen: options => options.UseTls(identity));
 
     private static Task LoseMajority(DoozerRead read, CancellationToken cancellationToken) => read.Consistency == ReadConsistency.Linearizable

@@ -87,4 +87,25 @@ public sealed class SnapshotVerbTests
         Same(WithReason(Error(DoozerErrorCode.Range)), await client.CallAsync(Ask(DoozerVerb.Snapshot, "/**", offset: -1)));
         Same(WithReason(Error(DoozerErrorCode.Range)), await client.CallAsync(Ask(DoozerVerb.Snapshot, "/**", offset: 1)));
     }
+
+    [Fact]
+    public async Task Snapshot_AnotherPatternOrRevisionOnOneConnection_StartsAgain()
+    {
+        await using var host = await GatewayHost.StartAsync();
+        host.Store.Set("/a", "first");
+        var revision = host.Store.Set("/b", "second");
+        await using var client = await host.ConnectAsync();
+
+        await AssertContainsAsync("first", "/a", revision);
+        await AssertContainsAsync("second", "/b", revision);
+        await AssertContainsAsync("third", "/b", host.Store.Set("/b", "third"));
+        host.Store.Set("/b", "latest");
+        await AssertContainsAsync("latest", "/b", null);
+
+        async Task AssertContainsAsync(string value, string glob, long? at)
+        {
+            var answer = await client.CallAsync(Ask(DoozerVerb.Snapshot, glob, at, offset: 0));
+            Assert.Contains(value, answer.Value.ToStringUtf8(), StringComparison.Ordinal);
+        }
+    }
 }

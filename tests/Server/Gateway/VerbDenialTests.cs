@@ -196,6 +196,9 @@ public sealed class VerbDenialTests : IAsyncLifetime
         await AssertFailAsync("unavailable", client, "/own", reads);
         await AssertFailAsync("unavailable", client, "/", ["GETDIR", "READ names"]);
         Assert.NotNull(await GetErrorAsync(client, Ask(DoozerVerb.Revision)));
+        Assert.NotNull(await GetErrorAsync(client, Ask(DoozerVerb.Usage)));
+        Assert.NotNull(await GetErrorAsync(client, Ask(DoozerVerb.Stat, "/")));
+        Assert.NotNull(await GetErrorAsync(client, Read(ReadKind.Stat, "/")));
         Assert.NotNull(await GetErrorAsync(client, Read(ReadKind.Position, "/")));
     }
 
@@ -306,6 +309,56 @@ public sealed class VerbDenialTests : IAsyncLifetime
         });
 
         Assert.Single(_log.Of(Audit));
+    }
+
+    [Theory]
+    [InlineData(DoozerVerb.History, 9)]
+    [InlineData(DoozerVerb.Snapshot, 0)]
+    public async Task Versions_TokenCoversAPartOfTheirDirectory_OmitTheOtherFiles(int verb, int offset)
+    {
+        Permit(reads: ["/own/v*"], writes: []);
+        Store.Set(ControlPaths.VersionedDirectories, "/own\n");
+        Store.Set("/own/visible", "");
+        Store.Set("/own/hidden", "");
+        Store.Delete("/own/hidden");
+        await using var client = await _host.ConnectAsync(Shop);
+        var request = Ask(verb, "/own/v*", offset: offset);
+        request.Versions = true;
+
+        var text = (await client.CallAsync(request)).Value.ToStringUtf8();
+
+        Assert.Contains("visible", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("hidden", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(ReadKind.Names)]
+    [InlineData(ReadKind.Stat)]
+    public async Task Listing_AboveTheTokensFilesAtARevision_OmitsLaterNames(int kind)
+    {
+        WriteFiles();
+        Permit(reads: ["/own/**", "/later/**"], writes: []);
+        Store.Set("/later/a", "");
+        await using var client = await _host.ConnectAsync(Shop);
+
+        var answer = ReadAnswer.Parser.ParseFrom((await client.CallAsync(Read(kind, "/", ReadConsistency.At))).Value);
+
+        Assert.Equal(1, answer.Len + answer.Names.Count);
+    }
+
+    [Theory]
+    [InlineData(DoozerVerb.Wait)]
+    [InlineData(DoozerVerb.History)]
+    public async Task Request_ForAFutureRevision_WaitsOnTheTokensAccount(int verb)
+    {
+        var memory = Store.WatchMemory.For(new("shop", IsCoordination: false));
+        await using var client = await _host.ConnectAsync(Shop);
+
+        await client.SendAsync(Ask(verb, "/own/*", Store.Current.Revision.Next.Value));
+        await Testing.Wait.UntilAsync(() => memory.Used > 0, "the watch is charged to the token");
+        Store.Set("/own/later", "later");
+
+        Assert.Contains("later", (await client.ReceiveAsync()).Value.ToStringUtf8(), StringComparison.Ordinal);
     }
 
     private void Permit(string[] reads, string[] writes) =>

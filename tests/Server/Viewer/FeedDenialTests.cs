@@ -85,6 +85,22 @@ public sealed class FeedDenialTests : TenantSiteTest
         Assert.Equal(1, entries.Single().GetProperty("length").GetInt32());
     }
 
+    [Fact]
+    public async Task Directory_ReplacedByAFileThatTheTokenMayNotRead_IsReportedAsMissing()
+    {
+        Permit(["/owner/b/*"], []);
+        Store.Set("/owner/b/a", "visible");
+        Store.Delete("/owner/b/a");
+        Store.Set("/owner/b", Hidden);
+        await SignInAsync(Token);
+        using var socket = await Site.ConnectAsync();
+
+        await socket.SendAsync(Messages["tree"]);
+
+        var changes = (await socket.ReceiveAsync("tree")).GetProperty("changes").EnumerateArray();
+        Assert.Equal(["missing", "missing"], changes.Select(change => $"{change.GetProperty("entries")[0].GetProperty("kind")}"));
+    }
+
     /// <summary>Subscribes, withdraws the permission for a file, writes that file, and returns the socket's close code.</summary>
     private async Task<int?> SubscribeAsync(object message, string path, Action withdraw)
     {

@@ -15,7 +15,7 @@ namespace Orleans.Doozer.Viewer.Tests;
 public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 {
     private const string Marker = "acknowledged";
-    private readonly SingleNodeStore _store = new();
+    private readonly SingleNodeStore _store = new(history: 50);
     private readonly FakeTimeProvider _time = new();
     private readonly ViewerNode _node = new();
     private readonly DoozerMetrics _metrics = new();
@@ -177,6 +177,84 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 
         Assert.Equal((expected, true, false), await GetAsync($"{route}&fresh=false"));
         Assert.Null(_store.AfterCurrent);
+    }
+
+    [Theory]
+    [InlineData("/api/file?path=/app/x")]
+    [InlineData("/api/tree?path=/app")]
+    public async Task AccessToken_RevokedRightAfterItsCheck_CannotRequestALaterRevision(string route)
+    {
+        var path = UseToken(reads: ["/**"], writes: []);
+        var later = _store.Current.Revision.Value + 2;
+        _store.OnRead = (_, _) =>
+        {
+            _store.OnRead = null;
+            _store.AfterCurrent = () => RevokeAndWrite(path);
+            throw new OperationCanceledException();
+        };
+
+        Assert.Equal((HttpStatusCode.BadRequest, true, false), await GetAsync($"{route}&fresh=false&revision={later}"));
+        Assert.Equal(later, _store.Current.Revision.Value);
+    }
+
+    [Fact]
+    public async Task AccessToken_RevokedRightAfterItsCheck_ComparesNoLaterWrite()
+    {
+        var path = UseToken(reads: ["/**"], writes: []);
+
+        // The revision check reads first, and the token's check second.
+        _store.AfterCurrent = () => _store.AfterCurrent = () => RevokeAndWrite(path);
+
+        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/compare?path=/app&revision=6&fresh=false"));
+        Assert.Null(_store.AfterCurrent);
+    }
+
+    [Fact]
+    public async Task AccessToken_UnknownToStaleState_IsDecidedByAQuorum()
+    {
+        const string Route = "/api/file?path=/app/x&fresh=false";
+        var path = UseToken(reads: ["/app/**"], writes: []);
+        var entry = _store.Current.GetEntry(path)!.Text;
+        _store.Delete(path);
+        LoseQuorum();
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync(Route)).Status);
+
+        ApplyWritesAt(ReadConsistency.Linearizable, first: () => _store.Set(path, entry));
+        var read = await GetAsync(Route);
+
+        Assert.Equal((HttpStatusCode.OK, true), (read.Status, read.SeesWrite));
+    }
+
+    [Fact]
+    public async Task Read_StoreFailsBeforeTheDeadline_FallsBackUnlessItIsFresh()
+    {
+        _store.OnRead = (_, _) => throw new DoozerUnavailableException("no quorum");
+
+        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/file?path=/app/x"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync("/api/file?path=/app/x&fresh=true")).Status);
+    }
+
+    [Theory]
+    [InlineData("/api/log?path=/app", HttpStatusCode.OK)]
+    [InlineData("/api/changes?limit=9", HttpStatusCode.OK)]
+    [InlineData("/api/compare?path=/app&since=0", HttpStatusCode.Gone)]
+    [InlineData("/api/events?glob=/app/**&from=1&wait=60", HttpStatusCode.Gone)]
+    public async Task Scan_HistoryIsCompactedMeanwhile_FailsOnlyIfItMustBeComplete(string route, HttpStatusCode expected)
+    {
+        // The store's status still names revision 1 as the oldest.
+        for (var i = 0; i < 100; i++)
+        {
+            _store.Nop();
+        }
+
+        Assert.Equal(expected, (await GetAsync(route)).Status);
+    }
+
+    private void RevokeAndWrite(string tokenPath)
+    {
+        _store.AfterCurrent = null;
+        _store.Delete(tokenPath);
+        _store.Set($"/app/{Marker}", "");
     }
 
     /// <summary>Makes the node apply three writes only when a read waits for them.</summary>

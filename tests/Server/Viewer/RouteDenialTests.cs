@@ -304,6 +304,108 @@ public sealed class RouteDenialTests : TenantSiteTest
         Assert.DoesNotContain(Hidden, await ReadAsync(Row, "/owner", Bearer(Token)), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("GET /api/history?path=DIR", "/owner")]
+    [InlineData("GET /api/log?path=DIR/hidden", "/owner/hidden/*/**")]
+    [InlineData("GET /api/tree?path=DIR&values=true", "/owner/a/*")]
+    public async Task Read_TokenCoversOnlyAParentOrChildOfAVersionedFile_OmitsThatFile(string row, string pattern)
+    {
+        Store.Set(ControlPaths.VersionedDirectories, "/owner\n");
+        Store.Set("/owner/hidden", Hidden);
+        Store.Set("/owner/b", "visible");
+        Permit(reads: [pattern, "/owner/b"], writes: []);
+
+        Assert.DoesNotContain(Hidden, await ReadAsync(row, "/owner", Bearer(Token)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Space_TokenCoversOnlyThePathsBelowAFile_OmitsItsSize()
+    {
+        const string Row = "GET /api/space?path=DIR/a";
+        Store.Set("/owner/a", new('x', 77_700));
+        Permit(reads: ["/owner/a/*/**"], writes: []);
+
+        Assert.Matches(@"7\d{4}", await ReadAsync(Row, "/owner", Bearer(Site.ReadSecret)));
+        Assert.DoesNotMatch(@"7\d{4}", await ReadAsync(Row, "/owner", Bearer(Token)));
+    }
+
+    [Fact]
+    public async Task Tree_TokenCoversOnlyADirectorysName_CountsNothingInIt()
+    {
+        Permit(reads: ["/*"], writes: []);
+        await SignInAsync(Token);
+
+        var entries = (await Site.GetJsonAsync("/api/tree")).GetProperty("entries").EnumerateArray();
+
+        Assert.Equal([0], entries.Select(entry => entry.GetProperty("length").GetInt32()).Distinct());
+    }
+
+    [Fact]
+    public async Task Tokens_CallerMayNotReadARenewedEntry_OmitsItsPermissions()
+    {
+        Store.Set(AccessEntry.RenewedPathOf(Hidden), new AccessEntry("next", ["/renewed"], [], false).ToString());
+        Permit(reads: [AccessEntry.PathOf(Hidden), TokenLimits.PathOf(Hidden)], writes: []);
+
+        Assert.Contains("/renewed", await ReadAsync("GET /api/tokens", "", Bearer(Site.ReadSecret)), StringComparison.Ordinal);
+        var reply = await ReadAsync("GET /api/tokens", "", Bearer(Token));
+
+        Assert.Equal((true, false), (Has(reply, Hidden), Has(reply, "/renewed")));
+    }
+
+    [Fact]
+    public async Task Session_OfAVisitorOrAToken_DescribesOnlyWhatItMayUse()
+    {
+        Assert.DoesNotMatch("\"(stores|node)\"", (await Site.GetSessionAsync()).GetRawText());
+        await SignInAsync(Token);
+
+        var session = await Site.GetSessionAsync();
+
+        Assert.Equal("default", session.GetProperty("stores").EnumerateArray().Single().GetString());
+        Assert.Equal("series", session.GetProperty("feeds").EnumerateArray().Single().GetString());
+        Assert.False((await Site.GetJsonAsync("/stores/second/api/session")).TryGetProperty("revision", out _));
+    }
+
+    [Fact]
+    public async Task Session_TokenIsRemovedAndAddedAgain_StaysClosed()
+    {
+        await SignInAsync(Token);
+        Store.Delete(AccessEntry.PathOf(Token.Name));
+        await Site.GetSessionAsync();
+        Permit(reads: ["/**"], writes: []);
+
+        await AssertDeniedAsync("signIn", "GET /api/tree", "/own");
+    }
+
+    [Fact]
+    public async Task Token_WithoutPermissions_NeitherSignsInNorScrapes()
+    {
+        Permit(reads: [], writes: []);
+
+        Assert.Equal(HttpStatusCode.Forbidden, await Site.SignInAsync($"{Token}"));
+        await AssertDeniedAsync("signIn", "GET /metrics", "/own", Bearer(Token));
+    }
+
+    [Fact]
+    public async Task Locks_TokenMayReadOnlyTheControlFiles_IsDenied()
+    {
+        Permit(reads: ["/ctl/**"], writes: []);
+        await SignInAsync(Token);
+
+        await AssertDeniedAsync("token", "GET /api/locks", "/own");
+    }
+
+    [Fact]
+    public async Task LongPoll_OfAToken_IsChargedToIt()
+    {
+        var poll = ReadAsync("GET /api/events?glob=DIR/*&wait=60", "/own", Bearer(Token));
+        var memory = Store.WatchMemory.For(new(Token.Name, IsCoordination: false));
+
+        await Wait.UntilAsync(() => memory.Used > 0, "the watch is charged to the token");
+        Store.Set("/own/a", "changed");
+
+        Assert.Contains("changed", await poll, StringComparison.Ordinal);
+    }
+
     private static bool IsWrite(string row) => !row.StartsWith("GET", StringComparison.Ordinal);
 
     private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);

@@ -33,10 +33,11 @@ public sealed class TokenSessionTests(OneNode one)
     }
 
     [Theory]
-    [InlineData("/config/**", false)]
-    [InlineData("/metrics/**", true)]
-    [InlineData("/ctl/**", true)]
-    public async Task Metrics_ReadWithAToken_ShowOtherTokensOnlyWithPermission(string readable, bool showsOthers)
+    [InlineData("/config/**", false, "identity")]
+    [InlineData("/config/**", false, "gzip")]
+    [InlineData("/metrics/**", true, "identity")]
+    [InlineData("/ctl/**", true, "identity")]
+    public async Task Metrics_ReadWithAToken_ShowOtherTokensOnlyWithPermission(string readable, bool showsOthers, string coding)
     {
         await using var site = await Site.StartWithSecretsAsync(one.Node);
         var token = AccessToken.Create(Name, ClusterIdentity.FromSecret(ClusterSecret.Create()));
@@ -44,7 +45,7 @@ public sealed class TokenSessionTests(OneNode one)
         await site.SetAsync(AccessEntry.PathOf(Name), entry);
         await site.SetAsync(AccessEntry.PathOf($"{Name}-other"), entry);
 
-        using var response = await site.GetAsync("/metrics", ("Authorization", $"Bearer {token}"));
+        using var response = await site.GetAsync("/metrics", ("Authorization", $"Bearer {token}"), ("Accept-Encoding", coding));
 
         var text = await response.Content.ReadAsStringAsync();
         Assert.Contains($"token=\"{Name}\"", text, StringComparison.Ordinal);

@@ -110,6 +110,18 @@ public sealed class JobRetryTests
         Assert.InRange(ExceptionText.Summarize(error).Length, 0, 500);
     }
 
+    [Theory]
+    [InlineData(1, 1, false, false)]
+    [InlineData(1, 1, true, true)]
+    [InlineData(1, 0, false, true)]
+    [InlineData(0, 1, false, true)]
+    public void Resume_WithAnUnfinishedRun_DropsOnlyAnInterruptedScheduledOne(int count, int attempt, bool isRunning, bool isKept)
+    {
+        var paused = JobRules.Pause(Due) with { Turn = new(Two, Two, count, attempt) };
+
+        Assert.Equal(isKept, JobRules.Resume(paused, isRunning).Turn is not null);
+    }
+
     private static JobState Begin(JobState state, DateTimeOffset now) =>
         JobRules.RecordStart(JobRules.Begin(state, Nightly, now), now, "new", TimeSpan.FromMinutes(1));
 

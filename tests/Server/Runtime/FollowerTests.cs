@@ -1,0 +1,135 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Reflection;
+using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.Grains;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Grains;
+using Orleans.Doozer.Runtime.Journal;
+using Orleans.Doozer.Runtime.Node;
+using Orleans.Doozer.Runtime.Paxos;
+using Orleans.Doozer.Runtime.Requests;
+
+namespace Orleans.Doozer.Runtime.Tests;
+
+/// <summary>Tests a follower whose disk, leader or link fails.</summary>
+public sealed class FollowerTests : IAsyncLifetime
+{
+    private static readonly NodeId Self = NodeId.Parse("SELF");
+    private static readonly NodeId Leader = NodeId.Parse("LEADER");
+    private static readonly byte[] Write = CommandCodec.Encode(new(null, WriteKind.Set, "/a", default, Revision.Clobber));
+    private readonly StateMachine _empty = new(new());
+    private readonly FailingJournal _journal;
+    private readonly OpenStore _store;
+
+    public FollowerTests()
+    {
+        _journal = new(_empty);
+        _store = LoneNode.Load("default", LoneNode.CreateServices(Self, _journal, new FakeTimeProvider()), new());
+    }
+
+    public async Task InitializeAsync()
+    {
+        await new ReplicaActivation(_store.Host).Opened;
+        await _store.Host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), _empty.ChainHash, 0));
+        await Wait.UntilAsync(() => _store.Host.Leader.Node == Leader, "the node follows the leader");
+    }
+
+    public async Task DisposeAsync() => await _store.DisposeAsync();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task PromiseOrVote_ItsWriteFails_IsNotSentAndStopsTheReplica(bool isPromise)
+    {
+        PeerRequest request = isPromise
+            ? new Prepare(new(2, Leader), new(1))
+            : new Accept(new(new(1), new(1, Leader), BatchCodec.Encode([Write])), Slot.Zero);
+        _journal.Error = new("the disk has failed");
+
+        await Assert.ThrowsAsync<JournalException>(() => _store.Host.ReceiveAsync(Leader, request).WaitAsync(TestTimes.Hang));
+
+        Assert.NotNull(_store.Host.Failure);
+    }
+
+    [Fact]
+    public async Task ForwardedWrite_LostAndThenRejected_HasAnUnknownOutcome()
+    {
+        var leader = new ScriptedLeader(new([null, CommandStatus.NotProposed, CommandStatus.Unreadable]));
+        var forwarder = new WriteForwarder(_store.Host, _store.Services with { Peers = leader, Time = TimeProvider.System });
+
+        var reply = await forwarder.WriteAsync(Write, id: null, CancellationToken.None).WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(DoozerErrorCode.OutcomeUnknown, reply.Error);
+    }
+
+    [Fact]
+    public async Task Link_OnlyTheRegisterIsUnresponsive_IsCutUntilItAnswers()
+    {
+        var time = new FakeTimeProvider();
+        var services = _store.Services with { Time = time };
+        var stores = new StoreHosts(services.Identity, Options.Create(services.Options));
+        stores.Add(_store);
+        var isUnresponsive = true;
+        var hooks = new HostHooks(() => [], () => []) { IsUnresponsive = node => node == Leader && isUnresponsive };
+
+        // The link to the leader needs no probe, and therefore no grain.
+        using var monitor = new LinkMonitor(stores, services, new(CreateMembership()), grains: null!, hooks);
+        monitor.Start();
+
+        await Wait.UntilAsync(IsCutAfterARound, "the link is cut");
+        isUnresponsive = false;
+        await Wait.UntilAsync(() => !IsCutAfterARound(), "the link has healed");
+
+        bool IsCutAfterARound()
+        {
+            time.Advance(TimeSpan.FromSeconds(2));
+            return services.Links.ListUnreachable().Contains(Leader.Value);
+        }
+    }
+
+    private static IClusterMembershipService CreateMembership()
+    {
+        ClusterMember[] silos = [new(SiloAddress.New(IPAddress.Loopback, 1, 1), SiloStatus.Active, Leader.Value)];
+        var membership = DispatchProxy.Create<IClusterMembershipService, ConfirmedNodesTests.Constant>();
+        ((ConfirmedNodesTests.Constant)(object)membership).Value =
+            new ClusterMembershipSnapshot(silos.ToImmutableDictionary(silo => silo.SiloAddress), default);
+        return membership;
+    }
+
+    private sealed class FailingJournal(StateMachine first) : InlineJournal(first, Self, Leader)
+    {
+        public JournalException? Error { get; set; }
+
+        public override void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed) =>
+            base.Append(store, writes, _ => completed?.Invoke(Error));
+    }
+
+    /// <summary>Answers each proposal with the next status. Null stands for a lost call.</summary>
+    private sealed class ScriptedLeader(Queue<CommandStatus?> replies) : IPeers, IPeer
+    {
+        public IPeer Find(string store, NodeId node) => this;
+
+        public IReadOnlyList<NodeId> ActiveNodes() => [Leader];
+
+        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => replies.Dequeue() is { } status
+            ? Task.FromResult(new ProposeReply([new(status, default, default, default)]))
+            : Task.FromException<ProposeReply>(new SiloUnavailableException("the connection has closed"));
+
+        public Task<SnapshotChunk> FetchSnapshotAsync(Envelope envelope, int chunk) => throw new NotSupportedException();
+
+        public Task<NodeStatus> GetStatusAsync(Envelope envelope) => throw new NotSupportedException();
+
+        public Task<ProtocolPage> GetProtocolAsync(Envelope envelope, long after, int limit) => throw new NotSupportedException();
+
+        public Task<Message> SendAsync(Envelope envelope, Message request) => throw new NotSupportedException();
+
+        public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => throw new NotSupportedException();
+
+        public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+    }
+}
