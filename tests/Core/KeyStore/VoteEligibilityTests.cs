@@ -56,6 +56,17 @@ public sealed class VoteEligibilityTests
         Assert.Equal(expected, Voters());
     }
 
+    [Fact]
+    public void Plan_InMemoryNodeTakesTheAddressOfADurableVoter_MovesNoVote()
+    {
+        Register("ABC", inMemory: "DE");
+        _store.Apply(Set("/ctl/node/D/addr", "C"));
+
+        Run(Options, down: "C");
+
+        Assert.Equal("ABC", Voters());
+    }
+
     [Theory]
     [InlineData("A", "", "ABC")]
     [InlineData("AB.", "C", "ABD")]
