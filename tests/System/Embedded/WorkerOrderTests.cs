@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -27,8 +28,11 @@ public sealed class WorkerOrderTests : IAsyncLifetime
     public async Task Stop_ThreeSilosTogether_LetsTheWorkersFinishFirst()
     {
         var ports = HostedSilo.TakePorts(3);
+
+        // A waiting candidate leaves its queue in the background, or else with its lease, so each silo leads its own election.
+        var elections = 0;
         await StartAsync(ports, services => services.AddSingleton(_progress)
-            .AddLeaderElectedService<Leader>("leader")
+            .AddLeaderElectedService<Leader>($"leader{++elections}")
             .AnnounceDoozerEndpoint("shop", new Uri("http://shop.invalid"))
             .AddScheduledJob("bill", Yearly, async (run, _) =>
             {
@@ -38,7 +42,7 @@ public sealed class WorkerOrderTests : IAsyncLifetime
             }));
         await Wait.UntilAsync(() => Task.FromResult(_silos.All(silo => silo.Status.Voters.Count == 3)), "all silos vote");
         await StartJobAsync();
-        await _progress.Leads.Task.WaitAsync(TestTimes.Hang);
+        await Wait.UntilAsync(() => Task.FromResult(_progress.Leaders.Count == 3), "each silo leads");
 
         await StopAsync();
 
@@ -124,6 +128,8 @@ public sealed class WorkerOrderTests : IAsyncLifetime
 
     private sealed class Progress
     {
+        public ConcurrentBag<Leader> Leaders { get; } = [];
+
         public bool HasFlushed { get; set; }
 
         public TaskCompletionSource Runs { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -138,6 +144,7 @@ public sealed class WorkerOrderTests : IAsyncLifetime
         public Task StartAsync(CancellationToken cancellationToken)
         {
             _isFirst = progress.Leads.TrySetResult();
+            progress.Leaders.Add(this);
             return Task.CompletedTask;
         }
 
