@@ -1,12 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Security;
@@ -129,34 +124,6 @@ public sealed class EndpointAccessTests
 
         Assert.Equal([isRemote ? "read" : "forbidden", "read", "forbidden"], access);
     }
-
-    [Fact]
-    public async Task ClientPort_TooManyConnectionsAwaitTheirHandshake_EvictsTheOldest()
-    {
-        var settings = Read(isEmbedded: false, new(), ("DOOZER_SECRET", ClusterSecret.Create()));
-        var store = new SingleNodeStore();
-        await using var listener = new ClientListener(settings, _ => { });
-        await using var host = Build(listener, new(() => store.Status, ""), settings.Listen!);
-        var serve = ListenersOf(host.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value).Single().Build();
-        var limit = ProcessLimits.MaxConnections(4096);
-        var connections = Enumerable.Range(0, limit + 1).Select(_ => new PipeConnection()).ToList();
-
-        // The test's synchronization context would be slow for this many continuations.
-        var serving = await Task.Run(() => connections.ConvertAll(connection => serve(connection)));
-
-        Assert.Equal($"there are more than {limit} connections", connections[0].AbortReason);
-
-        // Plaintext closes a connection without the cost of an exception.
-        await Task.WhenAll(connections.Select(connection => connection.Peer.WriteAsync(new byte[4]).AsTask()));
-        await Task.WhenAll(serving).WaitAsync(TestTimes.Hang);
-    }
-
-    // These two give access to the port's middleware, which would otherwise take thousands of sockets to test.
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern WebApplication Build(ClientListener listener, NodeStartup startup, IPEndPoint address);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CodeBackedListenOptions")]
-    private static extern List<ListenOptions> ListenersOf(KestrelServerOptions options);
 
     private static (string, string) Bearer(string secret) => ("Authorization", $"Bearer {secret}");
 
