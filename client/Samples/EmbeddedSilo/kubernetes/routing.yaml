@@ -4,8 +4,6 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: routing
-  # silo/kubernetes/runbook stops and starts every Deployment with this label.
-  labels: { doozer/role: routing }
 spec:
   selector:
     matchLabels: { app: orders, role: routing }
@@ -34,7 +32,6 @@ spec:
             limits: { memory: 1Gi }
           envFrom:
             - configMapRef: { name: orders }
-            - secretRef: { name: orders-settings, optional: true }
           env:
             - name: NAMESPACE
               valueFrom:
