@@ -147,7 +147,7 @@ public sealed class FollowTests
     private void Follow(bool isWrapped = false)
     {
         var client = _cluster.CreateClient();
-        RunInline(() => _following = CollectAsync(isWrapped ? Wrapper.Around(client) : client));
+        Inline.Run(() => _following = CollectAsync(isWrapped ? Wrapper.Around(client) : client));
         Assert.Equal([("", false)], _states);
         _states.Clear();
     }

@@ -1,5 +1,3 @@
-using static Orleans.Doozer.Client.Tests.Watching.Script;
-
 namespace Orleans.Doozer.Client.Tests.Watching;
 
 /// <summary>A call to a node, which the test answers.</summary>
@@ -15,7 +13,7 @@ internal sealed class PendingCall<TRequest, TReply>(string node, TRequest reques
 
     public void Push(TReply page) => onPushed!(page);
 
-    public void Reply(TReply reply) => RunInline(() => _reply.SetResult(reply));
+    public void Reply(TReply reply) => Inline.Run(() => _reply.SetResult(reply));
 
-    public void Fail(Exception? cause = null) => RunInline(() => _reply.SetException(cause ?? new IOException("scripted loss")));
+    public void Fail(Exception? cause = null) => Inline.Run(() => _reply.SetException(cause ?? new IOException("scripted loss")));
 }

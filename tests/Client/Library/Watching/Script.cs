@@ -60,19 +60,4 @@ internal static class Script
         stop.Cancel();
         return read.IsCompletedSuccessfully ? Describe(read.Result?.Events ?? []) : "";
     }
-
-    /// <summary>Runs an action without the test's synchronization context, so that continuations run on this thread.</summary>
-    public static void RunInline(Action action)
-    {
-        var context = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(null);
-        try
-        {
-            action();
-        }
-        finally
-        {
-            SynchronizationContext.SetSynchronizationContext(context);
-        }
-    }
 }

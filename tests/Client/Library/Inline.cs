@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Client.Tests.Locks;
+namespace Orleans.Doozer.Client.Tests;
 
 /// <summary>Lets the code under test react on the test's thread, so that a test needs no wait to see the reaction.</summary>
 internal static class Inline
