@@ -12,7 +12,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, fuzzing, tests, system, drills, hosts, outages, partitions, disks, upgrade, windows, coverage, mutants]
+        part: [seeds, fuzzing, tests, system, kubernetes, kubernetes_silos, drills, hosts, outages, partitions,
+          disks, upgrade, windows, coverage, mutants]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Orleans.Doozer.SystemTests;
 using Orleans.Doozer.SystemTests.Application;
 using Orleans.Doozer.SystemTests.Drills;
+using Orleans.Doozer.SystemTests.Kubernetes;
 using Orleans.Doozer.SystemTests.Released;
 
 if (args is [DrillApplication.Command, var plan])
@@ -18,7 +19,7 @@ if (args is [OutOfMemoryTests.Command])
 RootCommand root = new("Drills that start real processes, kill and partition them, and check the replies to clients.")
 {
     Footprint.CreateCommand(), Baseline.CreateCommand(), ApiCoverage.CreateCommand(),
-    BlockedProgram.CreateCommand(), StarvedProgram.CreateCommand(), Instance.CreateCommand(),
+    BlockedProgram.CreateCommand(), StarvedProgram.CreateCommand(), Instance.CreateCommand(), PracticeCluster.CreateCommand(),
 };
 foreach (var row in Catalog.All)
 {

@@ -2,7 +2,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - nodes.yaml
-  - backup.yaml
+  - jobs
 configMapGenerator:
   - name: doozer
     literals:

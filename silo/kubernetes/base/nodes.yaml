@@ -19,6 +19,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: doozer
+  # For ../runbook: the data directory on each volume, and the prefix of the jobs' names.
+  labels:
+    doozer/role: storage
+  annotations:
+    doozer/directory: node
+    doozer/prefix: doozer-
 spec:
   serviceName: doozer
   replicas: 3
@@ -53,6 +59,12 @@ spec:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app: doozer
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels:
                     app: doozer
@@ -105,11 +117,9 @@ spec:
             # For 'kubectl exec'.
             - name: DOOZER_URI
               value: doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer
-            - name: DOOZER_SECRET
-              valueFrom:
-                secretKeyRef:
-                  name: doozer
-                  key: secret
+            # Unlike a variable, a mounted secret can change while the pods run.
+            - name: DOOZER_SECRET_FILE
+              value: /etc/doozer/secret
           ports:
             - name: clients
               containerPort: 8046
@@ -133,6 +143,14 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            - name: secret
+              mountPath: /etc/doozer
+              readOnly: true
+      volumes:
+        - name: secret
+          secret:
+            secretName: doozer
+            defaultMode: 0440
   volumeClaimTemplates:
     - metadata:
         name: data

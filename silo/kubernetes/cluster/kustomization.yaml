@@ -21,7 +21,7 @@ configMapGenerator:
       - DOOZER_VOTERS=3
       # Before you upgrade a cluster that lacks this setting, read "Self-replacement" in .github/CHANGELOG.md.
       - DOOZER_REPLACE_DAMAGED=true
-# Kubernetes cannot change the volumes of an existing StatefulSet. Without a storage class, it uses the default one.
+# To change the size later, follow "Enlarge the volumes" in docs/operations/kubernetes-runbooks.md. The class cannot change.
 patches:
   - target: { kind: StatefulSet }
     patch: |-

@@ -5,33 +5,28 @@ using System.Text.RegularExpressions;
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
 /// <summary>The command and the environment of a pod's only container, with folders in place of its volumes.</summary>
-internal sealed partial record Container(
-    string[] Command, Dictionary<string, string> Environment, string WorkingDirectory, List<SecretVolume> Secrets)
+internal sealed partial record Container(string[] Command, Dictionary<string, string> Environment, string WorkingDirectory)
 {
-    // A container without a command runs the program that has its name.
-    private static readonly Dictionary<string, string[]> EntryPoints = new()
-    {
-        ["doozerd"] = [Programs.Doozerd],
-        ["doozer"] = [Programs.Doozer],
-        ["rm"] = ["rm"],
-        ["sleep"] = ["sleep"],
-        ["orders"] = [Programs.EmbeddedSample, $"--contentRoot={Path.GetDirectoryName(Programs.EmbeddedSample)}"],
-    };
-
-    /// <summary>Resolves the pod's references, or returns null while one of its claims is missing.</summary>
+    /// <summary>Resolves the pod's references, or returns null while its image or one of its volumes is missing.</summary>
     public static async Task<Container?> ReadAsync(ControlPlane api, JsonNode pod)
     {
         var objects = $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}";
         var container = pod["spec"]!["containers"]!.AsArray().Single()!;
         var environment = await ReadEnvironmentAsync(api, objects, pod, container);
-        var words = ItemsOf(container["command"] ?? new JsonArray($"{container["name"]}")).Concat(ItemsOf(container["args"]))
+        var image = Image.Find($"{container["image"]}", api.Root);
+        if (image is null)
+        {
+            return null;
+        }
+
+        environment["PATH"] = image.SearchPath;
+        var words = ItemsOf(container["command"] ?? new JsonArray(image.EntryPoint)).Concat(ItemsOf(container["args"]))
             .Select(word => Expand($"{word}", environment)).ToList();
-        var directory = $"{container["workingDir"] ?? "."}";
-        var secrets = new List<SecretVolume>();
+        var directory = $"{container["workingDir"] ?? image.WorkingDirectory}";
         foreach (var mount in ItemsOf(container["volumeMounts"]))
         {
             var volume = ItemsOf(pod["spec"]!["volumes"]).Single(volume => $"{volume["name"]}" == $"{mount["name"]}");
-            if (await MountAsync(api, objects, volume, secrets) is not { } folder)
+            if (await MountAsync(api, objects, volume) is not { } folder)
             {
                 return null;
             }
@@ -42,28 +37,20 @@ internal sealed partial record Container(
             environment = environment.ToDictionary(variable => variable.Key, variable => path.Replace(variable.Value, folder));
         }
 
-        return new([.. EntryPoints[words[0]], .. words.Skip(1)], environment, directory, secrets);
+        return new([.. words], environment, directory);
     }
 
-    /// <summary>Returns the folder of a volume, or null while its claim is missing.</summary>
-    private static async Task<string?> MountAsync(ControlPlane api, string objects, JsonNode volume, List<SecretVolume> secrets)
+    /// <summary>Returns the folder of a volume, or null while its secret or its claim is missing.</summary>
+    private static async Task<string?> MountAsync(ControlPlane api, string objects, JsonNode volume)
     {
         if (volume["secret"]?["secretName"] is { } name)
         {
-            var secret = new SecretVolume($"{objects}/secrets/{name}", Path.Combine(api.Root, "secrets", $"{name}"));
-            await secret.UpdateAsync(api);
-            secrets.Add(secret);
-            return secret.Folder;
+            var folder = SecretVolume.FolderOf(api, $"{name}");
+            return Directory.Exists(folder) ? folder : null;
         }
 
         var claim = await api.GetAsync($"{objects}/persistentvolumeclaims/{volume["persistentVolumeClaim"]!["claimName"]}");
-        if (claim?["metadata"] is not { } metadata || metadata["deletionTimestamp"] is not null)
-        {
-            return null;
-        }
-
-        // A claim that is deleted and created again has a new ID, and therefore an empty folder.
-        return Directory.CreateDirectory(Path.Combine(api.Root, "volumes", $"{metadata["name"]}-{metadata["uid"]}")).FullName;
+        return claim?["spec"]!["volumeName"] is { } bound ? Machines.FolderOf(api, $"{bound}") : null;
     }
 
     private static async Task<Dictionary<string, string>> ReadEnvironmentAsync(
@@ -72,6 +59,17 @@ internal sealed partial record Container(
         var environment = new Dictionary<string, string>();
         foreach (var source in ItemsOf(container["envFrom"]))
         {
+            if (source["secretRef"] is { } optional)
+            {
+                var secret = await api.GetAsync($"{objects}/secrets/{optional["name"]}");
+                foreach (var (name, value) in secret?["data"]!.AsObject() ?? [])
+                {
+                    environment[name] = Encoding.UTF8.GetString(Convert.FromBase64String($"{value}"));
+                }
+
+                continue;
+            }
+
             var map = await api.GetAsync($"{objects}/configmaps/{source["configMapRef"]!["name"]}");
             foreach (var (name, value) in map!["data"]!.AsObject())
             {

@@ -4,12 +4,12 @@ using System.Text.Json.Nodes;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>A real etcd, API server, controller manager and CoreDNS, which run as child processes.</summary>
+/// <summary>A real etcd, API server, controller manager, scheduler and CoreDNS, which run as child processes.</summary>
 internal sealed class ControlPlane : IDisposable
 {
-    // The node controllers are left out, because they would evict the pods of a node that sends no heartbeats.
     private const string Controllers =
-        "statefulset,deployment,replicaset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption";
+        "statefulset,deployment,replicaset,job,cronjob,endpointslice,serviceaccount,garbagecollector,pvc-protection,disruption,"
+        + "nodelifecycle,taint-eviction-controller,podgc,persistentvolume-binder,pv-protection";
     private readonly string _token = Guid.NewGuid().ToString("N");
     private readonly int[] _ports = TestPorts.Take(3);
     private readonly List<ChildProcess> _processes = [];
@@ -34,28 +34,34 @@ internal sealed class ControlPlane : IDisposable
 
     /// <summary>Starts the programs.</summary>
     /// <param name="nameServer">The address on which CoreDNS listens.</param>
-    public async Task StartAsync(string nameServer)
+    /// <param name="nameSeconds">The time for which CoreDNS may still return the address of a deleted pod.</param>
+    public async Task StartAsync(string nameServer, int nameSeconds)
     {
-        await WriteFilesAsync(nameServer);
+        await WriteFilesAsync(nameServer, nameSeconds);
         var (client, peer) = ($"http://127.0.0.1:{_ports[0]}", $"http://127.0.0.1:{_ports[1]}");
         Start(
             "etcd", "--data-dir=etcd", $"--listen-client-urls={client}", $"--advertise-client-urls={client}",
-            $"--listen-peer-urls={peer}");
+            $"--listen-peer-urls={peer}", "--unsafe-no-fsync");
         Start(
             "kube-apiserver", $"--etcd-servers={client}", "--cert-dir=certificates", "--bind-address=127.0.0.1",
             $"--secure-port={_ports[2]}", $"--advertise-address={nameServer}", "--endpoint-reconciler-type=none",
-            "--token-auth-file=tokens", "--authorization-mode=RBAC",
+            "--token-auth-file=tokens", "--authorization-mode=RBAC", "--admission-control-config-file=admission",
             "--service-account-key-file=key", "--service-account-signing-key-file=key", "--service-account-issuer=drill",
             "--service-cluster-ip-range=10.96.0.0/24");
         await Wait.UntilAsync(IsReadyAsync, $"the API server is ready; logs in {Root}", TimeSpan.FromMinutes(4));
-        Start(
-            "kube-controller-manager", "--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0",
-            $"--controllers={Controllers}");
+
+        // The machines send no heartbeats, and report their own death instead.
+        string[] common = ["--kubeconfig=kubeconfig", "--leader-elect=false", "--secure-port=0"];
+        Start("kube-controller-manager", [.. common, $"--controllers={Controllers}", "--node-monitor-grace-period=24h"]);
+        Start("kube-scheduler", common);
         Start("coredns", "-conf", "Corefile");
     }
 
     /// <summary>Reads an object or a list, or returns null if it does not exist.</summary>
     public Task<JsonNode?> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
+
+    public async Task<List<JsonNode>> ListAsync(string path) =>
+        [.. (await GetAsync(path))!["items"]!.AsArray().OfType<JsonNode>()];
 
     /// <summary>Sends a request. A missing object or a conflict returns null, because controllers act concurrently.</summary>
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, string? json)
@@ -81,7 +87,7 @@ internal sealed class ControlPlane : IDisposable
         _http.Dispose();
     }
 
-    private async Task WriteFilesAsync(string nameServer)
+    private async Task WriteFilesAsync(string nameServer, int nameSeconds)
     {
         using var key = System.Security.Cryptography.RSA.Create(2048);
         await File.WriteAllTextAsync(Path.Combine(Root, "key"), key.ExportRSAPrivateKeyPem());
@@ -95,15 +101,24 @@ internal sealed class ControlPlane : IDisposable
             users: [{ name: drill, user: { token: "{{_token}}" } }]
             """);
 
-        // kubeadm configures the same 30 s, during which a deleted pod's address is still returned.
+        await File.WriteAllTextAsync(Path.Combine(Root, "admission"), """
+            apiVersion: apiserver.config.k8s.io/v1
+            kind: AdmissionConfiguration
+            plugins:
+              - name: PodSecurity
+                configuration:
+                  apiVersion: pod-security.admission.config.k8s.io/v1
+                  kind: PodSecurityConfiguration
+                  defaults: { enforce: restricted }
+            """);
         await File.WriteAllTextAsync(Path.Combine(Root, "Corefile"), $$"""
             .:53 {
                 bind {{nameServer}}
                 kubernetes cluster.local {
                     kubeconfig kubeconfig
-                    ttl 30
+                    ttl {{nameSeconds}}
                 }
-                cache 30
+                cache {{nameSeconds}}
             }
 
             """);

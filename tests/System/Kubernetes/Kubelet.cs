@@ -12,6 +12,11 @@ internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Contai
 
     public bool IsReady { get; set; }
 
+    public int FailedProbes { get; set; }
+
+    /// <summary>Gets or sets the readiness probe in flight, which must not delay the other pods.</summary>
+    public Task<bool>? Probe { get; set; }
+
     public bool IsStopping { get; set; }
 
     /// <summary>Gets whether the pod is never restarted, like that of a job.</summary>
@@ -19,13 +24,14 @@ internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Contai
 }
 
 /// <summary>
-/// Stands in for the scheduler and the kubelet of one namespace. It runs each pod as a process in a network namespace with a new
+/// Stands in for the kubelets of one namespace. It runs each scheduled pod as a process in a network namespace with a new
 /// address, and reports its readiness. It enforces no security context, and acts on no liveness probe.
 /// </summary>
 internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space) : IDisposable
 {
-    private const string Node = "drill";
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private const int FailureThreshold = 3;
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
+    private readonly Machines _machines = new(api);
     private readonly ConcurrentDictionary<string, RunningPod> _pods = new();
     private readonly Dictionary<string, Sandbox> _sandboxes = [];
 
@@ -37,25 +43,29 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     };
 #pragma warning restore CA5359
 
-    public IEnumerable<RunningPod> Pods => _pods.Values.Where(pod => !pod.Process.HasExited && !pod.IsStopping);
+    /// <summary>Gets the running pods, except those of jobs.</summary>
+    public IEnumerable<RunningPod> Pods => _pods.Values.Where(pod => !pod.Process.HasExited && !pod.IsStopping && !pod.RunsOnce);
 
-    /// <summary>Gets the callback for a container that exited and is restarted. Without it, an exit fails the test.</summary>
-    public Action<RunningPod>? OnRestart { get; init; }
+    /// <summary>Gets or sets the callback for a container that is restarted. Without it, an exit fails the test.</summary>
+    public Action<RunningPod>? OnRestart { get; set; }
 
     /// <summary>Runs pods until canceled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        await api.SendAsync(HttpMethod.Post, "/api/v1/nodes", $$"""{"metadata": {"name": "{{Node}}"} }""");
+        await _machines.CreateAsync();
         while (!stop.IsCancellationRequested)
         {
-            foreach (var pod in (await api.GetAsync($"/api/v1/namespaces/{space}/pods"))!["items"]!.AsArray())
+            await _machines.SyncAsync();
+            await SecretVolume.UpdateAllAsync(api, space);
+            var pods = await api.ListAsync($"/api/v1/namespaces/{space}/pods?fieldSelector=spec.nodeName!=");
+            foreach (var deleted in _sandboxes.Keys.Except(pods.Select(pod => $"{pod["metadata"]!["uid"]}")).ToList())
             {
-                await SyncAsync(pod!);
+                Remove(deleted);
             }
 
-            foreach (var secret in Pods.SelectMany(pod => pod.Container.Secrets).Distinct())
+            foreach (var pod in pods)
             {
-                await secret.UpdateAsync(api);
+                await SyncAsync(pod);
             }
 
             await Task.Delay(Interval, stop).ConfigureAwait(
@@ -76,7 +86,16 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     {
         var (name, id) = ($"{pod["metadata"]!["name"]}", $"{pod["metadata"]!["uid"]}");
         var path = $"/api/v1/namespaces/{space}/pods/{name}";
-        if (pod["metadata"]!["deletionTimestamp"] is not null)
+        if (_machines.IsDown($"{pod["spec"]!["nodeName"]}"))
+        {
+            // A dead kubelet never confirms a deletion, so the pod remains.
+            if (Remove(id))
+            {
+                const string NotReady = """{"status": {"conditions": [{"type": "Ready", "status": "False"}] } }""";
+                await api.SendAsync(HttpMethod.Patch, $"{path}/status", NotReady);
+            }
+        }
+        else if (pod["metadata"]!["deletionTimestamp"] is not null)
         {
             await DeleteAsync(id, path, pod["metadata"]!["deletionTimestamp"]!.GetValue<DateTimeOffset>());
         }
@@ -91,11 +110,11 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         }
         else
         {
-            await CreateAsync(pod, name, id, path);
+            await CreateAsync(pod, name, id);
         }
     }
 
-    private async Task CreateAsync(JsonNode pod, string name, string id, string path)
+    private async Task CreateAsync(JsonNode pod, string name, string id)
     {
         if (!_sandboxes.TryGetValue(id, out var sandbox))
         {
@@ -107,8 +126,6 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         pod["status"]!["podIP"] = sandbox.Address;
         if (await Container.ReadAsync(api, pod) is { } container)
         {
-            var binding = $$"""{"metadata": {"name": "{{name}}"}, "target": {"name": "{{Node}}"} }""";
-            await api.SendAsync(HttpMethod.Post, $"{path}/binding", binding);
             _pods[id] = Start(pod, name, sandbox, container);
         }
     }
@@ -121,9 +138,9 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         WriteExecScript(name, sandbox, container);
         var process = Programs.Start(
             "/bin/sh",
-            ["-c", $"exec \"$@\" >>{api.Root}/{name}.log 2>&1", "sh", .. sandbox.Wrapper, .. container.Command],
-            sandbox.Folder,
-            environment: container.Environment);
+            ["-c", $"exec sh {api.Root}/{name}.exec \"$@\" >>{api.Root}/{name}.log 2>&1 </dev/null", "sh", .. container.Command],
+            sandbox.Folder);
+        File.WriteAllText(Path.Combine(api.Root, $"{name}.pid"), $"{process.Id}");
         return new(name, sandbox, container, process) { RunsOnce = $"{pod["spec"]!["restartPolicy"]}" == "Never" };
     }
 
@@ -153,29 +170,62 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
             return;
         }
 
-        _pods.TryRemove(id, out _);
+        Remove(id);
+        await api.SendAsync(HttpMethod.Delete, path, $$"""{"gracePeriodSeconds": 0, "preconditions": {"uid": "{{id}}"} }""");
+    }
+
+    /// <summary>Kills a pod's processes, and returns whether it had been started.</summary>
+    private bool Remove(string id)
+    {
         if (_sandboxes.Remove(id, out var sandbox))
         {
             network.Remove(sandbox);
         }
 
-        await api.SendAsync(HttpMethod.Delete, path, $$"""{"gracePeriodSeconds": 0, "preconditions": {"uid": "{{id}}"} }""");
+        if (!_pods.TryRemove(id, out var running))
+        {
+            return false;
+        }
+
+        File.Delete(Path.Combine(api.Root, $"{running.Name}.exec"));
+        return true;
+    }
+
+    private async Task UpdateReadinessAsync(JsonNode pod, RunningPod running)
+    {
+        running.Probe ??= ProbeAsync(pod, running.Sandbox.Address, "readinessProbe");
+        if (!running.Probe.IsCompleted)
+        {
+            return;
+        }
+
+        var hasPassed = await running.Probe;
+        running.Probe = null;
+        running.FailedProbes = hasPassed ? 0 : running.FailedProbes + 1;
+        running.IsReady = hasPassed || (running.IsReady && running.FailedProbes < FailureThreshold);
     }
 
     private async Task ReportAsync(JsonNode pod, RunningPod running, string path)
     {
         var phase = "Running";
-        if (running.Process.HasExited && (running.RunsOnce || OnRestart is null))
+        await UpdateReadinessAsync(pod, running);
+        if (running.Process.HasExited)
         {
-            var isFinishedJob = running.RunsOnce && running.Process.ExitCode == 0;
-            Assert.True(isFinishedJob, $"{running.Name} exited with {running.Process.ExitCode}; logs in {api.Root}");
-            phase = "Succeeded";
+            Assert.True(running.RunsOnce || OnRestart is not null, $"{running.Name} exited with {running.Process.ExitCode}");
+            running.IsReady = false;
+            if (running.RunsOnce)
+            {
+                phase = running.Process.ExitCode == 0 ? "Succeeded" : "Failed";
+            }
         }
 
         var address = running.Sandbox.Address;
-        running.IsReady = phase == "Running" && await ProbeAsync(pod, address, "readinessProbe");
+        var container = pod["spec"]!["containers"]![0]!;
+        var state = phase == "Running" ? "running" : "terminated";
         var status = $$"""
             {"status": {"phase": "{{phase}}", "podIP": "{{address}}", "podIPs": [{"ip": "{{address}}"}],
+                        "containerStatuses": [{"name": "{{container["name"]}}", "state": {"{{state}}": {} },
+                                               "ready": {{(running.IsReady ? "true" : "false")}} }],
                         "conditions": [{"type": "Ready", "status": "{{running.IsReady}}"}] } }
             """;
         if (status != running.Status && await api.SendAsync(HttpMethod.Patch, $"{path}/status", status) is not null)

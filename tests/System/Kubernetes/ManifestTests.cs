@@ -40,7 +40,7 @@ public sealed class ManifestTests
     [Fact]
     public void Manifest_NightlyBackup_SavesAllStores()
     {
-        var manifest = File.ReadAllText(Path.Combine(Programs.Root, "silo/kubernetes/base/backup.yaml"));
+        var manifest = File.ReadAllText(Path.Combine(Programs.Root, "silo/kubernetes/jobs/backup.yaml"));
 
         Assert.Contains("command: [doozer, backup, --all,", manifest, StringComparison.Ordinal);
     }

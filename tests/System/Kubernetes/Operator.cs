@@ -2,65 +2,91 @@ using Orleans.Doozer.SystemTests.Documentation;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>
-/// Runs the shell blocks of the Kubernetes page on a copy of the shipped files. It replaces the namespace, and turns
-/// <c>kubectl exec</c>, which needs a real kubelet, into a command in the pod's sandbox.
-/// </summary>
-internal sealed class Operator(ControlPlane api, string space)
+/// <summary>Pastes the manual's blocks into a shell that continues after a failure, beside a copy of the shipped files.</summary>
+internal sealed class Operator(ControlPlane api, Deployment deployment, Action<string> log)
 {
-    private const string Page = "docs/operations/kubernetes.md";
+    private const string Folders = "silo/kubernetes client/Samples/EmbeddedSilo/kubernetes";
 
-    private const string Prelude = """
-        kubectl() {
-          [ "$3" = exec ] || { command kubectl "$@"; return; }
-          pod=$4; shift 5
-          sh "$ROOT/$pod.exec" "$@"
-        }
-
-        """;
-
-    /// <summary>Copies the shipped files, and changes the settings as the page describes.</summary>
-    public async Task PrepareAsync()
+    /// <summary>Gets the shell's variables, including those that the manual tells its reader to set.</summary>
+    public Dictionary<string, string> Variables { get; } = new()
     {
-        await ShellAsync($"mkdir silo && cp -r {Programs.Root}/silo/kubernetes silo/");
-        await EditAsync("cluster", "namespace: doozer", $"namespace: {space}");
-        await EditAsync("cluster", "newName: orleans-doozer", "newName: registry.example/doozer");
-        await EditAsync("cluster", "value: 10Gi", "value: 2Gi");
-        await EditAsync("cluster", "# - { op", "- { op");
-    }
+        ["PATH"] = $"{Manual.PathOf("tests/System/Kubernetes")}:{Path.GetDirectoryName(Programs.Doozer)}:"
+            + $"{Path.GetDirectoryName(Programs.Doozerd)}:/usr/sbin:/usr/bin:/sbin:/bin",
+        ["KUBECONFIG"] = api.Kubeconfig,
+        ["KUBECACHEDIR"] = Path.Combine(api.Root, "cache"),
+        ["DRILL_ROOT"] = api.Root,
+        ["DRILL_TOOLS"] = ControlPlane.Tools!,
+    };
 
-    public async Task EditAsync(string overlay, string old, string replacement)
+    public static string[] Blocks(string heading, string page = "kubernetes-runbooks.md") =>
+        [.. Manual.Blocks(Manual.Section($"docs/operations/{page}", heading), "sh")];
+
+    public static string Block(string heading, string page = "kubernetes-runbooks.md") => Assert.Single(Blocks(heading, page));
+
+    public Task CopyCurrentFilesAsync() =>
+        PasteAsync($"rm -rf silo client && cd {Programs.Root} && cp -r --parents {Folders}* {api.Root}");
+
+    public Task CopyReleasedFilesAsync(string commit) =>
+        PasteAsync($"rm -rf silo client && git -c safe.directory='*' -C {Programs.Root} archive {commit} {Folders} | tar -x");
+
+    public void Edit(string old, string replacement, string name = "kustomization.yaml")
     {
-        var file = Path.Combine(api.Root, "silo/kubernetes", overlay, "kustomization.yaml");
-        var text = await File.ReadAllTextAsync(file);
+        var file = Path.Combine(api.Root, deployment.Files, name);
+        var text = File.ReadAllText(file);
         Assert.Contains(old, text, StringComparison.Ordinal);
-        await File.WriteAllTextAsync(file, text.Replace(old, replacement, StringComparison.Ordinal));
+        File.WriteAllText(file, text.Replace(old, replacement, StringComparison.Ordinal));
     }
 
-    /// <summary>Runs the block of a section. A new namespace enforces the restricted Pod Security Standard.</summary>
-    public Task FollowAsync(string heading) => ShellAsync(Assert.Single(Manual.Blocks(Manual.Section(Page, heading), "sh"))
-        .Replace("-n doozer ", $"-n {space} ", StringComparison.Ordinal)
-        .Replace("|| break", "|| exit", StringComparison.Ordinal)
-        .Replace(
-            "create namespace doozer",
-            $"create namespace {space}; kubectl label namespace {space} pod-security.kubernetes.io/enforce=restricted",
-            StringComparison.Ordinal));
+    public Task<string> KubectlAsync(string arguments) => PasteAsync($"kubectl -n {deployment.Namespace} {arguments}");
 
-    /// <summary>Runs a script that stops at its first failure, and returns its output.</summary>
-    public async Task<string> ShellAsync(string script)
+    /// <summary>Pastes a block that must succeed, and returns its output.</summary>
+    public async Task<string> PasteAsync(string block)
     {
-        var environment = new Dictionary<string, string>
+        var (code, output) = await RunAsync(block);
+        Assert.True(code == 0, $"{block} exited with {code}: {output}");
+        return output;
+    }
+
+    /// <summary>Pastes a block that must fail for the given reason, and returns its output.</summary>
+    public async Task<string> FailAsync(string block, string reason)
+    {
+        var (code, output) = await RunAsync(block);
+        Assert.True(code != 0 && output.Contains(reason, StringComparison.Ordinal), $"{block} exited with {code}: {output}");
+        return output;
+    }
+
+    /// <summary>Pastes a block, and kills its processes once it prints a text, so that they cannot clean up.</summary>
+    public async Task InterruptAsync(string block, string text)
+    {
+        var (code, output) = await RunAsync(block, text);
+        Assert.True(code == 137, $"{block} exited with {code} before it printed '{text}': {output}");
+    }
+
+    private async Task<(int Code, string Output)> RunAsync(string block, string? killAfter = null)
+    {
+        block = block.Replace($"runbook {deployment.Name} ", $"runbook {deployment.Namespace} ", StringComparison.Ordinal);
+        log($"$ {block.Trim()}");
+        using var shell = Programs.Start("/bin/bash", ["-c", $"exec 2>&1 </dev/null\n{block}"], api.Root, environment: Variables);
+        var lines = new List<string>();
+        try
         {
-            ["PATH"] = $"{ControlPlane.Tools}:{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}"
-                + ":/usr/sbin:/usr/bin:/sbin:/bin",
-            ["KUBECONFIG"] = api.Kubeconfig,
-            ["KUBECACHEDIR"] = Path.Combine(api.Root, "cache"),
-            ["ROOT"] = api.Root,
-        };
-        var result = await Programs.RunAsync(
-            "/bin/sh", ["-ec", $"cd $ROOT\n{Prelude}{script}"], environment: environment, seconds: 600);
-        Assert.True(
-            result.ExitCode == 0, $"{script}\nexited with {result.ExitCode}: {result.Output}{result.Error}; logs in {api.Root}");
-        return result.Output;
+            while (await shell.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(11)) is { } line)
+            {
+                if (killAfter is not null && line.Contains(killAfter, StringComparison.Ordinal))
+                {
+                    shell.Kill(entireProcessTree: true);
+                }
+
+                log(line);
+                lines.Add(line);
+            }
+
+            await shell.WaitForExitAsync();
+            return (shell.ExitCode, string.Join('\n', lines));
+        }
+        finally
+        {
+            shell.Kill(entireProcessTree: true);
+        }
     }
 }

@@ -20,9 +20,10 @@ internal sealed record Sandbox(string Namespace, string Address, string Folder)
         File.WriteAllLines(Path.Combine(Folder, "hosts"), ["127.0.0.1 localhost", .. lines]);
 }
 
-/// <summary>A bridge on which each sandbox gets an address that no earlier one had. It needs root and iproute2.</summary>
+/// <summary>A bridge on which each sandbox gets the next free address. It needs root and iproute2.</summary>
 internal sealed class PodNetwork : IDisposable
 {
+    private const int Hosts = 250;
     private static int _count = Environment.ProcessId;
     private readonly int _number = Interlocked.Increment(ref _count) % 250;
     private readonly List<Sandbox> _sandboxes = [];
@@ -46,7 +47,7 @@ internal sealed class PodNetwork : IDisposable
     /// <summary>Creates a sandbox that searches names in a Kubernetes namespace.</summary>
     public Sandbox Add(string searched)
     {
-        var host = ++_last;
+        var host = FindFreeHost();
         var name = $"{Bridge}-{host}";
         var sandbox = new Sandbox(name, AddressOf(host), Directory.CreateDirectory(Path.Combine(_root, name)).FullName);
         _sandboxes.Add(sandbox);
@@ -73,6 +74,14 @@ internal sealed class PodNetwork : IDisposable
     {
         _sandboxes.ToList().ForEach(Remove);
         Run($"ip link del {Bridge}");
+    }
+
+    // Every job takes an address, so they wrap around after a long session.
+    private int FindFreeHost()
+    {
+        _last = Enumerable.Range(_last, Hosts).Select(number => (number % Hosts) + 1)
+            .First(host => !_sandboxes.Exists(sandbox => sandbox.Address == AddressOf(host)));
+        return _last;
     }
 
     private static void Run(string script)

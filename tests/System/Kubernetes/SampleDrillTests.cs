@@ -1,216 +1,186 @@
-using System.Diagnostics;
-using Orleans.Doozer.SystemTests.Documentation;
 using Xunit.Abstractions;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>Follows the runbook with the sample's Kubernetes files, on a real control plane and under load.</summary>
+/// <summary>Follows the Kubernetes pages with the sample's files. Each scenario has a real control plane of its own.</summary>
 [Collection(nameof(ControlPlane))]
 [Trait(Tier.Name, Tier.Scheduled)]
-public sealed class SampleDrillTests(ITestOutputHelper output) : IDisposable
+[Trait("Kubernetes", "silos")]
+public sealed class SampleDrillTests(ITestOutputHelper output)
 {
-    private const string Namespace = "orders";
-    private const string Sample = "client/Samples/EmbeddedSilo";
-    private const string Uri = "doozer:?ca=storage-0.storage&ca=storage-1.storage&ca=storage-2.storage";
-    private const int StorageSilos = 3;
-
-    // This replaces the guide's wait for the kubelets. A silo then reloads the file within a second.
-    private const string WaitForSecret =
-        """until printf '%s\n' "$@" | cmp -s - secrets/orders/secret; do sleep 1; done && sleep 2""";
-
-    private readonly string _root = Directory.CreateTempSubdirectory("doozer-sample-").FullName;
-    private readonly CancellationTokenSource _stop = new();
-
-    public void Dispose() => _stop.Dispose();
+    private static readonly string Page = Deployment.Silos.Page;
 
     [SkippableFact]
-    public async Task Sample_ScaledUpdatedKilledDeletedAndRestored_LosesNoOrder()
+    public Task Rollout_OverTheReleasedFiles_FailsNoStoreCallAndLosesNoOrder() => RunAsync(async cluster =>
     {
-        Skip.If(ControlPlane.Tools is null, "DOOZER_TEST_KUBERNETES must name the folder of kube-apiserver; see .ci/scheduled");
-        Skip.IfNot(Environment.IsPrivilegedProcess, "network namespaces need root");
-        output.WriteLine($"logs in {_root}");
-        using (var network = new PodNetwork(_root))
-        using (var api = new ControlPlane(_root))
-        using (var kubelet = new Kubelet(api, network, Namespace) { OnRestart = ReportRestart })
-        using (var load = new ShopLoad(kubelet))
-        {
-            await api.StartAsync(network.Gateway);
-            var client = network.Add(Namespace);
-            var running = kubelet.RunAsync(_stop.Token);
-            var drill = RunAsync(new Operator(api, Namespace), kubelet, load, client);
-            var first = await Task.WhenAny(running, drill, load.RunAsync(_stop.Token));
-            await _stop.CancelAsync();
-            await running;
-            await first;
-        }
+        await Rollouts.InstallReleasedAsync(cluster);
+        await WithOrdersAsync(cluster, () => Rollouts.RollOutAsync(cluster, voters: 3));
 
-        Directory.Delete(_root, recursive: true);
-    }
+        var processes = cluster.ListProcesses();
+        await cluster.Operator.PasteAsync(Operator.Block("Update", Page));
+        Assert.Equal(processes, cluster.ListProcesses());
+        await RequireProbesAsync(cluster);
+    });
 
     [SkippableFact]
-    public async Task Volumes_ServedByDoozerdAndBySilosInTurn_KeepAllData()
+    public Task Pods_ScaledKilledAndAllDeleted_LoseNoOrder() => RunAsync(async cluster =>
     {
-        Skip.If(ControlPlane.Tools is null, "DOOZER_TEST_KUBERNETES must name the folder of kube-apiserver; see .ci/scheduled");
-        Skip.IfNot(Environment.IsPrivilegedProcess, "network namespaces need root");
-        output.WriteLine($"logs in {_root}");
-        using (var network = new PodNetwork(_root))
-        using (var api = new ControlPlane(_root))
-        using (var kubelet = new Kubelet(api, network, Namespace))
-        {
-            await api.StartAsync(network.Gateway);
-            var client = network.Add(Namespace);
-            var running = kubelet.RunAsync(_stop.Token);
-            var first = await Task.WhenAny(running, TakeTurnsAsync(new Operator(api, Namespace), kubelet, client));
-            await _stop.CancelAsync();
-            await running;
-            await first;
-        }
+        var person = cluster.Operator;
+        await cluster.InstallAsync();
+        await WithOrdersAsync(
+            cluster,
+            () => person.PasteAsync(Operator.Block("Scale", Page)),
+            () => person.KubectlAsync("scale deployment routing --replicas=1"),
+            () => person.PasteAsync("kill -9 $(cat storage-0.pid) && silo/kubernetes/runbook orders status --wait"),
+            () => person.KubectlAsync("delete pods --all"));
+    });
 
-        Directory.Delete(_root, recursive: true);
-    }
-
-    private static async Task TakeTurnsAsync(Operator person, Kubelet kubelet, Sandbox client)
+    [SkippableFact]
+    public Task Maintenance_FailedAndRepeated_RestartsNoPod() => RunAsync(async cluster =>
     {
-        var steps = BlocksOf("Serve the volumes without the application");
-        await person.ShellAsync($"mkdir -p {Sample} && cp -r {Programs.Root}/{Sample}/kubernetes {Sample}/");
-        await person.ShellAsync($"{steps[1].Split('\n')[0]}\n{CommandsOf("Install")}");
-        RequireOnlyDoozerd();
-        Assert.Contains("3 of 3 voters reachable", await DoozerAsync("status --wait"), StringComparison.Ordinal);
-        await DoozerAsync("add /copied </dev/null");
+        await Maintenance.RunAsync(cluster);
+        await RequireClientOrderAsync(cluster, 1);
 
-        await person.ShellAsync(steps[2]);
-        await DoozerAsync("stat /copied");
-        await RequireClientOrderAsync(kubelet, client, 1);
+        var data = Path.Combine(await cluster.FindVolumeAsync("data-storage-0"), "doozer");
+        var copy = Directory.CreateDirectory(Path.Combine(data, "damaged-copy")).FullName;
+        var deletion = Operator.Blocks("Delete the damaged copy", "disk-damage.md")[^1];
+        await cluster.Operator.PasteAsync(deletion);
+        await cluster.Operator.FailAsync(deletion, "no damaged copy");
+        Assert.False(Directory.Exists(copy));
+        Assert.True(File.Exists(Path.Combine(data, "journal.db")));
+    });
 
-        await person.ShellAsync(steps[0] + steps[1]);
-        RequireOnlyDoozerd();
-        Assert.Contains("\"Orders\":1", await DoozerAsync("grain shop/north"), StringComparison.Ordinal);
-        Assert.True(await kubelet.ProbeAsync(kubelet.Pods.First(), "livenessProbe"), "doozerd fails the liveness probe");
-
-        void RequireOnlyDoozerd() =>
-            Assert.Equal(Enumerable.Repeat(Programs.Doozerd, StorageSilos), kubelet.Pods.Select(pod => pod.Container.Command[0]));
-
-        async Task<string> DoozerAsync(string arguments)
-        {
-            var result = await RunAsync(kubelet, client, "sh", "-c", $"{Programs.Doozer} {arguments}");
-            Assert.True(result.ExitCode == 0, $"{arguments}: {result}");
-            return result.Output;
-        }
-    }
-
-    private static string[] BlocksOf(string heading) =>
-        [.. Manual.Blocks(Manual.Section("docs/operations/embedded-kubernetes.md", heading), "sh")];
-
-    private static string CommandsOf(string heading) => Assert.Single(BlocksOf(heading));
-
-    private void ReportRestart(RunningPod pod) => output.WriteLine($"{pod.Name} exited with {pod.Process.ExitCode} and restarts");
-
-    private async Task RunAsync(Operator person, Kubelet kubelet, ShopLoad load, Sandbox client)
+    [SkippableFact]
+    public Task Restore_FailedInterruptedAndRepeated_BringsBackStatesAndReminders() => RunAsync(async cluster =>
     {
-        const string Create = $"kubectl create namespace {Namespace}";
-        const string Restrict = $"kubectl label namespace {Namespace} pod-security.kubernetes.io/enforce=restricted";
-        await person.ShellAsync($"mkdir -p {Sample} && cp -r {Programs.Root}/{Sample}/kubernetes {Sample}/");
-        await StepAsync("install", 1, CommandsOf("Install").Replace(Create, $"{Create}; {Restrict}", StringComparison.Ordinal));
-        await RequireClientOrderAsync(kubelet, client, 1);
+        await cluster.InstallAsync();
+        await BackUpUnreportedOrderAsync(cluster);
 
-        await StepAsync("scale out", 3, CommandsOf("Scale"));
-        await StepAsync("scale in", 1, $"kubectl -n {Namespace} scale deployment routing --replicas=1");
+        await Backups.RestoreAsync(cluster);
 
-        await person.ShellAsync($"sed -i 's/newTag: local/newTag: next/' {Sample}/kubernetes/kustomization.yaml");
-        await ReplaceAllAsync("rolling update", CommandsOf("Update"));
+        // Nothing has called this shop since the restore, so only its restored reminder can report the order.
+        await Wait.UntilAsync(
+            async () => (await cluster.RunClientAsync(Programs.Doozer, "get", "/orders/north")).Output.Trim() == "1",
+            "the reminder has reported the order", TimeSpan.FromMinutes(2), cluster.Stop);
+        await RequireClientOrderAsync(cluster, 2);
+    });
 
-        var killed = kubelet.Pods.Single(pod => pod.Name == "storage-0").Process;
-        killed.Kill();
-        await killed.WaitForExitAsync(_stop.Token);
-        await StepAsync("killed container", 1, "");
+    [SkippableFact]
+    public Task Machines_OneDies_LosesNoWrite() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await Losses.LoseOneAsync(cluster);
+    });
 
-        await ReplaceAllAsync("all pods deleted", $"kubectl -n {Namespace} delete pods --all");
-        await RequireClientOrderAsync(kubelet, client, 2);
-        await WaitForReportAsync(kubelet, client, 2);
+    [SkippableFact]
+    public Task Machines_TwoDie_LoseNoOrder() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await RequireClientOrderAsync(cluster, 1);
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Losses.LoseTwoAsync(cluster);
+        await RequireClientOrderAsync(cluster, 2);
+    });
 
-        var backedUp = load.Checkpoint();
-        await WithUnreportedOrderAsync(kubelet, client, 3, () => StepAsync("backup", 1, CommandsOf("Back up")));
-        await person.ShellAsync(CommandsOf("Download a backup"));
-        var backup = Path.GetFileName(Assert.Single(Directory.GetFiles(_root, "*.backup")));
-        Assert.Equal("/orders/north 2\n", await person.ShellAsync($"doozerd dump {backup} /orders/north"));
-        await RotateSecretAsync();
-        await RequireClientOrderAsync(kubelet, client, 4);
+    [SkippableFact]
+    public Task Volumes_ServedBySilosAndDoozerdInTurn_KeepAllData() => RunAsync(async cluster =>
+    {
+        var person = cluster.Operator;
+        var steps = Operator.Blocks("Serve the volumes without the application", Page);
+        await cluster.InstallAsync();
+        await RequireClientOrderAsync(cluster, 1);
 
-        var restore = BlocksOf("Restore a backup");
-        await person.ShellAsync($"BACKUP={backup}\n{restore[0]}");
-        Assert.Empty(kubelet.Pods);
-        Assert.Equal("persistentvolumeclaim/backups\n", await person.ShellAsync($"kubectl -n {Namespace} get pvc -o name"));
-        load.RewindTo(backedUp);
-        await StepAsync("restore", 1, $"BACKUP={backup}\n{string.Concat(restore[1..])}");
+        await person.InterruptAsync(steps[0], "storage scaled");
+        await person.PasteAsync(steps[0]);
+        await person.FailAsync(Operator.Block("Update", Page), "needs a full stop");
+        Assert.Equal(["doozerd", "doozerd", "doozerd"], cluster.Kubelet.Pods.Select(pod => pod.Container.Command[0]));
+        Assert.Contains("\"Orders\":1", await cluster.DoozerAsync("grain", "shop/north"), StringComparison.Ordinal);
+        await cluster.DoozerAsync("put", "/repaired", "yes");
+        await RequireProbesAsync(cluster);
 
-        // Nothing has called this shop since the restore, so only its restored reminder can report the third order.
-        await WaitForReportAsync(kubelet, client, 3);
-        await RequireClientOrderAsync(kubelet, client, 4);
-        var status = await RunAsync(kubelet, client, Programs.Doozer, "status", "--wait");
-        Assert.Contains("3 of 3 voters reachable", status.Output, StringComparison.Ordinal);
-        foreach (var pod in kubelet.Pods)
+        await person.PasteAsync(steps[1]);
+        var processes = cluster.ListProcesses();
+        await person.PasteAsync(steps[1]);
+        Assert.Equal(processes, cluster.ListProcesses());
+        Assert.Equal(4, processes.Count);
+        Assert.Equal("yes", await cluster.DoozerAsync("get", "/repaired"));
+    });
+
+    [SkippableFact]
+    public Task Migration_FromRedis_StartsTheSilosOnlyAfterTheLastPass() => RunAsync(async cluster =>
+    {
+        var person = cluster.Operator;
+        var steps = Operator.Blocks("Run a migration's copy");
+        var host = cluster.Network.Gateway;
+        using var redis = await LocalServer.StartAsync(port =>
+            ["redis-server", "--bind", "127.0.0.1", host, "--port", $"{port}", "--protected-mode", "no", "--save", ""]);
+        using var old = new MigrationSample($"127.0.0.1:{redis.Port}") { Variables = { ["Orleans__ClusterId"] = "blue" } };
+        await old.StartOldSiloAsync();
+        using var added = await old.Http.PostAsync("/carts/k7/apple", null);
+        person.Edit("newName: orders", "newName: carts");
+        person.Edit("literals:", "literals:\n      - UseDoozer=true\n      - Orleans__ClusterId=blue");
+
+        await person.PasteAsync(steps[0]);
+        await person.PasteAsync($"echo ConnectionStrings__redis={host}:{redis.Port} >settings.env\n{steps[1]}");
+        await person.PasteAsync(steps[2]);
+        await person.FailAsync(steps[3], "the copy has failed");
+        Assert.All(cluster.Kubelet.Pods, pod => Assert.Equal("doozerd", pod.Container.Command[0]));
+        await old.StopSilosAsync();
+        await person.PasteAsync(steps[3]);
+
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var cart = await http.GetStringAsync($"http://{cluster.Kubelet.Pods.First().Sandbox.Address}:8080/carts/k7");
+        Assert.Contains("apple", cart, StringComparison.Ordinal);
+        await RequireProbesAsync(cluster);
+        await person.FailAsync(steps[3], "the copy has failed");
+    });
+
+    private static async Task WithOrdersAsync(KubernetesCluster cluster, params Func<Task>[] steps)
+    {
+        using var load = new ShopLoad(cluster.Kubelet);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cluster.Stop);
+        var first = await Task.WhenAny(load.RunAsync(stop.Token), RunStepsAsync());
+        await stop.CancelAsync();
+        await first;
+
+        async Task RunStepsAsync()
         {
-            Assert.True(await kubelet.ProbeAsync(pod, "startupProbe"), $"{pod.Name} fails its startup probe");
-            Assert.True(await kubelet.ProbeAsync(pod, "livenessProbe"), $"{pod.Name} fails its liveness probe");
-        }
-
-        async Task RotateSecretAsync()
-        {
-            var before = kubelet.Pods.Select(pod => pod.Process.Id).Order().ToList();
-            var old = await File.ReadAllTextAsync(SecretOf(kubelet)["DOOZER_SECRET_FILE"]);
-            var commands = CommandsOf("Rotate the secret").Replace("sleep 180", WaitForSecret, StringComparison.Ordinal);
-            await StepAsync("secret rotation", 1, commands);
-            Assert.Equal(before, kubelet.Pods.Select(pod => pod.Process.Id).Order());
-            var rejected = await RunAsync(
-                kubelet, client, "env", "-u", "DOOZER_SECRET_FILE", $"DOOZER_SECRET={old}", Programs.Doozer, "rev");
-            Assert.True(rejected.ExitCode == 2, $"the old secret was not rejected: {rejected}");
-        }
-
-        async Task ReplaceAllAsync(string name, string commands)
-        {
-            var before = kubelet.Pods.Select(pod => pod.Sandbox.Address).ToList();
-            await StepAsync(name, 1, commands);
-            Assert.Empty(kubelet.Pods.Select(pod => pod.Sandbox.Address).Intersect(before));
-        }
-
-        async Task StepAsync(string name, int routingSilos, string commands)
-        {
-            var watch = Stopwatch.StartNew();
-            await person.ShellAsync(commands);
-            await Wait.UntilAsync(
-                () => Task.FromResult(kubelet.Pods.Count(pod => pod.IsReady) == StorageSilos + routingSilos),
-                $"all pods are ready after the step '{name}'", TimeSpan.FromMinutes(4), _stop.Token);
-            await load.WaitForOrdersAsync(_stop.Token);
-            output.WriteLine($"{name}: {watch.Elapsed.TotalSeconds:0} s; so far {load}");
+            foreach (var step in steps)
+            {
+                await step();
+                await load.WaitForOrdersAsync(stop.Token);
+                cluster.Log($"{load}");
+            }
         }
     }
 
-    private Task<TimeSpan> WaitForReportAsync(Kubelet kubelet, Sandbox client, int orders) => Wait.UntilAsync(
-        async () => (await RunAsync(kubelet, client, Programs.Doozer, "get", "/orders/north")).Output.Trim() == $"{orders}",
-        $"the reminder has reported the client's {orders} orders", TimeSpan.FromMinutes(2), _stop.Token);
-
-    /// <summary>Places an order and runs a step while the lock of the reports is held, so that the reminder remains.</summary>
-    private async Task WithUnreportedOrderAsync(Kubelet kubelet, Sandbox client, int number, Func<Task> step)
+    /// <summary>Places an order and takes a backup while the lock of the reports is held, so that the reminder remains.</summary>
+    private static async Task BackUpUnreportedOrderAsync(KubernetesCluster cluster)
     {
-        string[] command = [Programs.Doozer, "lock", "reports", "--", "sh", "-c", "echo held; exec cat"];
-        using var auditor = Programs.Start(
-            client.Wrapper[0], [.. client.Wrapper[1..], .. command], _root, Uri, SecretOf(kubelet));
+        string[] command = [.. cluster.Client.Wrapper, Programs.Doozer, "lock", "reports", "--", "sh", "-c", "echo held; cat"];
+        using var auditor = Programs.Start(command[0], command[1..], cluster.Root, cluster.Deployment.Uri, cluster.Credentials);
         Assert.Equal("held", await auditor.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang));
-        await RequireClientOrderAsync(kubelet, client, number);
-        await step();
+        await RequireClientOrderAsync(cluster, 1);
+        await Backups.TakeAsync(cluster);
         auditor.StandardInput.Close();
         await auditor.WaitForExitAsync().WaitAsync(TestTimes.Hang);
     }
 
-    private static async Task RequireClientOrderAsync(Kubelet kubelet, Sandbox client, int number)
+    private static async Task RequireClientOrderAsync(KubernetesCluster cluster, int number)
     {
-        var result = await RunAsync(kubelet, client, Programs.EmbeddedSampleClient);
+        var result = await cluster.RunClientAsync(Programs.EmbeddedSampleClient);
         Assert.True(result.Output.Contains($"Placed order {number}.", StringComparison.Ordinal), $"the client failed: {result}");
     }
 
-    private static Dictionary<string, string> SecretOf(Kubelet kubelet) =>
-        kubelet.Pods.First().Container.Environment.Where(variable => variable.Key == "DOOZER_SECRET_FILE").ToDictionary();
+    private static async Task RequireProbesAsync(KubernetesCluster cluster)
+    {
+        foreach (var pod in cluster.Kubelet.Pods)
+        {
+            Assert.True(await cluster.Kubelet.ProbeAsync(pod, "startupProbe"), $"{pod.Name} fails its startup probe");
+            Assert.True(await cluster.Kubelet.ProbeAsync(pod, "livenessProbe"), $"{pod.Name} fails its liveness probe");
+        }
+    }
 
-    private static Task<ProgramResult> RunAsync(Kubelet kubelet, Sandbox client, params string[] command) => Programs.RunAsync(
-        client.Wrapper[0], [.. client.Wrapper[1..], .. command], uri: Uri, environment: SecretOf(kubelet), seconds: 120);
+    private Task RunAsync(Func<KubernetesCluster, Task> scenario) =>
+        KubernetesCluster.RunAsync(Deployment.Silos, output.WriteLine, scenario);
 }

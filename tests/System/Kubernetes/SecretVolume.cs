@@ -1,19 +1,22 @@
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>A folder with one file for each key of a secret.</summary>
-/// <param name="Resource">The secret's path on the API server.</param>
-/// <param name="Folder">The folder, which all pods share.</param>
-internal sealed record SecretVolume(string Resource, string Folder)
+/// <summary>The folder of a mounted secret, with one file for each key. All pods share it.</summary>
+internal static class SecretVolume
 {
+    public static string FolderOf(ControlPlane api, string name) => Path.Combine(api.Root, "secrets", name);
+
     /// <summary>Replaces each file atomically with the current value, as a kubelet does.</summary>
-    public async Task UpdateAsync(ControlPlane api)
+    public static async Task UpdateAllAsync(ControlPlane api, string space)
     {
-        Directory.CreateDirectory(Folder);
-        foreach (var (key, value) in (await api.GetAsync(Resource))!["data"]!.AsObject())
+        foreach (var secret in await api.ListAsync($"/api/v1/namespaces/{space}/secrets"))
         {
-            var file = Path.Combine(Folder, key);
-            await File.WriteAllBytesAsync($"{file}.new", Convert.FromBase64String($"{value}"));
-            File.Move($"{file}.new", file, overwrite: true);
+            var folder = Directory.CreateDirectory(FolderOf(api, $"{secret["metadata"]!["name"]}")).FullName;
+            foreach (var (key, value) in secret["data"]!.AsObject())
+            {
+                var file = Path.Combine(folder, key);
+                await File.WriteAllBytesAsync($"{file}.new", Convert.FromBase64String($"{value}"));
+                File.Move($"{file}.new", file, overwrite: true);
+            }
         }
     }
 }

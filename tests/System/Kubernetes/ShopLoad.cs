@@ -29,12 +29,6 @@ internal sealed class ShopLoad(Kubelet kubelet) : IDisposable
         }
     }
 
-    /// <summary>Returns the number of each shop's last acknowledged order.</summary>
-    public long[] Checkpoint() => [.. _highest];
-
-    /// <summary>Allows the orders after a checkpoint to be lost. No silo may be running.</summary>
-    public void RewindTo(long[] checkpoint) => checkpoint.CopyTo(_highest, 0);
-
     public override string ToString() => $"{_acknowledged} orders acknowledged, {_failed} failed";
 
     public void Dispose() => _http.Dispose();
@@ -44,7 +38,7 @@ internal sealed class ShopLoad(Kubelet kubelet) : IDisposable
         using var timer = new PeriodicTimer(Interval);
         for (var turn = shop; await timer.WaitForNextTickAsync(stop); turn++)
         {
-            var ready = kubelet.Pods.Where(pod => pod.IsReady && !pod.RunsOnce).ToList();
+            var ready = kubelet.Pods.Where(pod => pod.IsReady).ToList();
             if (ready.Count == 0)
             {
                 continue;

@@ -6,10 +6,7 @@ resources:
   - storage.yaml
   - routing.yaml
   - service.yaml
-  - backup.yaml
-  - restore.yaml
-# Without its #, the next line replaces the application with doozerd. Stop all silos before you change it.
-# components: [doozerd]
+  - jobs
 images:
   - name: orders
     newName: orders
@@ -26,3 +23,8 @@ configMapGenerator:
       - ASPNETCORE_HTTP_PORTS=8080
       # Unlike a variable, a mounted secret can change while the pods run.
       - DOOZER_SECRET_FILE=/etc/orders/secret
+patches:
+  # The size of the backups' volume.
+  - target: { kind: PersistentVolumeClaim }
+    patch: |-
+      - { op: add, path: /spec/resources/requests/storage, value: 10Gi }

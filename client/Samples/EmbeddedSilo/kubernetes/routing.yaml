@@ -4,6 +4,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: routing
+  # silo/kubernetes/runbook stops and starts every Deployment with this label.
+  labels: { doozer/role: routing }
 spec:
   selector:
     matchLabels: { app: orders, role: routing }
@@ -32,6 +34,7 @@ spec:
             limits: { memory: 1Gi }
           envFrom:
             - configMapRef: { name: orders }
+            - secretRef: { name: orders-settings, optional: true }
           env:
             - name: NAMESPACE
               valueFrom:

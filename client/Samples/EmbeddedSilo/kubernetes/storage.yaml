@@ -15,6 +15,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: storage
+  # For silo/kubernetes/runbook. The annotation names the data directory on each volume.
+  labels: { doozer/role: storage }
+  annotations: { doozer/directory: doozer }
 spec:
   serviceName: storage
   replicas: 3
@@ -44,6 +47,11 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: { app: orders, role: storage }
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: { app: orders, role: storage }
       containers:
         - name: orders
           image: orders
@@ -55,6 +63,7 @@ spec:
             limits: { memory: 2Gi }
           envFrom:
             - configMapRef: { name: orders }
+            - secretRef: { name: orders-settings, optional: true }
           env:
             - name: NAMESPACE
               valueFrom:

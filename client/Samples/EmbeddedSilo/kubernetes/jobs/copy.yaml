@@ -1,24 +1,13 @@
-# A nightly backup of all stores to a volume of its own, which keeps the newest 30.
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: backups
-spec:
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests: { storage: 10Gi }
----
+# The template of a migration's copy: the application's image with the silos' settings. It never runs on its schedule.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: backup
+  name: copy
 spec:
-  schedule: "0 2 * * *"
-  concurrencyPolicy: Forbid
+  suspend: true
+  schedule: "@yearly"
   jobTemplate:
     spec:
-      backoffLimit: 3
-      activeDeadlineSeconds: 3600
       template:
         spec:
           restartPolicy: Never
@@ -31,23 +20,19 @@ spec:
             fsGroup: 1654
             seccompProfile: { type: RuntimeDefault }
           containers:
-            - name: backup
-              image: orleans-doozer
+            - name: job
+              image: orders
               securityContext:
                 allowPrivilegeEscalation: false
-                readOnlyRootFilesystem: true
                 capabilities: { drop: [ALL] }
-              command: [doozer, backup, --all, --keep, "30", /backups]
               envFrom:
                 - configMapRef: { name: orders }
+                - secretRef: { name: orders-settings, optional: true }
               env:
                 - name: DOOZER_URI
                   value: doozer:?ca=storage-0.storage&ca=storage-1.storage&ca=storage-2.storage
               volumeMounts:
-                - { name: backups, mountPath: /backups }
                 - { name: secret, mountPath: /etc/orders, readOnly: true }
           volumes:
-            - name: backups
-              persistentVolumeClaim: { claimName: backups }
             - name: secret
               secret: { secretName: orders, defaultMode: 0440 }

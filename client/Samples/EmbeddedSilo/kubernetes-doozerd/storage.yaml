@@ -3,12 +3,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: storage
+  annotations: { doozer/program: doozerd }
 spec:
   template:
     spec:
       containers:
         - name: orders
-          image: orleans-doozer
           # To create further stores, append: --stores, "default,state"
           command: [doozerd, --section, "Orleans:Doozer"]
           readinessProbe:

@@ -1,0 +1,59 @@
+# Takes, lists, verifies and copies the backups.
+
+open_backups() { start_job files "${prefix}backups" '' ''; }
+
+require_file_name() {
+  [[ $1 =~ ^[[:alnum:]][[:alnum:]._%-]*$ ]] || fail "'$1' is not the name of a backup; 'list' shows the names"
+}
+
+# require_same LOCAL REMOTE MESSAGE compares a local file with one on the open volume.
+require_same() {
+  local here there
+  here=$(openssl dgst -sha256 <"$1")
+  there=$(on_volume "sha256sum $2")
+  [ "${here##* }" = "${there%% *}" ] || fail "$3"
+}
+
+# Only the nightly job rotates, because a backup before a restore must not delete the file that is to be restored.
+command_backup() {
+  start_program "${prefix}backups" doozer backup --all --keep 1000000 /volume
+  follow_job "no backup was taken; see the error above"
+}
+
+command_list() {
+  open_backups
+  on_volume 'ls -l'
+}
+
+command_verify() {
+  require_file_name "$1"
+  start_program "${prefix}backups" doozerd verify "/volume/$1"
+  follow_job "$1 cannot be restored, and nothing has changed; 'list' shows the backups"
+}
+
+command_download() {
+  command_verify "$1"
+  open_backups
+  if [ -e "$1" ]; then
+    require_same "$1" "$1" "another file named $1 exists here; move it away"
+  else
+    umask 077
+    on_volume "cat $1" >"$1.partial"
+    require_same "$1.partial" "$1" "the download is incomplete; repeat it"
+    mv "$1.partial" "$1"
+  fi
+  say "$1 is in the current directory"
+}
+
+command_upload() {
+  local name=${1##*/}
+  require_file_name "$name"
+  [ -f "$1" ] || fail "there is no file '$1' on this machine; give the path of a backup"
+  open_backups
+  kube exec "$job_pod" -i -- sh -ec "umask 077; cat >$name.partial" <"$1"
+  require_same "$1" "$name.partial" "the upload is incomplete; repeat it"
+  on_volume "if [ -e $name ]; then rm $name.partial; else mv $name.partial $name; fi; sync"
+  require_same "$1" "$name" "another backup named $name exists on the volume; rename your file"
+  delete_own_jobs
+  command_verify "$name"
+}

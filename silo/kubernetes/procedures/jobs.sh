@@ -1,0 +1,83 @@
+# Creates jobs from the suspended CronJobs. Each gets a new name, so that the result of an earlier job is never taken for its own.
+
+run=$(openssl rand -hex 4)
+job_count=0
+
+json_list() { printf '%s\n' "$@" | sed 's/["\\]/\\&/g; s/.*/"&"/' | paste -s -d , -; }
+
+check_job_started() {
+  local state phase reason
+  local reasons='{.status.conditions[?(@.reason=="Unschedulable")].message}{.status.containerStatuses[*].state.waiting.reason}'
+  state=$(field "{range .items[*]}{.metadata.name} {.status.phase} $reasons{end}" pods -l "job-name=$1")
+  read -r job_pod phase reason <<<"$state"
+  [ "${phase:-Pending}" != Pending ] || obstacle="the job $1${2:+ on the volume $2} has not started${reason:+: $reason}"
+}
+
+check_job_exited() {
+  job_phase=$(field '{.status.phase}' pod "$job_pod")
+  [ "$job_phase" != Running ] || obstacle="$job_pod is still running"
+}
+
+# start_job TEMPLATE CLAIM CONTAINER_FIELDS POD_FIELDS starts a job with the claim, if any, at /volume, and sets job_pod.
+# The fields are JSON, each with a trailing comma.
+start_job() {
+  local claim=$2 container=$3 pod=$4 name patch labels='"metadata": {"labels": {"doozer/run": "'$run'"}}'
+  job_count=$((job_count + 1))
+  name=$prefix$1-$run-$job_count
+  if [ -n "$claim" ]; then
+    container+='"volumeMounts": [{"name": "volume", "mountPath": "/volume"}],'
+    pod+='"volumes": [{"name": "volume", "persistentVolumeClaim": {"claimName": "'$claim'"}}],'
+  fi
+  pod+='"containers": [{'$container' "name": "job"}]'
+  patch='{'$labels', "spec": {"backoffLimit": 0, "template": {'$labels', "spec": {'$pod'}}}}'
+  kube create job "$name" "--from=cronjob/$prefix$1" --dry-run=client -o json |
+    kube patch --local -f - -p "$patch" -o json | kube create -f - >/dev/null
+  wait_for check_job_started "$name" "$claim"
+}
+
+# follow_job MESSAGE prints the output of the last job, and fails with the message unless the job succeeds.
+follow_job() {
+  kube logs "$job_pod" --follow || say "the job's output is incomplete"
+  wait_for check_job_exited
+  [ "$job_phase" = Succeeded ] || fail "$1"
+}
+
+# start_program CLAIM COMMAND... starts doozer or doozerd.
+start_program() { start_job maintenance "$1" "\"command\": [$(json_list "${@:2}")]," ''; }
+
+# start_beside POD TEMPLATE CONTAINER_FIELDS starts a job on a storage pod's volume.
+start_beside() {
+  local node placement=
+  # Only pods on one machine can share a ReadWriteOnce volume.
+  node=$(field '{.spec.nodeName}' pod "$1")
+  [ -z "$node" ] || placement='"nodeName": "'$node'",'
+  start_job "$2" "data-$1" "$3" "$placement"
+}
+
+open_volume() { start_beside "$1" files ''; }
+
+# on_volume SCRIPT runs a script in the root of the volume that was opened last.
+on_volume() { kube exec "$job_pod" -- sh -ec "$1"; }
+
+delete_own_jobs() {
+  [ "$job_count" -gt 0 ] || return 0
+  kube delete jobs -l "doozer/run=$run" --wait=false >/dev/null
+}
+
+# A killed script leaves its jobs behind, and one of them could still write to a volume.
+delete_all_jobs() {
+  kube delete jobs -l doozer/run --wait=false >/dev/null
+  wait_for check_gone doozer/run
+}
+
+command_status() {
+  start_program '' doozer status "$@"
+  follow_job "'doozer status' has failed; see its output above"
+}
+
+command_copy() {
+  start_job copy '' "\"args\": [$(json_list copy "$@")]," ''
+  # The stream of the log can break long before a large copy ends.
+  timeout=86400
+  follow_job "the copy has failed; see its report above"
+}

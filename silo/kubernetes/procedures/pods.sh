@@ -1,0 +1,145 @@
+# Finds the deployment, and stops, starts and waits for its pods.
+
+kube() { kubectl -n "$namespace" "$@"; }
+
+# field JSONPATH OBJECT... prints a field, or nothing if the object does not exist. Assign the result before you test it, because
+# only an assignment stops the script when the request fails.
+field() { kube get "${@:2}" --ignore-not-found -o "jsonpath=$1"; }
+
+annotate() { kube annotate --overwrite "$@" >/dev/null; }
+
+selector_of() {
+  # shellcheck disable=SC2016 # These are the template's variables.
+  kube get "$1" -o 'go-template={{range $key, $value := .spec.selector.matchLabels}}{{$key}}={{$value}},{{end}}' | sed 's/,$//'
+}
+
+find_deployment() {
+  local annotations='{.metadata.annotations.doozer/directory},{.metadata.annotations.doozer/prefix}' values
+  storage=$(kube get statefulsets -l doozer/role=storage -o name)
+  [[ $storage =~ ^[a-z0-9./-]+$ ]] || fail "the namespace '$namespace' must have one StatefulSet with the label" \
+    "doozer/role=storage; check the name, or apply the current files with 'roll-out'"
+  values=$(field "{.spec.replicas},{.spec.serviceName},$annotations" "$storage")
+  IFS=, read -r replicas service directory prefix <<<"$values"
+  [ -n "$directory" ] || fail "$storage lacks the annotation doozer/directory; apply the current files"
+  selector=$(selector_of "$storage")
+}
+
+require_pod_name() {
+  [[ $1 =~ ^${storage#*/}-[0-9]+$ ]] || fail "'$1' is not a storage pod; use a name such as ${storage#*/}-0"
+}
+
+# wait_for CHECK ARGUMENT... repeats a check until it leaves 'obstacle' empty, and reports the obstacles that last.
+wait_for() {
+  local started=$SECONDS obstacle reported=
+  while true; do
+    obstacle=
+    "$@"
+    [ -n "$obstacle" ] || return 0
+    [ $((SECONDS - started)) -lt "$timeout" ] || fail "after $timeout s, $obstacle; see 'kubectl -n $namespace describe pods'"
+    if [ "$obstacle" != "$reported" ] && [ $((SECONDS - started)) -ge 5 ]; then
+      say "waiting: $obstacle"
+      reported=$obstacle
+    fi
+    sleep 1
+  done
+}
+
+# Prints the storage pods that are ready, and are not being deleted.
+ready_pods() {
+  local state='{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}'
+  field '{range .items[*]}{.metadata.name} '"$state"'{"\n"}{end}' pods -l "$selector" | sed -n 's/ True$//p'
+}
+
+check_ready() {
+  local ready number
+  [ "$replicas" -gt 0 ] || fail "the pods are stopped; finish the procedure that stopped them, or use 'start'"
+  ready=$(ready_pods)
+  for ((number = 0; number < replicas; number++)); do
+    grep -qx "${storage#*/}-$number" <<<"$ready" || obstacle="${storage#*/}-$number is not ready"
+  done
+}
+
+check_gone() {
+  local pods
+  pods=$(field '{.items[*].metadata.name}' pods -l "$1")
+  [ -z "$pods" ] || obstacle="these pods have not stopped: $pods"
+}
+
+# With five voters, the status alone would allow a stop while one pod is still down.
+wait_until_healthy() {
+  wait_for check_ready
+  command_status --wait --timeout "${timeout}s"
+}
+
+is_machine_ready() {
+  local ready
+  ready=$(field '{.status.conditions[?(@.type=="Ready")].status}' node "$1") || exit
+  [ "$ready" = True ]
+}
+
+# require_machines PODS... fails if one of the pods is on a machine that is down, where its deletion would never complete.
+require_machines() {
+  local nodes node
+  nodes=$(field '{..spec.nodeName}' pods "$@")
+  for node in $nodes; do
+    is_machine_ready "$node" || fail "the machine $node is down, and its pods cannot stop; start it, or use 'machine-gone $node'"
+  done
+}
+
+list_routing() { kube get deployments -l doozer/role=routing -o name; }
+
+command_stop() {
+  local routing workload pods count
+  routing=$(list_routing)
+  for workload in $routing $storage; do
+    pods=$(selector_of "$workload")
+    require_machines -l "$pods"
+  done
+  advice=" The pods may be stopped. Repeat the command to continue, or use 'start' to return to the data on the volumes."
+  for workload in $routing $storage; do
+    count=$(field '{.spec.replicas}' "$workload")
+    if [ "$count" -gt 0 ]; then
+      annotate "$workload" "doozer/replicas=$count"
+      kube scale "$workload" --replicas=0
+    fi
+    pods=$(selector_of "$workload")
+    wait_for check_gone "$pods"
+  done
+  delete_all_jobs
+}
+
+resume() {
+  local count
+  count=$(field '{.metadata.annotations.doozer/replicas}' "$1")
+  [ -n "$count" ] || return 0
+  kube scale "$1" "--replicas=$count"
+  annotate "$1" doozer/replicas-
+}
+
+start_pods() {
+  local routing workload
+  advice=" Repeat the command to continue."
+  delete_own_jobs
+  resume "$storage"
+  replicas=$(field '{.spec.replicas}' "$storage")
+  [ "$replicas" -gt 0 ] || fail "the number of pods is unknown, because another command stopped them; use 'kubectl scale'"
+  routing=$(list_routing)
+  for workload in $routing; do
+    resume "$workload"
+  done
+  wait_for_routing
+  wait_until_healthy
+}
+
+wait_for_routing() {
+  local routing workload
+  routing=$(list_routing)
+  for workload in $routing; do
+    kube rollout status "$workload" "--timeout=${timeout}s"
+  done
+}
+
+command_start() {
+  require_startable
+  start_pods
+}

@@ -1,0 +1,171 @@
+# A restore and a recovery both write a new data directory below "staging" on one volume, and only then move the old data aside.
+# The annotation doozer/progress has the last completed phase (staged, exchanged or done) and the command, so that a repeated
+# command continues instead of replacing the new data.
+
+read_progress() {
+  local progress
+  progress=$(field '{.metadata.annotations.doozer/progress}' "$storage")
+  read -r last_phase last_operation <<<"$progress"
+}
+
+has_journal() {
+  local found
+  found=$(on_volume "if [ -e $directory/journal.db ]; then echo yes; fi") || exit
+  [ -n "$found" ]
+}
+
+require_startable() {
+  local volumes pod
+  read_progress
+  [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command"
+  [ "$replicas" -eq 0 ] || return 0
+  volumes=$(list_volumes)
+  for pod in $volumes; do
+    open_volume "$pod"
+    if has_journal; then
+      return 0
+    fi
+  done
+  fail "no volume has data, so the pods would create an empty cluster; use 'restore'"
+}
+
+# Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
+require_mountable() {
+  local pending volumes pod
+  pending=$(field '{.items[*].metadata.name}' pods -l "$selector" --field-selector=spec.nodeName=)
+  volumes=$(list_volumes)
+  for pod in $pending; do
+    if grep -qx "$pod" <<<"$volumes"; then
+      fail "nothing has changed, because no machine can run $pod; if its volume is lost, first use 'replace' or 'discard'"
+    fi
+  done
+}
+
+create_claim() {
+  local found labels spec
+  found=$(field '{.metadata.name}' pvc "data-$1")
+  [ -z "$found" ] || return 0
+  labels=$(field '{.spec.selector.matchLabels}' "$storage")
+  spec=$(field '{.spec.volumeClaimTemplates[0].spec}' "$storage")
+  printf '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data-%s", "labels": %s}, "spec": %s}' \
+    "$1" "$labels" "$spec" | kube create -f -
+}
+
+# open_staging POD stops the cluster, creates an empty staging directory, and sets staging_pod.
+open_staging() {
+  require_mountable
+  command_stop
+  annotate "$storage" doozer/progress-
+  create_claim "$1"
+  open_volume "$1"
+  on_volume 'rm -rf staging; mkdir -m 700 staging'
+  staging_pod=$job_pod
+}
+
+# transfer READ WRITE pipes data from the open volume to the staging volume. No pod could mount both if their zones differ.
+transfer() { on_volume "$1" | kube exec "$staging_pod" -i -- sh -ec "$2"; }
+
+# start_as POD ARGUMENT... starts doozerd with a stopped pod's volume, and with its host name, so that its address resolves.
+start_as() {
+  local container
+  container='"env": [{"name": "NAME", "value": "'$1'"}], "command": ['$(json_list doozerd "${@:2}")'],'
+  delete_own_jobs
+  start_job maintenance "data-$1" "$container" '"hostname": "'"$1"'", "subdomain": "'"$service"'",'
+}
+
+# The new directory takes its place first, so that the volumes are never all empty.
+exchange_data() {
+  local target=$1 old set_aside volumes pod
+  old=replaced-$(date -u +%Y%m%d-%H%M%S)
+  set_aside="if [ -e $directory ]; then mv $directory $old; fi"
+  advice=" The pods are stopped; repeat the command to continue."
+  open_volume "$target"
+  on_volume "if [ -e staging/$target ]; then $set_aside; mv staging/$target $directory; fi; rm -rf staging; sync"
+  has_journal || fail "the new data is missing on the volume of $target; use 'discard $target', and begin again"
+  volumes=$(list_volumes)
+  for pod in $volumes; do
+    [ "$pod" != "$target" ] || continue
+    open_volume "$pod"
+    on_volume "$set_aside; sync"
+  done
+  say "each volume keeps its previous data in a directory named replaced-DATE-TIME"
+}
+
+# replace_cluster OPERATION POD STAGE... performs the phases that the operation has not completed.
+replace_cluster() {
+  local operation=$1 target=$2
+  case "$last_phase $last_operation" in
+    "exchanged $operation") say "'$operation' exchanged the data in an earlier run; this run only starts the pods" ;;
+    "staged $operation")
+      command_stop
+      exchange_data "$target"
+      ;;
+    *)
+      "${@:3}"
+      annotate "$storage" "doozer/progress=staged $operation"
+      say "this script now performs the steps that doozerd has named"
+      exchange_data "$target"
+      ;;
+  esac
+  annotate "$storage" "doozer/progress=exchanged $operation"
+  start_pods
+  annotate "$storage" "doozer/progress=done $operation"
+  say "'$operation' is complete"
+}
+
+stage_backup() {
+  local target=$1 file=$2
+  command_verify "$file"
+  open_staging "$target"
+  open_backups
+  transfer "cat $file" "cat >staging/source.backup"
+  start_as "$target" restore /volume/staging/source.backup
+  follow_job "the restore has failed, and the old data is unchanged; if the volume is full, use 'grow'"
+}
+
+command_restore() {
+  local file=$1 option=${2:-} target=${storage#*/}-0
+  [ "${option:---again}" = --again ] || usage
+  read_progress
+  if [ -n "$option" ]; then
+    last_phase=
+  elif [ "$last_phase $last_operation" = "done restore $file" ]; then
+    fail "nothing has changed, because $file was already restored; to lose the writes since then, add --again"
+  fi
+  replace_cluster "restore $file" "$target" stage_backup "$target" "$file"
+}
+
+# stage_survivors POD... OPTION... recovers copies of the pods' directories, on the volume of the first.
+stage_survivors() {
+  local target=$1 survivors=' ' arguments=(recover) volumes pod
+  require_machines -l "$selector"
+  require_no_quorum
+  while [ $# -gt 0 ] && [[ $1 != -* ]]; do
+    require_volume "$1"
+    survivors+="$1 "
+    shift
+  done
+  open_staging "$target"
+  on_volume "cp -R $directory staging/$target"
+  volumes=$(list_volumes)
+  for pod in $volumes; do
+    [ "$pod" != "$target" ] || continue
+    open_volume "$pod"
+    if [[ $survivors == *" $pod "* ]]; then
+      transfer "tar -cf - -C $directory ." "mkdir staging/$pod; tar -xf - -C staging/$pod"
+      arguments+=(--survivor "/volume/staging/$pod")
+    elif has_journal; then
+      say "WARNING: the journal of $pod is not read; name that pod too, unless it has started on an empty volume"
+    fi
+  done
+  start_as "$target" "${arguments[@]}" "$@"
+  advice=" The pods stay stopped; to give up the recovery, use 'start'."
+  follow_job "the data is unchanged; if doozerd asks for --yes above, repeat the command with that option"
+}
+
+command_recover() {
+  require_pod_name "$1"
+  read_progress
+  [ "$last_phase $last_operation" != "done recover $*" ] || fail "nothing has changed, because this recovery is already complete"
+  replace_cluster "recover $*" "$1" stage_survivors "$@"
+}

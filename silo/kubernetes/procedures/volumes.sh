@@ -1,0 +1,113 @@
+# Releases dead machines, and replaces and enlarges the data volumes.
+
+# Prints the name of each storage pod that has a volume, whether or not the pod exists.
+list_volumes() {
+  field '{range .items[?(@.spec.volumeName)]}{.metadata.name}{"\n"}{end}' pvc -l "$selector" | sed 's/^data-//'
+}
+
+require_volume() {
+  local volumes
+  volumes=$(list_volumes)
+  grep -qxF -- "$1" <<<"$volumes" || fail "'$1' has no data volume; these pods have one: ${volumes//$'\n'/ }"
+}
+
+require_no_quorum() {
+  local ready
+  ready=$(ready_pods)
+  [ -z "$ready" ] || fail "nothing has changed, because these pods are ready: ${ready//$'\n'/ }. If 'status' shows a quorum," \
+    "use 'replace' for a lost volume. Otherwise, repeat this in a minute"
+}
+
+# The volume outlives its claim, in case the operator has named the wrong pod.
+release_claim() {
+  local volume
+  volume=$(field '{.spec.volumeName}' pvc "data-$1")
+  if [ -n "$volume" ]; then
+    volume=$(field '{.metadata.name}' pv "$volume")
+  fi
+  if [ -n "$volume" ]; then
+    kube patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}' >/dev/null
+    say "the old volume of $1 remains as the PersistentVolume $volume"
+  fi
+  kube delete pvc "data-$1" --ignore-not-found "${@:2}"
+}
+
+command_machine_gone() {
+  if is_machine_ready "$1"; then
+    fail "Kubernetes reports $1 as ready, so nothing has changed; check the name, or repeat this a minute after the failure"
+  fi
+  kube taint node "$1" node.kubernetes.io/out-of-service=nodeshutdown:NoExecute --overwrite
+  kube delete pods "--field-selector=spec.nodeName=$1" --force --ignore-not-found
+}
+
+command_replace() {
+  local pod=$1 option=${2:-} ready other others=0
+  [ "${option:---force}" = --force ] || usage
+  require_pod_name "$pod"
+  kube get pod "$pod" >/dev/null
+  require_machines "$pod"
+  ready=$(ready_pods)
+  for other in $ready; do
+    if [ "$other" != "$pod" ]; then
+      others=$((others + 1))
+    elif [ -z "$option" ]; then
+      fail "$pod is ready, so nothing has changed; to replace its working volume, add --force"
+    fi
+  done
+  [ "$others" -gt $((replicas / 2)) ] || fail "nothing has changed, because the other ready pods are not a majority; start" \
+    "them, or follow \"Recover from the loss of a majority\""
+  # Kubernetes notices a dead machine only after a while, so the cluster must confirm its quorum.
+  command_status
+  delete_all_jobs
+  release_claim "$pod" --wait=false
+  kube delete pod "$pod" --ignore-not-found "--timeout=${timeout}s"
+  wait_until_healthy
+}
+
+# All pods stop first, because pods on empty volumes could bootstrap an empty cluster.
+command_discard() {
+  local pod phase
+  require_machines -l "$selector"
+  require_no_quorum
+  for pod in "$@"; do
+    require_pod_name "$pod"
+    phase=$(field '{.status.phase}' pod "$pod")
+    [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
+  done
+  command_stop
+  annotate "$storage" doozer/progress-
+  for pod in "$@"; do
+    release_claim "$pod" "--timeout=${timeout}s"
+  done
+  say "all pods are stopped; continue with 'recover', or with 'restore' if no volume has survived"
+}
+
+command_volume() {
+  require_volume "$1"
+  open_volume "$1"
+  kube exec "$job_pod" -- "${@:2}"
+}
+
+command_delete_damaged_copy() {
+  require_volume "$1"
+  start_beside "$1" maintenance "\"command\": [$(json_list doozerd delete-damaged-copy -d "/volume/$directory" "${@:2}")],"
+  follow_job "the copy was not deleted; see the error above"
+}
+
+command_grow() {
+  local volumes pod changed
+  local patch='[{"op": "replace", "path": "/spec/volumeClaimTemplates/0/spec/resources/requests/storage", "value": "'$1'"}]'
+  volumes=$(list_volumes)
+  [ -n "$volumes" ] || fail "no pod has a volume yet; see 'kubectl -n $namespace describe pvc'"
+  for pod in $volumes; do
+    kube patch pvc "data-$pod" -p '{"spec": {"resources": {"requests": {"storage": "'"$1"'"}}}}'
+  done
+
+  # The template is immutable, so the StatefulSet is created again. It adopts the running pods.
+  changed=$(kube get "$storage" -o json | kube patch --local -f - --type json -p "$patch" -o json)
+  advice=" If the StatefulSet is missing, its pods still run; create it with 'install'."
+  trap '' INT HUP
+  kube replace --force --cascade=orphan -f - <<<"$changed"
+  kube get pvc -l "$selector"
+  say "$1 is requested; a volume has grown once 'kubectl -n $namespace get pvc' shows that CAPACITY"
+}

@@ -1,0 +1,130 @@
+using Orleans.Doozer.Clustering;
+using Orleans.Doozer.Security;
+using Xunit.Abstractions;
+
+namespace Orleans.Doozer.SystemTests.Kubernetes;
+
+/// <summary>Follows the Kubernetes pages with the files of doozerd. Each scenario has a real control plane of its own.</summary>
+[Collection(nameof(ControlPlane))]
+[Trait(Tier.Name, Tier.Scheduled)]
+[Trait("Kubernetes", "doozerd")]
+public sealed class DoozerdDrillTests(ITestOutputHelper output)
+{
+    private const string Runbook = "silo/kubernetes/runbook doozer";
+
+    /// <summary>kubeadm lets the name server return the address of a deleted pod for 30 s.</summary>
+    [SkippableFact]
+    public Task Rollout_OverTheReleasedFilesAfterAWrongTag_FailsNoCall() => KubernetesCluster.RunAsync(
+        Deployment.Doozerd with { NameSeconds = 30 }, output.WriteLine, async cluster =>
+        {
+            await Rollouts.InstallReleasedAsync(cluster);
+            var processes = cluster.ListProcesses();
+            cluster.Operator.Edit("newTag: local", "newTag: missing");
+            var rollout = Operator.Block(cluster.Deployment.Rollout, cluster.Deployment.Page);
+            await cluster.Operator.FailAsync($"export RUNBOOK_TIMEOUT=3\n{rollout}", "has not started");
+            await cluster.Operator.FailAsync(Operator.Block("Rotate the secret"), "not every pod mounts");
+            Assert.Equal(processes, cluster.ListProcesses());
+
+            cluster.Operator.Edit("newTag: missing", "newTag: next");
+            await Rollouts.RollOutAsync(cluster, voters: 3);
+            await RequireRealAddressesAsync(cluster);
+        });
+
+    [SkippableFact]
+    public Task Rollout_OverFiveReleasedVoters_FailsNoCall() => RunAsync(async cluster =>
+    {
+        await Rollouts.InstallReleasedAsync(cluster, () => ChooseFiveVoters(cluster));
+        ChooseFiveVoters(cluster);
+        await Rollouts.RollOutAsync(cluster, voters: 5);
+    });
+
+    [SkippableFact]
+    public Task Rollout_FromThreeToFiveVoters_FailsNoCall() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        ChooseFiveVoters(cluster);
+        await Rollouts.RollOutAsync(cluster, voters: 5);
+    });
+
+    [SkippableFact]
+    public Task Maintenance_InAnotherNamespace_RestartsNoPod() => KubernetesCluster.RunAsync(
+        Deployment.Doozerd with { Namespace = "team-a" }, output.WriteLine, async cluster =>
+        {
+            await cluster.Operator.FailAsync(Operator.Block("Install", cluster.Deployment.Page), "does not match");
+            cluster.Operator.Edit("namespace: doozer", "namespace: team-a");
+            cluster.Operator.Edit("newName: ", "newName: registry.example/");
+            cluster.Operator.Edit("# - { op", "- { op");
+            await Maintenance.RunAsync(cluster);
+            Assert.Equal(
+                "registry.example/orleans-doozer:local 20Gi standard",
+                await cluster.Operator.KubectlAsync("get sts doozer -o jsonpath='{..image} {..storage} {..storageClassName}'"));
+        });
+
+    [SkippableFact]
+    public Task Restore_FailedInterruptedAndRepeated_KeepsTheOldData() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Backups.TakeAsync(cluster);
+        await Backups.RestoreAsync(cluster);
+        await cluster.Writes.RequireAllAsync();
+    });
+
+    [SkippableFact]
+    public Task Machines_OneAndThenTwoDie_LoseNoWrite() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await Losses.LoseOneAsync(cluster);
+        await Losses.LoseTwoAsync(cluster);
+        await RequireRealAddressesAsync(cluster);
+    });
+
+    [SkippableFact]
+    public Task Machines_ThreeOfFiveDie_AreRecoveredFromBothSurvivors() => RunAsync(async cluster =>
+    {
+        ChooseFiveVoters(cluster);
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Losses.LoseQuorumAsync(cluster, 0, 1, 2);
+        await cluster.Operator.PasteAsync($"{Runbook} discard doozer-0 doozer-1 doozer-2");
+
+        const string Recover = $"{Runbook} recover doozer-3 doozer-4";
+        Assert.Contains("Merged:", await Losses.RecoverAsync(cluster, Recover, $"{Recover} --yes $ID"), StringComparison.Ordinal);
+        await cluster.Writes.RequireAllAsync();
+    });
+
+    [SkippableFact]
+    public Task Machines_AllDie_StartOnlyFromTheBackup() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Backups.TakeAsync(cluster);
+        await Losses.LoseQuorumAsync(cluster, 0, 1, 2);
+        await cluster.Operator.PasteAsync($"{Runbook} discard doozer-0 doozer-1 doozer-2");
+
+        await cluster.Operator.FailAsync($"{Runbook} start", "no volume has data");
+        await cluster.Operator.PasteAsync(Operator.Block("Restore a backup"));
+        await cluster.Writes.RequireAllAsync();
+    });
+
+    private static void ChooseFiveVoters(KubernetesCluster cluster)
+    {
+        cluster.Operator.Edit("count: 3", "count: 5");
+        cluster.Operator.Edit("VOTERS=3", "VOTERS=5");
+    }
+
+    private static async Task RequireRealAddressesAsync(KubernetesCluster cluster)
+    {
+        var addresses = cluster.Kubelet.Pods.Select(pod => pod.Sandbox.Address).Order(StringComparer.Ordinal).ToList();
+        var identity = ClusterIdentity.FromSecret(await File.ReadAllTextAsync(cluster.SecretFile));
+        using var register = new RegisterClient(TestTimes.Hang, TestTimes.Hang, TimeProvider.System, identity);
+        await Wait.UntilAsync(
+            async () => await register.CallAsync($"{addresses[0]}:23046", "", new ReadRequest(), cluster.Stop) is ReadReply reply
+                && reply.State.Rows.Values.Where(row => row.Status == (int)SiloStatus.Active)
+                    .Select(row => row.Silo.Split(':')[0]).Order(StringComparer.Ordinal).SequenceEqual(addresses),
+            $"the active silos are at {string.Join(", ", addresses)}");
+    }
+
+    private Task RunAsync(Func<KubernetesCluster, Task> scenario) =>
+        KubernetesCluster.RunAsync(Deployment.Doozerd, output.WriteLine, scenario);
+}

@@ -1,0 +1,81 @@
+using System.Text.RegularExpressions;
+
+namespace Orleans.Doozer.SystemTests.Kubernetes;
+
+/// <summary>The runbooks for backups and restores, on either deployment.</summary>
+internal static class Backups
+{
+    /// <summary>Takes a backup, and sets the operator's variable to its name.</summary>
+    public static async Task<string> TakeAsync(KubernetesCluster cluster)
+    {
+        var output = await cluster.Operator.PasteAsync(Operator.Block("Back up"));
+        var name = Regex.Match(output, @"doozer-[\d-]+\.backup").Value;
+        cluster.Operator.Variables["BACKUP"] = name;
+        return name;
+    }
+
+    public static async Task TakeAndCopyAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var nightly = cluster.Deployment.IsEmbedded ? "backup" : "doozer-backup";
+        await person.KubectlAsync($"create job nightly --from=cronjob/{nightly}");
+        await person.KubectlAsync("wait --for=condition=Complete job/nightly --timeout=4m");
+        await TakeAsync(cluster);
+        await cluster.DoozerAsync("put", "/order", "paid");
+        var name = await TakeAsync(cluster);
+        var listing = await person.PasteAsync(string.Concat(Operator.Blocks("List and verify the backups")));
+        Assert.Equal(3, Regex.Count(listing, @"\.backup$", RegexOptions.Multiline));
+
+        var copies = Operator.Blocks("Download or upload a backup");
+        await person.PasteAsync(copies[0]);
+        Assert.Equal("/order paid", await person.PasteAsync("doozerd dump $BACKUP /order"));
+        var stored = Path.Combine(await FindVolumeAsync(cluster), name);
+        File.Delete(stored);
+        await person.PasteAsync(copies[1]);
+
+        await person.PasteAsync("mv $BACKUP original && echo other >$BACKUP");
+        await person.FailAsync(copies[0], "another file");
+        await person.FailAsync(copies[1], "another backup");
+        await person.PasteAsync($"cmp original {stored} && grep -x other $BACKUP");
+    }
+
+    /// <summary>Restores the backup that was taken last, after each way to fail.</summary>
+    public static async Task RestoreAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var restore = Operator.Block("Restore a backup");
+        await cluster.DoozerAsync("put", "/later", "kept");
+        await person.PasteAsync($"cd {await FindVolumeAsync(cluster)} && head -c -30 $BACKUP >truncated && mkdir unreadable");
+        var processes = cluster.ListProcesses();
+        await person.FailAsync($"BACKUP=\n{restore}", "is empty");
+        foreach (var name in new[] { "missing", "truncated", "unreadable" })
+        {
+            await person.FailAsync($"BACKUP={name}\n{restore}", "cannot be restored");
+        }
+
+        Assert.Equal(processes, cluster.ListProcesses());
+        Assert.Equal("kept", await cluster.DoozerAsync("get", "/later"));
+
+        await person.InterruptAsync(restore, "this script now performs");
+        await person.FailAsync("silo/kubernetes/runbook $NAMESPACE start", "has not finished");
+        await person.FailAsync(Operator.Block("Install", cluster.Deployment.Page), "the pods are stopped");
+        await person.InterruptAsync(restore, " scaled");
+        Assert.Contains("3 of 3 voters", await person.PasteAsync(restore), StringComparison.Ordinal);
+        Assert.Equal(processes.Count, cluster.ListProcesses().Count);
+        Assert.DoesNotContain("later", await cluster.DoozerAsync("ls", "/"), StringComparison.Ordinal);
+
+        await cluster.DoozerAsync("put", "/newest", "kept");
+        await person.FailAsync(restore, "already restored");
+        person.Variables["POD"] = cluster.Deployment.Pod(1);
+        var replaced = Assert.Single(
+            Directory.GetDirectories(await cluster.FindVolumeAsync($"data-{cluster.Deployment.Pod(1)}"), "replaced-*"));
+        await person.PasteAsync($"doozerd -d {replaced} --dump | grep '^/later kept'");
+        await person.PasteAsync(Operator.Block("Delete replaced data"));
+        Assert.False(Directory.Exists(replaced));
+        await person.PasteAsync(Operator.Block("Delete replaced data"));
+        Assert.Equal("kept", await cluster.DoozerAsync("get", "/newest"));
+    }
+
+    private static Task<string> FindVolumeAsync(KubernetesCluster cluster) =>
+        cluster.FindVolumeAsync(cluster.Deployment.IsEmbedded ? "backups" : "doozer-backups");
+}
