@@ -67,8 +67,8 @@ public sealed class ApplicationTests(SingleNode shared) : IClassFixture<SingleNo
                 .AddDoozerGrainStorage("readers", Application.Cluster));
         var reader = silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IReader>("ben");
 
-        // Membership and reminders call the cluster in the background, and must not use up the failure.
-        outage.Begin(shared.Client, calls: 1, directory: "/grain/");
+        // Membership, reminders and the check for an unfinished copy run in the background, and must not use up the failure.
+        outage.Begin(shared.Client, calls: 1, new StateFiles(_name, "readers").Of(reader.GetGrainId(), "shelf"));
         var refused = await Assert.ThrowsAnyAsync<OrleansException>(() => reader.SubscribeAsync("gazette"));
         Assert.Contains("the test has an outage", refused.ToString(), StringComparison.Ordinal);
         await reader.SubscribeAsync("gazette");
