@@ -117,9 +117,11 @@ spec:
             # For 'kubectl exec'.
             - name: DOOZER_URI
               value: doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer
-            # Unlike a variable, a mounted secret can change while the pods run.
-            - name: DOOZER_SECRET_FILE
-              value: /etc/doozer/secret
+            - name: DOOZER_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: doozer
+                  key: secret
           ports:
             - name: clients
               containerPort: 8046
@@ -143,14 +145,6 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
-            - name: secret
-              mountPath: /etc/doozer
-              readOnly: true
-      volumes:
-        - name: secret
-          secret:
-            secretName: doozer
-            defaultMode: 0440
   volumeClaimTemplates:
     - metadata:
         name: data

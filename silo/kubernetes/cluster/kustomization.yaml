@@ -3,11 +3,16 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../base
+components:
+  - ../mounted-secret
 namespace: doozer
 images:
   - name: orleans-doozer
     newName: orleans-doozer
     newTag: local
+  # The runbooks list and move files with it.
+  - name: busybox
+    newName: busybox
 # At least 3. For five voters, set 5 both here and in DOOZER_VOTERS.
 replicas:
   - name: doozer

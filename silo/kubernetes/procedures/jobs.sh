@@ -28,7 +28,7 @@ start_job() {
     container+='"volumeMounts": [{"name": "volume", "mountPath": "/volume"}],'
     pod+='"volumes": [{"name": "volume", "persistentVolumeClaim": {"claimName": "'$claim'"}}],'
   fi
-  pod+='"containers": [{'$container' "name": "job"}]'
+  pod+=$inherited_fields'"containers": [{'$container' "name": "job"}]'
   patch='{'$labels', "spec": {"backoffLimit": 0, "template": {'$labels', "spec": {'$pod'}}}}'
   kube create job "$name" "--from=cronjob/$prefix$1" --dry-run=client -o json |
     kube patch --local -f - -p "$patch" -o json | kube create -f - >/dev/null

@@ -14,7 +14,7 @@ selector_of() {
 }
 
 find_deployment() {
-  local annotations='{.metadata.annotations.doozer/directory},{.metadata.annotations.doozer/prefix}' values
+  local annotations='{.metadata.annotations.doozer/directory},{.metadata.annotations.doozer/prefix}' values name
   storage=$(kube get statefulsets -l doozer/role=storage -o name)
   [[ $storage =~ ^[a-z0-9./-]+$ ]] || fail "the namespace '$namespace' must have one StatefulSet with the label" \
     "doozer/role=storage; check the name, or apply the current files with 'roll-out'"
@@ -22,6 +22,13 @@ find_deployment() {
   IFS=, read -r replicas service directory prefix <<<"$values"
   [ -n "$directory" ] || fail "$storage lacks the annotation doozer/directory; apply the current files"
   selector=$(selector_of "$storage")
+
+  # The jobs need the storage pods' registry, and must be able to run on the machines that have the volumes.
+  inherited_fields=
+  for name in imagePullSecrets tolerations; do
+    values=$(field "{.spec.template.spec.$name}" "$storage")
+    [ -z "$values" ] || inherited_fields+="\"$name\": $values,"
+  done
 }
 
 require_pod_name() {
@@ -88,6 +95,13 @@ require_machines() {
 
 list_routing() { kube get deployments -l doozer/role=routing -o name; }
 
+# Starting the pods again needs such a job, so a cluster that serves must not stop unless one can run.
+require_file_jobs() {
+  local ready
+  ready=$(ready_pods)
+  [ -z "$ready" ] || open_volume "${ready%%$'\n'*}"
+}
+
 command_stop() {
   local routing workload pods count
   routing=$(list_routing)
@@ -95,6 +109,7 @@ command_stop() {
     pods=$(selector_of "$workload")
     require_machines -l "$pods"
   done
+  require_file_jobs
   advice=" The pods may be stopped. Repeat the command to continue, or use 'start' to return to the data on the volumes."
   for workload in $routing $storage; do
     count=$(field '{.spec.replicas}' "$workload")
@@ -129,6 +144,8 @@ start_pods() {
   done
   wait_for_routing
   wait_until_healthy
+  read_progress
+  [ "$last_phase" != exchanged ] || annotate "$storage" "doozer/progress=done $last_operation"
 }
 
 wait_for_routing() {

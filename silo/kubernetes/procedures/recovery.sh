@@ -8,6 +8,19 @@ read_progress() {
   read -r last_phase last_operation <<<"$progress"
 }
 
+# The volumes may hold two clusters from the phase "staged" on, so no pod may start until some exchange has finished.
+abandon_progress() {
+  read_progress
+  case $last_phase in
+    staged | abandoned) annotate "$storage" "doozer/progress=abandoned $last_operation" ;;
+    *) annotate "$storage" doozer/progress- ;;
+  esac
+}
+
+require_exchanged() {
+  [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command"
+}
+
 has_journal() {
   local found
   found=$(on_volume "if [ -e $directory/journal.db ]; then echo yes; fi") || exit
@@ -17,7 +30,8 @@ has_journal() {
 require_startable() {
   local volumes pod
   read_progress
-  [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command"
+  require_exchanged
+  [ "$last_phase" != abandoned ] || fail "'$last_operation' has exchanged only a part of the data; use 'restore' or 'recover'"
   [ "$replicas" -eq 0 ] || return 0
   volumes=$(list_volumes)
   for pod in $volumes; do
@@ -55,7 +69,7 @@ create_claim() {
 open_staging() {
   require_mountable
   command_stop
-  annotate "$storage" doozer/progress-
+  abandon_progress
   create_claim "$1"
   open_volume "$1"
   on_volume 'rm -rf staging; mkdir -m 700 staging'
@@ -82,6 +96,7 @@ exchange_data() {
   open_volume "$target"
   on_volume "if [ -e staging/$target ]; then $set_aside; mv staging/$target $directory; fi; rm -rf staging; sync"
   has_journal || fail "the new data is missing on the volume of $target; use 'discard $target', and begin again"
+  say "the new data is in place on the volume of $target"
   volumes=$(list_volumes)
   for pod in $volumes; do
     [ "$pod" != "$target" ] || continue
@@ -95,12 +110,17 @@ exchange_data() {
 replace_cluster() {
   local operation=$1 target=$2
   case "$last_phase $last_operation" in
-    "exchanged $operation") say "'$operation' exchanged the data in an earlier run; this run only starts the pods" ;;
+    "exchanged $operation")
+      start_pods
+      say "an earlier run of '$operation' is now complete; this run only started the pods, and replaced no data"
+      return
+      ;;
     "staged $operation")
       command_stop
       exchange_data "$target"
       ;;
     *)
+      require_exchanged
       "${@:3}"
       annotate "$storage" "doozer/progress=staged $operation"
       say "this script now performs the steps that doozerd has named"
@@ -109,7 +129,6 @@ replace_cluster() {
   esac
   annotate "$storage" "doozer/progress=exchanged $operation"
   start_pods
-  annotate "$storage" "doozer/progress=done $operation"
   say "'$operation' is complete"
 }
 
@@ -127,9 +146,7 @@ command_restore() {
   local file=$1 option=${2:-} target=${storage#*/}-0
   [ "${option:---again}" = --again ] || usage
   read_progress
-  if [ -n "$option" ]; then
-    last_phase=
-  elif [ "$last_phase $last_operation" = "done restore $file" ]; then
+  if [ -z "$option" ] && [ "$last_phase $last_operation" = "done restore $file" ]; then
     fail "nothing has changed, because $file was already restored; to lose the writes since then, add --again"
   fi
   replace_cluster "restore $file" "$target" stage_backup "$target" "$file"

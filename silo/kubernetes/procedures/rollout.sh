@@ -24,15 +24,11 @@ apply_files() {
 }
 
 command_install() {
-  local secret found value
+  local secret found
   secret=$(planned "$secret_field" "$1")
   found=$(field '{.metadata.name}' namespace "$namespace")
   [ -n "$found" ] || kube create namespace "$namespace"
-  found=$(field '{.metadata.name}' secret "$secret")
-  if [ -z "$found" ]; then
-    value=$(openssl rand -hex 32)
-    printf %s "$value" | kube create secret generic "$secret" --from-file=secret=/dev/stdin
-  fi
+  [ -z "$secret" ] || create_secret "$secret"
   apply_files "$1"
   wait_for_routing
   wait_until_healthy

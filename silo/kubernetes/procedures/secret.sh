@@ -1,6 +1,15 @@
-# Rotates the cluster secret. An annotation changes together with the secret, so that no step is skipped or performed twice.
+# Creates and rotates the cluster secret. An annotation changes together with it, so that no step is skipped or performed twice.
 
 secret_field='{.spec.template.spec.volumes[?(@.name=="secret")].secret.secretName}'
+secret_field+='{.spec.template.spec.containers[0].env[?(@.name=="DOOZER_SECRET")].valueFrom.secretKeyRef.name}'
+
+create_secret() {
+  local found value
+  found=$(field '{.metadata.name}' secret "$1")
+  [ -z "$found" ] || return 0
+  value=$(openssl rand -hex 32)
+  printf %s "$value" | kube create secret generic "$1" --from-file=secret=/dev/stdin
+}
 
 # next_secrets STEP SECRETS prints the lines of the secret after a step.
 next_secrets() {
@@ -14,7 +23,8 @@ next_secrets() {
 publish_secret() {
   local secret=$1 step=$2 mounts lines encoded
   mounts=$(field '{.items[*].spec.volumes[?(@.name=="secret")].name}' pods -l "$selector" | wc -w)
-  [ $((mounts)) -eq "$replicas" ] || fail "not every pod mounts the secret as a file; use 'roll-out' first"
+  [ $((mounts)) -eq "$replicas" ] ||
+    fail "not every pod mounts the secret as a file; use 'roll-out' first, for doozerd with the component mounted-secret"
   wait_for check_ready
   lines=$(kube get secret "$secret" -o 'go-template={{.data.secret | base64decode}}')
   encoded=$(next_secrets "$step" "$lines" | openssl base64 -A)
@@ -25,6 +35,7 @@ publish_secret() {
 command_secret() {
   local step=$1 delay=${RUNBOOK_SECRET_DELAY:-180} secret state
   secret=$(field "$secret_field" "$storage")
+  [ -n "$secret" ] || fail "$storage uses no cluster secret; for certificates, see docs/operations/security.md"
   state=$(field '{.metadata.annotations.doozer/rotation}' secret "$secret")
   case $step:$state in
     add: | add:finish-done | promote:add-done | finish:promote-done) publish_secret "$secret" "$step" ;;

@@ -11,6 +11,17 @@ require_volume() {
   grep -qxF -- "$1" <<<"$volumes" || fail "'$1' has no data volume; these pods have one: ${volumes//$'\n'/ }"
 }
 
+require_quorum() {
+  local report
+  start_program '' doozer status
+  wait_for check_job_exited
+  report=$(kube logs "$job_pod")
+  echo "$report"
+  # The status also fails for a store that has a quorum but is full, for which a new volume can be the remedy.
+  [ "$job_phase" = Succeeded ] || [[ $report == *"STORE FULL"* && $report != *"NO QUORUM"* ]] ||
+    fail "nothing has changed, because 'doozer status' has not confirmed a quorum; see its output above"
+}
+
 require_no_quorum() {
   local ready
   ready=$(ready_pods)
@@ -57,7 +68,7 @@ command_replace() {
   [ "$others" -gt $((replicas / 2)) ] || fail "nothing has changed, because the other ready pods are not a majority; start" \
     "them, or follow \"Recover from the loss of a majority\""
   # Kubernetes notices a dead machine only after a while, so the cluster must confirm its quorum.
-  command_status
+  require_quorum
   delete_all_jobs
   release_claim "$pod" --wait=false
   kube delete pod "$pod" --ignore-not-found "--timeout=${timeout}s"
@@ -75,7 +86,7 @@ command_discard() {
     [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
   done
   command_stop
-  annotate "$storage" doozer/progress-
+  abandon_progress
   for pod in "$@"; do
     release_claim "$pod" "--timeout=${timeout}s"
   done

@@ -54,10 +54,19 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
             cluster.Operator.Edit("namespace: doozer", "namespace: team-a");
             cluster.Operator.Edit("newName: ", "newName: registry.example/");
             cluster.Operator.Edit("# - { op", "- { op");
+            cluster.Operator.Edit("patches:", """
+                patches:
+                  - target: { kind: StatefulSet }
+                    patch: |-
+                      - { op: add, path: /spec/template/spec/tolerations, value: [{ key: storage, operator: Exists }] }
+                """);
             await Maintenance.RunAsync(cluster);
             Assert.Equal(
                 "registry.example/orleans-doozer:local 20Gi standard",
                 await cluster.Operator.KubectlAsync("get sts doozer -o jsonpath='{..image} {..storage} {..storageClassName}'"));
+
+            await cluster.Operator.InterruptAsync($"{Runbook} volume doozer-0 sh -c 'echo open; sleep 600'", "open");
+            Assert.Equal("storage", await cluster.Operator.KubectlAsync("get jobs -o jsonpath={..tolerations..key}"));
         });
 
     [SkippableFact]

@@ -15,6 +15,9 @@ images:
   - name: orleans-doozer
     newName: orleans-doozer
     newTag: local
+  # The runbooks list and move files with it.
+  - name: busybox
+    newName: busybox
 configMapGenerator:
   - name: orders
     # If the application has an Orleans:ClusterId, set Orleans__ClusterId here, because doozerd needs it too.

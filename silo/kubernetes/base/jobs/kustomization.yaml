@@ -8,19 +8,13 @@ patches:
   - target: { kind: CronJob, name: backup|maintenance }
     patch: |-
       - op: add
-        path: /spec/jobTemplate/spec/template/spec/volumes/-
-        value: { name: secret, secret: { secretName: doozer, defaultMode: 0440 } }
-      - op: add
-        path: /spec/jobTemplate/spec/template/spec/containers/0/volumeMounts/-
-        value: { name: secret, mountPath: /etc/doozer, readOnly: true }
-      - op: add
         path: /spec/jobTemplate/spec/template/spec/containers/0/envFrom
         value: [configMapRef: { name: doozer }]
       - op: add
         path: /spec/jobTemplate/spec/template/spec/containers/0/env
         value:
           - { name: DOOZER_URI, value: "doozer:?ca=doozer-0.doozer&ca=doozer-1.doozer&ca=doozer-2.doozer" }
-          - { name: DOOZER_SECRET_FILE, value: /etc/doozer/secret }
+          - { name: DOOZER_SECRET, valueFrom: { secretKeyRef: { name: doozer, key: secret } } }
   # A restore or a recovery acts as the pod in NAME, which the script sets.
   - patch: |-
       apiVersion: batch/v1

@@ -53,14 +53,19 @@ internal static class Backups
             await person.FailAsync($"BACKUP={name}\n{restore}", "cannot be restored");
         }
 
+        var files = cluster.Deployment.IsEmbedded ? "files" : "doozer-files";
+        await person.KubectlAsync($"set image cronjob/{files} job=busybox:missing");
+        await person.FailAsync($"export RUNBOOK_TIMEOUT=8\n{restore}", "has not started");
+        await person.KubectlAsync($"set image cronjob/{files} job=busybox:1.37");
         Assert.Equal(processes, cluster.ListProcesses());
         Assert.Equal("kept", await cluster.DoozerAsync("get", "/later"));
 
-        await person.InterruptAsync(restore, "this script now performs");
+        await person.InterruptAsync(restore, "the new data is in place");
+        await person.FailAsync($"BACKUP=truncated\n{restore}", "has not finished");
         await person.FailAsync("silo/kubernetes/runbook $NAMESPACE start", "has not finished");
         await person.FailAsync(Operator.Block("Install", cluster.Deployment.Page), "the pods are stopped");
         await person.InterruptAsync(restore, " scaled");
-        Assert.Contains("3 of 3 voters", await person.PasteAsync(restore), StringComparison.Ordinal);
+        Assert.Matches("(?s)3 of 3 voters.*replaced no data", await person.PasteAsync($"{restore.TrimEnd()} --again"));
         Assert.Equal(processes.Count, cluster.ListProcesses().Count);
         Assert.DoesNotContain("later", await cluster.DoozerAsync("ls", "/"), StringComparison.Ordinal);
 

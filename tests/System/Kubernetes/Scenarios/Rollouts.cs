@@ -28,6 +28,7 @@ internal static class Rollouts
         Assert.Empty(await cluster.Writes.DuringAsync(rollout));
 
         Assert.Empty(cluster.ListProcesses().Intersect(processes));
-        Assert.Matches($@"{voters} of {voters} voters reachable, leader \w+, quorum ok$", await rollout);
+        var summary = (await rollout).Split('\n').Last(line => line.Contains("voters reachable", StringComparison.Ordinal));
+        Assert.Matches($@"{voters} of {voters} voters reachable, leader \w+, quorum ok$", summary);
     }
 }
