@@ -185,7 +185,8 @@ internal sealed class WriteForwarder
             }
         }
 
-        if (again.Count > 0)
+        // Before its first write, a store is not overloaded: it waits for its voters, which can arrive at any moment.
+        if (again.Count > 0 && _host.Machine is not { RequestBytes: 0 })
         {
             // Either the node is no longer the leader, and the leader change cancels this delay, or it is overloaded, and
             // immediate retries would only slow it down.
