@@ -39,6 +39,7 @@ public static class DoozerTestClusterBuilderExtensions
             {
                 store.InMemory = true;
                 store.FirstVoters = Voters;
+                store.SilosStopInTurn = true;
             });
             siloBuilder.Services.AddDoozerClient();
         }

@@ -43,6 +43,18 @@ public sealed class ShutdownRulesTests
         Assert.Equal(expected, string.Join(' ', steps.Where(step => step.Holds).Select(step => step.Name)));
     }
 
+    [Theory]
+    [InlineData("Serving", false)]
+    [InlineData("Silent", true)]
+    [InlineData("Stopping", true)]
+    public void MustWait_SilosStopInTurn_SkipsOnlyAServingPeer(string phase, bool expected)
+    {
+        PeerSilo peer = new(Node('B'), Enum.Parse<PeerPhase>(phase), HasGrains: true);
+        var rules = new ShutdownRules(Node('A'), [[Node('A'), Node('B'), Node('C')]], [peer]) { SilosStopInTurn = true };
+
+        Assert.Equal(expected, rules.MustWait(TimeSpan.Zero));
+    }
+
     private static NodeId Node(int letter) => NodeId.Parse($"{(char)letter}");
 
     private static ShutdownRules Create(string voters, string peers) => new(

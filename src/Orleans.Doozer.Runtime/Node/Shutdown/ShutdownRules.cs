@@ -27,6 +27,9 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
     /// <summary>How long the last voters wait for a silo with grains to begin stopping too.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
+    /// <summary>Gets whether a serving peer stops only after this silo, so that its <see cref="Grace"/> is useless.</summary>
+    public bool SilosStopInTurn { get; init; }
+
     /// <summary>Gets whether a store can serve now, but may not outlive this silo's grains if they deactivate as usual.</summary>
     public bool MustDrain => stores.Any(IsAtRisk);
 
@@ -41,10 +44,17 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
 
     /// <summary>Determines whether another silo's grains still need this silo's vote.</summary>
     public bool MustWait(TimeSpan elapsed) => stores.Any(voters => voters.Contains(self) && IsAtRisk(voters))
-        && peers.Any(peer => peer.HasGrains && (peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown || elapsed < Grace));
+        && peers.Any(peer => peer.HasGrains && MayStopToo(peer, elapsed));
 
     private static bool HasQuorum(IReadOnlyList<NodeId> voters, List<NodeId> nodes) =>
         voters.Count > 0 && new VotingConfiguration(voters).IsQuorum(nodes.Contains);
+
+    private bool MayStopToo(PeerSilo peer, TimeSpan elapsed) => peer.Phase switch
+    {
+        PeerPhase.Stopping or PeerPhase.ShuttingDown => true,
+        PeerPhase.Serving when SilosStopInTurn => false,
+        _ => elapsed < Grace,
+    };
 
     private bool IsAtRisk(IReadOnlyList<NodeId> voters) => !HasQuorum(voters, NodesIn(PeerPhase.Serving))
         && HasQuorum(voters, [self, .. NodesIn(PeerPhase.Serving, PeerPhase.Silent, PeerPhase.Stopping)]);

@@ -104,7 +104,10 @@ internal sealed partial class StoreShutdown(
     }
 
     private ShutdownRules CreateRules(PeerSilo[] peers) => new(
-        stores.Self, [.. options.Value.Stores.Select(store => stores.GetHost(store).Status.Voters)], peers);
+        stores.Self, [.. options.Value.Stores.Select(store => stores.GetHost(store).Status.Voters)], peers)
+    {
+        SilosStopInTurn = options.Value.SilosStopInTurn,
+    };
 
     private async Task<ShutdownRules> SurveyAsync(CancellationToken cancellationToken)
     {
