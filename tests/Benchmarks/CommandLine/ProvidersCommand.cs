@@ -11,11 +11,14 @@ internal static class ProvidersCommand
     private const string Short = "short";
     private const string Sustained = "sustained";
     private const string Carts = "carts";
+    private const string Cold = "cold";
 
     private static readonly Option<int> Rounds = new("--rounds") { Description = "Rounds", DefaultValueFactory = _ => 3 };
-    private static readonly Option<string?> Seconds = new("--seconds") { Description = "The sustained load's time (default 20)" };
+    private static readonly Option<string?> Seconds = new("--seconds") { Description = "The time of a load (default 20)" };
     private static readonly Option<string?> Doozerd = new("--doozerd") { Description = "The doozerd; default the Release build" };
     private static readonly Option<string?> Sql = new("--sql") { Description = "A folder with Orleans' scripts for PostgreSQL" };
+    private static readonly Option<string?> Redis3 = new("--redis3") { Description = "The redis-server of redis3; 7.2 or later" };
+    private static readonly Option<string?> ColdSilo = new("--cold-silo") { Description = "The program of the cold phase" };
 
     private static readonly Option<ProviderSystem[]> Systems = new("--systems")
     {
@@ -39,8 +42,9 @@ internal static class ProvidersCommand
     private static readonly Option<string[]> Only = new Option<string[]>("--only")
     {
         Description = "The phases, each of which starts new servers and silos",
+        AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => [Short, Sustained],
-    }.AcceptOnlyFromAmong(Short, Sustained, Carts);
+    }.AcceptOnlyFromAmong(Short, Sustained, Carts, Cold);
 
     // Unlike the other load programs, an application has tiered compilation. Spinning threads would slow down the servers.
     private static readonly LoadProgram Silos = LoadProgram.Self.With("provider-silos") with
@@ -52,7 +56,7 @@ internal static class ProvidersCommand
     {
         var providers = new Command("providers", "Grain state and reminders of three silos, beside Redis and PostgreSQL")
         {
-            Systems, Only, Encodings, History, Rounds, Seconds, Doozerd, Sql,
+            Systems, Only, Encodings, History, Rounds, Seconds, Doozerd, Sql, Redis3, ColdSilo,
         };
         providers.SetAction(CompareAsync);
         return [providers, CreateSilosCommand(), CompressionCommand.Create()];
@@ -88,6 +92,11 @@ internal static class ProvidersCommand
 
     private static async Task CompareAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
+        if (parsed.GetRequiredValue(Only).Contains(Cold))
+        {
+            ValidateColdOptions(parsed);
+        }
+
         var samples = new Samples();
         var duration = DurationOf(parsed);
         var runs =
@@ -100,8 +109,18 @@ internal static class ProvidersCommand
             select (phase, system, encoding, history);
         foreach (var (phase, system, encoding, history) in runs)
         {
-            await using var servers = new ProviderServers(parsed.GetValue(Doozerd), parsed.GetValue(Sql), cancellationToken);
+            await using var servers = new ProviderServers(
+                parsed.GetValue(Doozerd), parsed.GetValue(Sql), parsed.GetValue(Redis3), cancellationToken);
             var connection = await servers.StartAsync(system);
+            if (phase == Cold)
+            {
+                var run = new ColdRun(parsed.GetValue(ColdSilo)!, system, connection, duration);
+                var sample = await run.MeasureAsync(cancellationToken);
+                samples.Add(sample);
+                Console.Error.WriteLine($"{system}: {sample}");
+                continue;
+            }
+
             var silos = Silos.With(phase, system, connection, encoding, "--seconds", duration);
             var column = phase == Carts ? $"{system}, {encoding}" : $"{system}";
             if (history is { } mebibytes)
@@ -114,13 +133,32 @@ internal static class ProvidersCommand
             samples.AddJson(column, results, Console.Error);
         }
 
-        Console.Write(ComparisonReport.Format(samples));
+        Console.Write(ComparisonReport.Format(samples, allRanges: true));
+    }
+
+    private static void ValidateColdOptions(ParseResult parsed)
+    {
+        if (!File.Exists(parsed.GetValue(ColdSilo)))
+        {
+            throw new UsageException("--cold-silo names no file; publish tests/Benchmarks/ColdSilo, and name its program");
+        }
+
+        if (parsed.GetRequiredValue(Systems).Any(system => system is ProviderSystem.Postgres or ProviderSystem.Doozerd))
+        {
+            throw new UsageException("the cold phase supports only redis, redis3 and embedded; choose among them with --systems");
+        }
+
+        if (parsed.GetValue(History) is not null)
+        {
+            throw new UsageException("the cold phase uses the default history; omit --history-mib");
+        }
     }
 
     private static StateEncoding[] EncodingsOf(string phase, ProviderSystem system) => (phase, system) switch
     {
         (not Carts, _) => [StateEncoding.Plain],
-        (_, ProviderSystem.Redis or ProviderSystem.Postgres) => [StateEncoding.Plain, StateEncoding.Compressed],
+        (_, ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres) =>
+            [StateEncoding.Plain, StateEncoding.Compressed],
         _ => Enum.GetValues<StateEncoding>(),
     };
 

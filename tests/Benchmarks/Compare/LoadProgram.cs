@@ -16,6 +16,9 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
     /// <summary>Gets additional environment variables.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Gets the filter for the names of the environment variables that the program inherits.</summary>
+    public Func<string, bool> InheritsVariable { get; init; } = _ => true;
+
     /// <summary>Appends arguments, formatting numbers and durations as the load programs expect.</summary>
     public LoadProgram With(params object[] arguments) => this with { Arguments = [.. Arguments, .. arguments.Select(Format)] };
 
@@ -59,6 +62,11 @@ internal sealed record LoadProgram(string File, params IReadOnlyList<string> Arg
     private LoadProcess Start()
     {
         var start = new ProcessStartInfo(File, Arguments);
+        foreach (var excluded in start.Environment.Keys.Where(key => !InheritsVariable(key)).ToList())
+        {
+            start.Environment.Remove(excluded);
+        }
+
         foreach (var (name, value) in Variables)
         {
             start.Environment[name] = value;

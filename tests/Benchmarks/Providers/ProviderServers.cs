@@ -6,7 +6,8 @@ using Orleans.Doozer.Benchmarks.Sessions;
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>Runs the servers of one <see cref="ProviderSystem"/> in a temporary directory.</summary>
-internal sealed class ProviderServers(string? doozerd, string? sqlFolder, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string? redis3, CancellationToken cancellationToken)
+    : IAsyncDisposable
 {
     private const string PostgresVersions = "/usr/lib/postgresql";
     private static readonly string[] SqlParts = ["Main", "Clustering", "Persistence", "Reminders"];
@@ -15,13 +16,18 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
 
     private readonly string _home = Directory.CreateTempSubdirectory("doozer-providers-").FullName;
     private readonly List<string> _databases = [];
-    private ChildProcess? _redis;
+    private readonly List<ChildProcess> _redis = [];
     private MeasuredCluster? _cluster;
+
+    /// <summary>Checks the output of <c>redis-server --version</c> for a version that has WAITAOF.</summary>
+    public static bool HasWaitAof(string versionLine) =>
+        Version.TryParse(versionLine.Split("v=")[^1].Split(' ')[0], out var version) && version >= new Version(7, 2);
 
     /// <summary>Starts the servers, and returns their connection string. For embedded nodes, it returns a directory.</summary>
     public Task<string> StartAsync(ProviderSystem system) => system switch
     {
-        ProviderSystem.Redis => StartRedisAsync(),
+        ProviderSystem.Redis => StartRedisAsync(FindRedis(), replicas: 0),
+        ProviderSystem.Redis3 => StartReplicatedRedisAsync(),
         ProviderSystem.Postgres => StartPostgresAsync(),
         ProviderSystem.Doozerd => StartDoozerdAsync(),
         _ => Task.FromResult(_home),
@@ -29,7 +35,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
 
     public async ValueTask DisposeAsync()
     {
-        _redis?.Dispose();
+        _redis.ForEach(server => server.Dispose());
         if (_cluster is not null)
         {
             await _cluster.DisposeAsync();
@@ -54,21 +60,52 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
         return Environment.IsPrivilegedProcess ? new("runuser", "-u", "postgres", "--", program) : new(program);
     }
 
+    private static string FindRedis() => Executables.FindOnPath("redis-server")
+        ?? throw new UsageException("redis-server is not on the PATH; install it, or omit Redis from --systems");
+
     private async Task<string> StartDoozerdAsync()
     {
         _cluster = await MeasuredCluster.StartAsync(new(DoozerdProgram.Find(doozerd), _home), cancellationToken);
         return Endpoint.ToUri(_cluster.Endpoints);
     }
 
-    private async Task<string> StartRedisAsync()
+    private async Task<string> StartReplicatedRedisAsync()
     {
-        var server = Executables.FindOnPath("redis-server")
-            ?? throw new UsageException("redis-server is not on the PATH; install it, or omit redis from --systems");
-        var port = $"{TestPorts.Take()}";
+        var server = Path.GetFullPath(redis3 ?? FindRedis());
+        var version = await new LoadProgram(server, "--version").RunAsync(cancellationToken);
+        if (!HasWaitAof(version))
+        {
+            throw new UsageException(
+                $"redis3 needs WAITAOF, which Redis has since 7.2, but {server} is '{version.Trim()}'; "
+                + "install redis-server from conda-forge, and name it with --redis3");
+        }
+
+        return await StartRedisAsync(server, replicas: 2);
+    }
+
+    private async Task<string> StartRedisAsync(string server, int replicas)
+    {
+        var primary = TestPorts.Take();
+        await StartRedisServerAsync([server, "--repl-diskless-sync-delay", "0"], primary, "role:master");
+        foreach (var port in TestPorts.Take(replicas))
+        {
+            await StartRedisServerAsync([server, "--replicaof", "127.0.0.1", $"{primary}"], port, "master_link_status:up");
+        }
+
+        return $"127.0.0.1:{primary}";
+    }
+
+    private async Task StartRedisServerAsync(string[] command, int port, string readyLine)
+    {
+        var data = Directory.CreateDirectory(Path.Combine(_home, $"{port}")).FullName;
         string[] durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
-        _redis = ChildProcess.StartWithLog("redis", [server, "--bind", "127.0.0.1", "--port", port, .. durability], _home);
-        await WaitForOutputAsync(new("redis-cli", "-h", "127.0.0.1", "-p", port, "ping"), "PONG");
-        return $"127.0.0.1:{port}";
+        _redis.Add(ChildProcess.StartWithLog(
+            "redis", [.. command, "--bind", "127.0.0.1", "--port", $"{port}", .. durability], data));
+        var info = new LoadProgram("redis-cli", "-h", "127.0.0.1", "-p", $"{port}", "info");
+        await WaitForOutputAsync(info.With("replication"), readyLine);
+
+        // A new replica confirms no sync until it has rewritten its log.
+        await WaitForOutputAsync(info.With("persistence"), "aof_rewrite_in_progress:0");
     }
 
     private async Task<string> StartPostgresAsync()
@@ -118,7 +155,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, Cancel
     {
         var started = Stopwatch.GetTimestamp();
         var output = "";
-        while (output.Trim() != expected)
+        while (!output.Split('\n', StringSplitOptions.TrimEntries).Contains(expected))
         {
             if (Stopwatch.GetElapsedTime(started) > MaxWait)
             {

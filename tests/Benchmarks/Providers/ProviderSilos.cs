@@ -4,17 +4,15 @@ using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Runtime;
 using Orleans.Serialization;
 using Orleans.Storage;
-using StackExchange.Redis;
 
 namespace Orleans.Doozer.Benchmarks.Providers;
 
 /// <summary>Three silos that use one system for membership, grain state and reminders. They run until the process exits.</summary>
 internal sealed class ProviderSilos(ProviderSystem system, string connection, StateEncoding encoding, long? historyBytes = null)
 {
-    public const int Count = 3;
+    public const int Count = SiloReadiness.Silos;
 
     private const string Npgsql = "Npgsql";
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly EncryptionKeys _keys = EncryptionKeys.Parse(EncryptionKeys.Generate());
     private readonly IHost[] _silos = new IHost[Count];
@@ -54,9 +52,9 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await Task.WhenAll(Enumerable.Range(0, Count).Select(silo => StartAsync(silo, cancellationToken)));
-        while (!Array.TrueForAll(_silos, KnowsAllSilos) || await LacksVotersAsync(cancellationToken))
+        foreach (var silo in _silos)
         {
-            await Task.Delay(PollInterval, cancellationToken);
+            await SiloReadiness.WaitAsync(silo.Services, system == ProviderSystem.Embedded, cancellationToken);
         }
     }
 
@@ -75,20 +73,6 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
         _silos[silo].Dispose();
     }
 
-    private static bool KnowsAllSilos(IHost silo) => silo.Services.GetRequiredService<IClusterMembershipService>()
-        .CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active) == Count;
-
-    private async Task<bool> LacksVotersAsync(CancellationToken cancellationToken)
-    {
-        if (system != ProviderSystem.Embedded)
-        {
-            return false;
-        }
-
-        var slots = _silos[0].Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/cal/*", cancellationToken: cancellationToken);
-        return await slots.CountAsync(slot => slot.Value.Length > 0, cancellationToken) < Count;
-    }
-
     private void AddEncoding(IServiceCollection services)
     {
         if (encoding == StateEncoding.Plain)
@@ -96,7 +80,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
             return;
         }
 
-        if (system is ProviderSystem.Redis or ProviderSystem.Postgres)
+        if (system is ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres)
         {
             services.AddSingleton<IGrainStorageSerializer>(provider =>
                 new GzipSerializer(new JsonGrainStorageSerializer(provider.GetRequiredService<OrleansJsonSerializer>())));
@@ -113,9 +97,8 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
 
     private ISiloBuilder AddProviders(ISiloBuilder builder, int silo) => system switch
     {
-        ProviderSystem.Redis => builder.UseRedisClustering(connection)
-            .AddRedisGrainStorageAsDefault(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(connection))
-            .UseRedisReminderService(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
+        ProviderSystem.Redis => builder.UseRedisProviders(connection, isReplicated: false),
+        ProviderSystem.Redis3 => builder.UseRedisProviders(connection, isReplicated: true),
         ProviderSystem.Postgres => builder.UseAdoNetClustering(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection))
             .AddAdoNetGrainStorageAsDefault(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection))
             .UseAdoNetReminderService(sql => (sql.Invariant, sql.ConnectionString) = (Npgsql, connection)),

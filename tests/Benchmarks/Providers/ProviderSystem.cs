@@ -6,6 +6,9 @@ internal enum ProviderSystem
     /// <summary>One server that syncs every write.</summary>
     Redis,
 
+    /// <summary>A primary and two replicas. The primary and one replica must sync each state write.</summary>
+    Redis3,
+
     /// <summary>A primary and two standbys, one of which must sync each write.</summary>
     Postgres,
 

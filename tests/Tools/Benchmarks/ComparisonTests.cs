@@ -64,6 +64,7 @@ public sealed class ComparisonTests
         }
 
         Assert.EndsWith(" 2.00 (1.00-4.00) |\n", ComparisonReport.Format(_samples));
+        Assert.Contains("| 4.00 (3.00-6.00) | 2.00 (1.00-3.00) |", ComparisonReport.Format(_samples, allRanges: true));
     }
 
     [Fact]
