@@ -130,12 +130,13 @@ public sealed class CommandLineTests
     [InlineData("-h")]
     [InlineData("--help")]
     [InlineData("help")]
-    public async Task Help_WithoutCommand_ListsEveryVerb(params string[] args)
+    public async Task Help_WithoutCommand_ListsEveryVerbInOneGroup(params string[] args)
     {
         CommandResult result = await CommandRun.OfAsync(args);
 
         Assert.Equal(0, result.ExitCode);
-        Assert.All(VerbList.All, verb => Assert.Contains($"\n  {verb.Usage} ", result.Output, StringComparison.Ordinal));
+        Assert.All(VerbList.All, verb =>
+            Assert.Single(result.Output.Split('\n'), line => line.StartsWith($"  {verb.Usage} ", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -17,6 +17,17 @@ internal static class HelpText
 
             Reads, writes and watches the files of a Doozer cluster. A file is a key and its value.
 
+            """);
+        AppendGroup(text, verbs, "Read, write and watch files", "get put ls rm watch wait find stat rev touch");
+        AppendGroup(text, verbs, "Write conditionally", "add set del txn");
+        AppendGroup(text, verbs, "Use locks, elections and jobs", "lock locks elect leader job jobs lease");
+        AppendGroup(text, verbs, "Manage settings and their history", "import export log rollback versions");
+        AppendGroup(text, verbs, "Operate the cluster", "status members nop self bench");
+        AppendGroup(text, verbs, "Back up, inspect and clean up data", "backup dump load grain du delall");
+        AppendGroup(text, verbs, "Control access and encrypt values", "secret access encrypt");
+        AppendGroup(text, verbs, "Get help", "help completion");
+        text.Append("""
+
             Options, before or after the command:
               -a URI   the cluster to use (default doozer:?ca=127.0.0.1:8046)
               -b URI   the boot cluster, which resolves a cluster name (cn=) in -a to addresses
@@ -43,17 +54,6 @@ internal static class HelpText
                                the keys of encrypted values ('doozer help encrypt'); or
                                DOOZER_ENCRYPTION_KEY_FILE, a file that contains them
 
-            Commands:
-
-            """);
-        int width = verbs.Max(verb => verb.Usage.Length);
-        foreach (Verb verb in verbs)
-        {
-            text.Append("  ").Append(verb.Usage.PadRight(width)).Append("  ").Append(verb.Summary).Append('\n');
-        }
-
-        text.Append("""
-
             Write a duration like 250ms, 1h30m or 2d, and a size like 512KiB, 8MiB or 1GB.
 
             A URI lists nodes of the cluster: doozer:?ca=host1&ca=host2:8046
@@ -65,5 +65,19 @@ internal static class HelpText
 
             """);
         return text.ToString();
+    }
+
+    private static void AppendGroup(StringBuilder text, IReadOnlyList<Verb> verbs, string title, string names)
+    {
+        string[] members = names.Split(' ');
+        int width = members.Max(name => Find(name).Usage.Length);
+        text.Append('\n').Append(title).Append(":\n");
+        foreach (string name in members)
+        {
+            Verb verb = Find(name);
+            text.Append("  ").Append(verb.Usage.PadRight(width)).Append("  ").Append(verb.Summary).Append('\n');
+        }
+
+        Verb Find(string name) => verbs.First(verb => verb.Name == name);
     }
 }

@@ -5,7 +5,7 @@ namespace Doozer.Cli.Verbs;
 /// <summary>The commands of <c>doozer</c>.</summary>
 internal static class VerbList
 {
-    /// <summary>All verbs, in the order the help prints them.</summary>
+    /// <summary>All verbs, in alphabetical order. <see cref="HelpText"/> groups them by task.</summary>
     internal static IReadOnlyList<Verb> All { get; } =
     [
         new AccessCommand(), new AddCommand(), new BackupCommand(), new BenchCommand(), new CompletionCommand(),
