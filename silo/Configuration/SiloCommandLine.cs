@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.Globalization;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Operations.Console;
@@ -8,7 +9,8 @@ namespace Doozer.Silo;
 
 /// <summary>
 /// The options of doozerd. Each can also come from a DOOZER_* variable or the "Doozer" section of appsettings.json; the command
-/// line takes precedence. The original Doozer's single-dash spellings also work.
+/// line takes precedence. The original Doozer's single-dash spellings also work. A new option needs a group in
+/// <see cref="SiloHelp"/>.
 /// </summary>
 internal static class SiloCommandLine
 {
@@ -118,6 +120,7 @@ internal static class SiloCommandLine
             + "Exit codes: 0 after a clean stop; 1 for wrong options or settings; "
             + "2 when the disk failed or an internal safety check failed.");
         command.Options.Remove(command.Options.OfType<VersionOption>().Single());
+        command.Options.OfType<HelpOption>().Single().Action = new SiloHelp();
 
         Option[] all =
         [
@@ -165,7 +168,7 @@ internal static class SiloCommandLine
     {
         if (result.GetValue(Fill) is not null)
         {
-            given.AddNotice("-fill has no effect; you can leave it out");
+            given.AddNotice("--fill has no effect; you can leave it out");
         }
 
         var (name, address, listen) = AddressCommandLine.ReadListen(given);
