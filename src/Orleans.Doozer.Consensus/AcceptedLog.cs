@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
 /// The accepted entries, indexed by slot in constant time. The log may have holes. The oldest decided entries are released from
 /// memory and remain only in the journal, until it is truncated too.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AcceptedLog
 {
     private const int EntryOverhead = 64;

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
 /// The safety kernel: one node's vote in a store's Paxos instances (Paxos Made Simple, sections 2.2 and 3). Every reply depends
 /// on all writes emitted so far. The host must not send a reply before they are durable, even if that reply added no write.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Acceptor
 {
     private const int PageBytes = 1 << 20;

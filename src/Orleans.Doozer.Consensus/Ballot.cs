@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace Orleans.Doozer.Consensus;
 /// node of an earlier version promise a round near 2^63, and such a round must still have successors.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("doozer.Ballot")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Ballot([property: Id(0)] long Round, [property: Id(1)] NodeId Node) : IComparable<Ballot>
 {
     /// <summary>

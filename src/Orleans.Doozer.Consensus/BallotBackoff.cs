@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.Consensus;
 /// batches, and heartbeats wait behind them. With constant timeouts, every ballot would fail on a slow link.
 /// </summary>
 /// <param name="maxFactor">The bound of <see cref="Factor"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BallotBackoff(long maxFactor)
 {
     // A new leader's first heartbeat precedes the batches that it recovered, so one alone does not show that there are none.

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.Consensus;
 /// from slot n + alpha on (Doozer, consensus/manager.go; Paxos Made Simple, section 3). So after slot n is applied, the
 /// configurations of all slots up to n + alpha are known, and of no slot beyond.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConfigurationSchedule
 {
     private readonly List<ConfigurationChange> _changes;
@@ -91,4 +94,5 @@ public sealed class ConfigurationSchedule
 }
 
 /// <summary>A configuration and the first slot it governs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigurationChange(Slot From, VotingConfiguration Configuration);

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
 /// A SplitMix64 generator. Its sequence depends only on the seed, on every platform and version, so runs can be replayed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DeterministicRandom(ulong seed)
 {
     private ulong _state = seed;

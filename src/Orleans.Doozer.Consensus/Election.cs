@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>Timing options of the consensus protocol, in milliseconds of the host's monotonic clock.</summary>
@@ -62,6 +64,7 @@ public sealed record ConsensusTimes
 /// Decides when a voter should campaign: after a randomized election timeout, and only if a majority has also lost contact with
 /// the leader (pre-vote). It chooses no ballot and changes no promise.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Election(ConsensusTimes times, DeterministicRandom random)
 {
     private const long FastRetryMs = 5;

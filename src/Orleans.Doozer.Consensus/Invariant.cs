@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.Consensus;
 /// <summary>
 /// Assertions that stay enabled in release builds. A violation is a bug, so the node must stop instead of voting.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws when <paramref name="condition"/> does not hold.</summary>
@@ -38,6 +40,7 @@ public static class Invariant
 /// only.
 /// </summary>
 [InterpolatedStringHandler]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct InvariantReason
 {
     private DefaultInterpolatedStringHandler _text;
@@ -59,10 +62,12 @@ public ref struct InvariantReason
 }
 
 /// <summary>A safety invariant was violated. The host discards the step that violated it and stops the node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantViolationException(string reason) : Exception(reason);
 
 /// <summary>
 /// The node acknowledged votes that its disk lacks, so it was started with an old copy of its data. Other nodes rely on the
 /// missing votes, so it must never vote again with this id.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ForgottenVotesException(string reason) : Exception(reason);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Orleans.Doozer.Consensus;
 /// then runs an ordinary election, so safety does not depend on the transfer. The leader keeps its ballot throughout, and resumes
 /// if the successor has not taken over within the maximum election timeout.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeadershipTransfer(ConsensusTimes times)
 {
     private const int MaxBackoffTimeouts = 64;

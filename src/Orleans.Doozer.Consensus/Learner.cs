@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
 /// Tracks which batches are decided and delivers them in slot order. It learns from the leader's own vote count, from fetched
 /// entries, and from the leader's announcements combined with the local acceptor's log.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Learner(Slot applied)
 {
     private readonly SortedDictionary<Slot, AcceptedEntry> _decided = [];

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.Consensus;
 /// to evaluate it in isolation: a ballot, a slot or a round. Its envelope carries the cluster id, the store and the sender.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Message")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Message
 {
     /// <summary>
@@ -16,6 +19,7 @@ public abstract record Message
 
 /// <summary>A message that has exactly one reply and can safely be resent if none arrives.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.PeerRequest")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record PeerRequest : Message;
 
 /// <summary>
@@ -24,6 +28,7 @@ public abstract record PeerRequest : Message;
 /// later slot.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Prepare")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Prepare([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot From) : PeerRequest;
 
 /// <summary>
@@ -36,6 +41,7 @@ public sealed record Prepare([property: Id(0)] Ballot Ballot, [property: Id(1)] 
 /// <param name="ReleasedTo">Slots up to this one are decided and omitted. A node that lacks them must fetch them.</param>
 /// <param name="More">Whether more pages follow. The promise counts only after the last page.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Promise")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Promise(
     [property: Id(0)] Ballot Ballot,
     [property: Id(1)] Slot From,
@@ -55,6 +61,7 @@ public sealed record Promise(
 /// <param name="DecidedTo">The last decided slot. Under steady writes, this saves a separate announcement.</param>
 /// <param name="IsReported">The leader will report its own vote to this receiver (<see cref="Heartbeat.VotedTo"/>).</param>
 [GenerateSerializer, Immutable, Alias("doozer.Accept")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Accept(
     [property: Id(0)] AcceptedEntry Entry,
     [property: Id(1)] Slot DecidedTo,
@@ -62,6 +69,7 @@ public sealed record Accept(
 
 /// <summary>Phase 2b, sent by an acceptor once the batch is durable. The leader counts the vote.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.Accepted")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Accepted([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot Slot) : Message
 {
     /// <inheritdoc/>
@@ -73,6 +81,7 @@ public sealed record Accepted([property: Id(0)] Ballot Ballot, [property: Id(1)]
 /// <paramref name="Promised"/>.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Rejected")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Rejected([property: Id(0)] Ballot Ballot, [property: Id(1)] Ballot Promised) : Message;
 
 /// <summary>
@@ -80,10 +89,12 @@ public sealed record Rejected([property: Id(0)] Ballot Ballot, [property: Id(1)]
 /// up to <paramref name="ReleasedTo"/> steps down and catches up; otherwise the Accept merely arrived late.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AlreadyDecided")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AlreadyDecided([property: Id(0)] Ballot Ballot, [property: Id(1)] Slot ReleasedTo) : Message;
 
 /// <summary>Sent by a reader to the acceptors of every configuration that may be in force. They reply immediately.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.HighestAcceptedQuery")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HighestAcceptedQuery([property: Id(0)] long Round) : PeerRequest;
 
 /// <summary>
@@ -91,6 +102,7 @@ public sealed record HighestAcceptedQuery([property: Id(0)] long Round) : PeerRe
 /// majority of replies reports.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.HighestAccepted")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HighestAccepted([property: Id(0)] long Round, [property: Id(1)] Slot Slot) : Message;
 
 /// <summary>
@@ -113,6 +125,7 @@ public sealed record HighestAccepted([property: Id(0)] long Round, [property: Id
 /// <param name="VotedTo">The leader's own votes for its proposals up to this slot are durable; 0 reports nothing. With its own
 /// durable vote, one of three voters then knows that those slots are decided. Set only where all members can read it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Heartbeat")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Heartbeat(
     [property: Id(0)] Ballot Ballot,
     [property: Id(1)] Slot DecidedTo,
@@ -130,6 +143,7 @@ public sealed record Heartbeat(
 /// accepted one, where a failed leader's entry may remain.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.HeartbeatReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeartbeatReply(
     [property: Id(0)] Ballot Ballot,
     [property: Id(1)] Slot Applied,
@@ -152,6 +166,7 @@ public sealed record HeartbeatReply(
 /// resends it while a voter is silent or behind.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AppliedQuery")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppliedQuery : PeerRequest;
 
 /// <summary>
@@ -159,6 +174,7 @@ public sealed record AppliedQuery : PeerRequest;
 /// a quorum holds all earlier slots.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.AppliedReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
 {
     /// <inheritdoc/>
@@ -174,6 +190,7 @@ public sealed record AppliedReply([property: Id(0)] Slot Applied) : Message
 /// <param name="OfferedBy">The ballot of the leader that offered leadership to the sender, or zero. That leader's followers grant
 /// the pre-vote although they still hear it.</param>
 [GenerateSerializer, Immutable, Alias("doozer.PreVote")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreVote(
     [property: Id(0)] long Round, [property: Id(1)] Slot Applied, [property: Id(2)] Ballot OfferedBy = default) : PeerRequest;
 
@@ -182,6 +199,7 @@ public sealed record PreVote(
 /// <param name="Granted">Whether the receiver has also lost the leader, and the candidate is not far behind it.</param>
 /// <param name="Promised">The receiver's promise. The candidate chooses a higher ballot.</param>
 [GenerateSerializer, Immutable, Alias("doozer.PreVoteReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreVoteReply(
     [property: Id(0)] long Round, [property: Id(1)] bool Granted, [property: Id(2)] Ballot Promised) : Message;
 
@@ -190,6 +208,7 @@ public sealed record PreVoteReply(
 /// <paramref name="From"/>. Slot 0 requests a snapshot.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.Fetch")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetch([property: Id(0)] Slot From) : PeerRequest;
 
 /// <summary>The reply to a fetch. The receiver learns the entries as decided.</summary>
@@ -199,6 +218,7 @@ public sealed record Fetch([property: Id(0)] Slot From) : PeerRequest;
 /// <param name="Leader">The leader known to the sender. A node that gets no heartbeats yet finds the leader this way.</param>
 /// <param name="Ballot">That leader's ballot.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Fetched")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetched(
     [property: Id(0)] AcceptedEntry[] Entries,
     [property: Id(1)] Slot DecidedTo,
@@ -211,6 +231,7 @@ public sealed record Fetched(
 /// sent: the host reports it to the operator, and the sender gets no reply.
 /// </summary>
 /// <param name="Reason">Why the message is invalid.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InvalidMessage(string Reason) : Message;
 
 /// <summary>
@@ -218,9 +239,11 @@ public sealed record InvalidMessage(string Reason) : Message;
 /// call, and the sender treats it as a lost message.
 /// </summary>
 /// <param name="Reason">Why the node refuses the request.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Refused(string Reason) : Message;
 
 /// <summary>A message to send, and its destination.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Outgoing(NodeId To, Message Message)
 {
     /// <summary>Gets the position in the sender's order of requests, which flow control assigns. It is not sent.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>The phase of a proposer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProposerPhase
 {
     /// <summary>It is not proposing. Another node leads, or there is no leader.</summary>
@@ -21,6 +24,7 @@ public enum ProposerPhase
 /// each slot, with several in flight. It proposes in a slot only after a quorum of that slot's configuration has promised its
 /// ballot, and proposes only a batch that those promises allow.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Proposer(NodeId self, ConsensusTimes times, long alpha)
 {
     private readonly PromiseRound _promises = new(times);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>Counts the distinct voters of one configuration that approved one request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Quorum(VotingConfiguration configuration)
 {
     private readonly SortedSet<NodeId> _approvals = [];

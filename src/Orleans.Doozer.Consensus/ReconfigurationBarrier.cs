@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.Consensus;
 /// earlier slots. Otherwise the earlier slots might exist only on voters that were just removed, and shutting those down, which
 /// appears safe, would lose the store.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReconfigurationBarrier(ConsensusTimes times)
 {
     private readonly SortedSet<NodeId> _caughtUp = [];

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
 /// Schedules resends of an unanswered message. The delay starts at the retry time and doubles, up to eight times that.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RetryTimer(ConsensusTimes times, long nowMs)
 {
     private long _delay = times.RetryMs;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Orleans.Doozer.Consensus;
 /// </summary>
 /// <param name="Value">The position, 0 or more.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Slot")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Slot([property: Id(0)] long Value) : IComparable<Slot>
 {
     /// <summary>Before the first slot.</summary>

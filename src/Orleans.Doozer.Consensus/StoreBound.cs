@@ -1,12 +1,16 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>Consecutive slots that hold votes of one ballot.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoteRun(Slot From, Slot To, Ballot Ballot);
 
 /// <summary>
 /// A summary of what an acceptor has made durable: its promise, its decided mark, and the ballots of its undecided votes. None of
 /// these ever decreases, so a journal that does not reach an earlier summary has lost writes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreBound
 {
     private readonly List<VoteRun> _votes;

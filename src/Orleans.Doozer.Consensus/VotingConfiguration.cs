@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Consensus;
 
 /// <summary>The voters that are in force for a slot: a set of nodes, kept in order. A majority of them is a quorum.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class VotingConfiguration : IEquatable<VotingConfiguration>
 {
     private readonly NodeId[] _voters;

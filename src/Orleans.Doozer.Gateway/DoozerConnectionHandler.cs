@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -12,6 +13,7 @@ using Orleans.Doozer.Runtime.Access;
 namespace Orleans.Doozer.Gateway;
 
 /// <summary>Serves Doozer's TCP protocol on the connections of a Kestrel listener.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DoozerConnectionHandler : ConnectionHandler
 {
     private const int KeepAliveProbes = 3;

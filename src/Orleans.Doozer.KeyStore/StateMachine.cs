@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.IO.Hashing;
 using Orleans.Doozer.Consensus;
 
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 /// <remarks>One thread applies, captures and forgets. <see cref="Current"/> and <see cref="History"/> may be read by any
 /// thread.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateMachine
 {
     private readonly RequestTable _requests;

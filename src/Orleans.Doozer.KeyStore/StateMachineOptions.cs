@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The limits of a <see cref="StateMachine"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateMachineOptions
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -13,6 +14,7 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="logger">The logger, or null for none.</param>
 /// <param name="time">The clock, or null for the system clock.</param>
 /// <param name="leaving">Canceled when the silo begins to stop.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DoozerMembershipTable(
     RegisterNode register, SiloIdentity? self = null, DoozerTableOptions? options = null,
     ILogger<DoozerMembershipTable>? logger = null, TimeProvider? time = null, CancellationToken leaving = default)
@@ -284,6 +286,7 @@ public sealed class DoozerMembershipTable(
 /// <summary>The silo that a table serves.</summary>
 /// <param name="Name">The silo name, which is the node id.</param>
 /// <param name="Address">The silo address, including the current generation.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SiloIdentity(string Name, SiloAddress Address);
 
 /// <summary>Configures how the membership table detects silos that were killed.</summary>

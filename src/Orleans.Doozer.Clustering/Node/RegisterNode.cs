@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Clustering;
 /// Runs one node of the membership register: its listener, acceptor and proposer. It does not depend on Orleans, and outlives
 /// restarts of the silo.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterNode : ISiloList, IAsyncDisposable
 {
     private readonly ILogger _logger;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 /// <param name="Node">The sender, or none if the sender is not a node.</param>
 /// <param name="Address">The sender's current listener address. It lets nodes find each other after all have moved.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HelloRequest(NodeId Node = default, string Address = "") : RegisterRequest
 {
     /// <summary>Classifies the hello by the cluster IDs of both sides, and by whether it names the receiver's node ID.</summary>
@@ -32,6 +34,7 @@ public sealed record HelloRequest(NodeId Node = default, string Address = "") : 
 /// <param name="KnownAcceptors">The acceptors that the node knows, as a routing hint. A node without a cluster lists the
 /// candidate that has its bootstrap promise instead.</param>
 /// <param name="Instance">A random id of the process, which distinguishes it from one that runs on a copy of its data.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WelcomeReply(
     string ClusterId, string ClusterName, NodeId Node, long KnownVersion, ImmutableArray<RegisterPeer> KnownAcceptors,
     long Instance) : RegisterReply;
@@ -40,15 +43,19 @@ public sealed record WelcomeReply(
 /// Records silo heartbeats or, if it has none, requests all known ones. They are kept in memory, outside the register, on a
 /// best-effort basis.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeartbeatRequest(ImmutableArray<SiloTime> Alive) : RegisterRequest;
 
 /// <summary>The latest known heartbeat of each silo.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AliveReply(ImmutableArray<SiloTime> Alive) : RegisterReply;
 
 /// <summary>Asks a node to read the register on behalf of a client that does not run the quorum protocol.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadRequest : RegisterRequest;
 
 /// <summary>The decided value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadReply(RegisterState State) : RegisterReply;
 
 /// <summary>Asks a node where it can vote. A damaged node sends it before it replaces itself. Older versions reject it.</summary>

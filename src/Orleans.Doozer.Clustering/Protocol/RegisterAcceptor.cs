@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using Orleans.Doozer.Consensus;
 
@@ -6,12 +7,14 @@ namespace Orleans.Doozer.Clustering;
 /// <summary>An acceptor's decision: the reply, and the votes that must be durable before it is sent.</summary>
 /// <param name="Reply">The reply to send.</param>
 /// <param name="Votes">The resulting votes; the same instance as before if there is nothing to save.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RegisterDecision(RegisterReply Reply, RegisterVotes Votes);
 
 /// <summary>
 /// The acceptor rules of the register, as a pure function from votes and a request to votes and a reply. The caller saves the
 /// votes, sends the reply, and only then handles the next request. If the save fails, it keeps the old votes and sends nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RegisterAcceptor
 {
     /// <summary>Handles one request whose sender claims to belong to cluster <paramref name="clusterId"/>.</summary>

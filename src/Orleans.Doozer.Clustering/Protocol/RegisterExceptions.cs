@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus.Identity;
 
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>Reports that no majority of the acceptors answered in time. The change may still take effect; retry.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>Reports an invalid node configuration. The message is written for the operator.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Clustering;
 /// begins again, and the change id ensures that the change is applied at most once.
 /// </summary>
 /// <param name="self">The local node, whose acceptor promises each ballot before it is sent to any other.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class RegisterProposer(RegisterPeer self)
 {
     private enum Phase

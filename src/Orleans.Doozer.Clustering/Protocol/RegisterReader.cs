@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Clustering;
 /// </summary>
 /// <param name="firstId">The base of the query ids. It must be far from that of every other reader on this node, because a
 /// delayed reply to an earlier reader's query would return a stale value.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterReader(long firstId)
 {
     private readonly SortedDictionary<NodeId, (Ballot Ballot, RegisterState? State)> _answers = [];

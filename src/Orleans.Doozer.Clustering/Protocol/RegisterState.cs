@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Orleans.Doozer.Consensus;
@@ -9,12 +10,14 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="Node">The permanent node id.</param>
 /// <param name="Address">The <c>host:port</c> of its register listener; may change.</param>
 [method: JsonConstructor]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RegisterPeer(NodeId Node, string Address);
 
 /// <summary>A silo and a timestamp: either a suspicion vote or a heartbeat.</summary>
 /// <param name="Silo">The silo address as <c>SiloAddress.ToParsableString</c> prints it.</param>
 /// <param name="Ticks">The time, UTC ticks.</param>
 [method: JsonConstructor]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SiloTime(string Silo, long Ticks);
 
 /// <summary>One row of Orleans' membership table, in plain values so that the core needs no Orleans type.</summary>
@@ -30,6 +33,7 @@ public readonly record struct SiloTime(string Silo, long Ticks);
 /// <param name="StartTicks">When the silo started, UTC ticks.</param>
 /// <param name="IAmAliveTicks">The heartbeat at the row's last change. Later ones are kept outside the register.</param>
 /// <param name="Suspects">The suspicion votes, or null if Orleans passed null, which it distinguishes from an empty list.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembershipRow(
     string Silo, string Etag, int Status, string? SiloName, string? HostName, string? RoleName, int ProxyPort,
     int UpdateZone, int FaultZone, long StartTicks, long IAmAliveTicks, ImmutableArray<SiloTime>? Suspects);
@@ -43,6 +47,7 @@ public sealed record MembershipRow(
 /// <param name="Acceptors">The register's acceptors in order of node.</param>
 /// <param name="Recent">The ids of the latest changes, oldest first. A proposer that missed a reply learns from them that its
 /// change was applied.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterState(
     long Number, int TableVersion, string TableEtag, ImmutableSortedDictionary<string, MembershipRow> Rows,
     long AcceptorsVersion, ImmutableArray<RegisterPeer> Acceptors, ImmutableArray<long> Recent) : IJsonOnDeserialized

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Clustering;
@@ -14,6 +15,7 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="Accepted">The value accepted last, or null.</param>
 /// <param name="KnownAcceptors">A routing hint, which never affects which votes count.</param>
 /// <param name="KnownVersion">The version of <paramref name="KnownAcceptors"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterVotes(
     NodeId Node, string ClusterId, string ClusterName, Ballot Promised, Ballot AcceptedBallot, RegisterState? Accepted,
     ImmutableArray<RegisterPeer> KnownAcceptors, long KnownVersion)

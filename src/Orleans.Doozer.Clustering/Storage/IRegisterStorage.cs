@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>Stores a register node's votes. Each save must be atomic and survive a crash.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRegisterStorage
 {
     /// <summary>Loads the most recently saved votes, or null if there are none.</summary>
@@ -12,6 +15,7 @@ public interface IRegisterStorage
 }
 
 /// <summary>Stores votes in memory. The node needs a new identity at each start.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryRegisterStorage : IRegisterStorage
 {
     private volatile RegisterVotes? _votes;

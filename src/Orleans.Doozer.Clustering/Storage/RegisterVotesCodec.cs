@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text.Json;
 
 namespace Orleans.Doozer.Clustering;
 
 /// <summary>Encodes votes for storage: a version byte, the votes as JSON, and a checksum over both.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RegisterVotesCodec
 {
     internal const string ReplaceAdvice =

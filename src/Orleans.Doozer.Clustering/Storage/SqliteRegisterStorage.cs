@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Data.Sqlite;
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Clustering;
 /// Stores a node's identity and votes in a SQLite database, for silos without a Doozer journal. A directory belongs to one
 /// node: never copy or share it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteRegisterStorage : IRegisterStorage, IDisposable
 {
     internal const string FileName = "register.db";

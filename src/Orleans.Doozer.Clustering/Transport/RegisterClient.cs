@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Net.Sockets;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Security;
@@ -13,6 +14,7 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="callTimeout">The timeout of a whole call, including the wait for earlier calls.</param>
 /// <param name="time">The clock.</param>
 /// <param name="identity">The credentials of this node, or null without authentication.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterClient(
     TimeSpan connectTimeout, TimeSpan callTimeout, TimeProvider time, ClusterIdentity? identity = null) : IDisposable
 {

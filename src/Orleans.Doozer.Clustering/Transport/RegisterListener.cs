@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,7 @@ namespace Orleans.Doozer.Clustering;
 /// <param name="handler">Answers one request, given the cluster id and the recipient, if any, that the sender named.</param>
 /// <param name="logger">The logger.</param>
 /// <param name="identity">The credentials that authenticate callers, or null to accept all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterListener(
     IPEndPoint endpoint, Func<string, NodeId, RegisterRequest, CancellationToken, Task<RegisterReply>> handler, ILogger logger,
     ClusterIdentity? identity = null) : IAsyncDisposable

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// that is impossible, or the fresh state had the same drift, it adopts the recomputed sum: a bug in the sum must not stop
 /// every node. A drift is the difference between the recomputed sum and the maintained one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MismatchPolicy
 {
     // A bug's drift can change with every write, and then looks like a new fault each time.
@@ -51,6 +54,7 @@ public sealed class MismatchPolicy
 }
 
 /// <summary>The states of a <see cref="MismatchPolicy"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MismatchStage
 {
     /// <summary>No mismatch is being handled.</summary>

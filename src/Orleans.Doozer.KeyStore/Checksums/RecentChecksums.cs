@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// A replica's checksums after the last four multiples of 1, 16, 256 and 4,096 slots. Busy nodes are never asked at the same
 /// slot, but two that are up to 12,288 slots apart have one of these in common. Any thread may read them.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecentChecksums
 {
     private const int Levels = 4;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.KeyStore;
 /// copies each command once and does not re-encode it. Since <see cref="StoreFormat.Stamps"/>, the batch starts with the
 /// leader's time, marked by the impossible length -1.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BatchCodec
 {
     private const int LengthBytes = sizeof(int);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="Request">Identifies the request across retries, so that it is applied once. Null for the nodes' own
 /// writes.</param>
 /// <param name="Transaction">The conditions and writes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Command(RequestId? Request, DoozerTransaction Transaction)
 {
     /// <summary>

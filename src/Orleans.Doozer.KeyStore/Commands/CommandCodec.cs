@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The encoding of commands in the log and in the journal (commands.proto).</summary>
 /// <remarks>The values of a decoded command refer to its bytes, so code that keeps a value must copy it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandCodec
 {
     /// <summary>Encodes a command.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using Orleans.Doozer.Consensus;
@@ -5,6 +6,7 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Doozer's conventions below <c>/ctl</c>: the cluster's name, its voters and nodes are ordinary files.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ControlFiles
 {
     /// <summary>

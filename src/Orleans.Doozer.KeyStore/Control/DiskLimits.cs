@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Orleans.Doozer.Consensus;
 
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// Keeps a leader with a large disk from filling the disks of a majority. A node publishes the files' share of its disk once
 /// half of that is in use, and the leader admits only what a majority of the voters has room for.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DiskLimits
 {
     /// <summary>The file below <c>/ctl/node/ID</c> with the node's share in bytes. An empty file sets no limit.</summary>
@@ -71,6 +73,7 @@ public static class DiskLimits
 /// <summary>The limit that another voter's disk sets for a leader.</summary>
 /// <param name="ShareBytes">The files' share of that disk.</param>
 /// <param name="NeedsDiskSpace">Whether that disk has no room for a snapshot.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiskLimit(long ShareBytes, bool NeedsDiskSpace)
 {
     /// <summary>Gets the limit that restricts nothing.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Orleans.Doozer.Consensus;
 
@@ -13,6 +14,7 @@ namespace Orleans.Doozer.KeyStore;
 /// members. It rises when the last member is upgraded, and never falls, because the log rejects a member with an older format
 /// (<see cref="ControlRules"/>). All nodes therefore derive it from the log alone, at the same slot.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreFormat
 {
     /// <summary>The format of commands and snapshots in migrated data. It is read but never written.</summary>
@@ -95,4 +97,5 @@ public static class StoreFormat
 }
 
 /// <summary>This version is too old for the store. The data is not damaged.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NewerStoreException(string message) : Exception(message);

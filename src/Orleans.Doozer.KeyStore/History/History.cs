@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -9,6 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// it. A full state is kept every <c>stride</c> revisions; other states are rebuilt forward or backward from the nearest
 /// available one. The ring has one extra stride, so that a slot's writes do not overwrite retained records.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class History
 {
     private readonly int _limit;

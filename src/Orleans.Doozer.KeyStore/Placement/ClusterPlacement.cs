@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>A node's placement policy and store list. It derives each store's target from that store's state alone, so successive
 /// leaders work toward the same target. All stores of a node share one instance, from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterPlacement
 {
     private readonly IQuorumPlacementPolicy _policy;

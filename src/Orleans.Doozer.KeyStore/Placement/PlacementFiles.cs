@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Orleans.Doozer.Consensus;
 
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The files below <c>/ctl</c> from which a store's placement follows. They are ordinary files, and exist only where the
 /// nodes have a <see cref="ClusterPlacement"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PlacementFiles
 {
     /// <summary>The file below <c>/ctl/node/ID</c> in which a node records its

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="Voters">As many voters as the store has now.</param>
 /// <param name="Leader">The preferred leader, or none if a kept voter displaced it.</param>
 /// <param name="Kept">The voters that the policy may not move, because they are pinned, departed or standbys.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacementTarget(IReadOnlyList<NodeId> Voters, NodeId Leader, IReadOnlyList<NodeId> Kept)
 {
     /// <summary>Chooses the next vote to move. Every move brings in a voter of the target and removes one that is not, so no move

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The progress of a replica that is far behind.</summary>
 /// <param name="RemainingMs">The estimated time until it has caught up, or null if that is unknown.</param>
 /// <param name="CannotFinish">Whether the log grows at least as fast as the replica fetches it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CatchUpProgress(long? RemainingMs, bool CannotFinish);
 
 /// <summary>Derives a <see cref="CatchUpProgress"/> from the change of the lag over an interval.</summary>

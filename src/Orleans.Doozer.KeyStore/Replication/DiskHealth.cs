@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>The state of a node's disk, which the host measures, and what the replica may do in that state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DiskHealth
 {
     /// <summary>The duration of one commit after which the disk counts as hung. A shorter stall moves no leader.</summary>

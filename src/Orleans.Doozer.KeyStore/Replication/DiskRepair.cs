@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>Decided data that a journal cannot read.</summary>
 /// <param name="Slot">The slot of the log entry or of the snapshot.</param>
 /// <param name="IsSnapshot">Whether it is the base snapshot.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DamagedData(Slot Slot, bool IsSnapshot)
 {
     /// <inheritdoc/>

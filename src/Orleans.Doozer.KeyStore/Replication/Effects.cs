@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>
 /// The actions that a step's inputs require. <see cref="ReplicaDriver"/> decides the order in which they run.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Effects
 {
     /// <summary>Gets the journal writes, in order.</summary>
@@ -68,6 +70,7 @@ public sealed class Effects
 }
 
 /// <summary>How a command completed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CommandStatus
 {
     /// <summary>The command was decided and applied. The outcome holds its result.</summary>
@@ -94,10 +97,12 @@ public enum CommandStatus
 /// <param name="Status">How the command completed.</param>
 /// <param name="Outcome">Its result, when applied.</param>
 /// <param name="Slot">The slot it was decided in, when applied.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommandCompletion(long Token, CommandStatus Status, CommandOutcome Outcome, Slot Slot);
 
 /// <summary>The reply to a lease request.</summary>
 /// <param name="Token">The token with which the host submitted the request.</param>
 /// <param name="RemainingMs">The remaining milliseconds of each lease, or -1 for one that has expired or was revoked. Null if
 /// this node does not lead, in which case nothing was renewed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LeaseAnswer(long Token, int[]? RemainingMs);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// </summary>
 /// <remarks>The same rules apply to the files' share of the disk, which holds their snapshots.</remarks>
 /// <param name="ShareBytes">The size of the share, including the reserves.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FileMemory(long ShareBytes)
 {
     private const long MiB = 1 << 20;

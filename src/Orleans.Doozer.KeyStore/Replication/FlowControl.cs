@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.KeyStore;
 /// The transport keeps a request queued after its call has timed out, so a timeout frees nothing. It can also have two
 /// connections to a peer, so a reply proves only that its own request has left (<see cref="OvertakenRequests"/>).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FlowControl
 {
     // A larger window only delays the heartbeats that are queued behind it.

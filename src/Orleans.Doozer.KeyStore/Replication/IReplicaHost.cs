@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// Executes a step's effects in the order in which <see cref="ReplicaDriver"/> calls it. The driver owns the lists, so the host
 /// must copy anything that it needs later.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReplicaHost
 {
     /// <summary>
@@ -50,6 +52,7 @@ public interface IReplicaHost
 /// <param name="Message">The reply.</param>
 /// <param name="To">The destination.</param>
 /// <param name="Caller">The context that the host supplied with the request.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PendingReply(Message Message, NodeId To, object? Caller)
 {
     /// <summary>

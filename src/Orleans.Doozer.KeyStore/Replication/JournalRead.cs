@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -14,4 +15,5 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="To">The last slot that may be included.</param>
 /// <param name="MaxBytes">The approximate size limit, which always allows one entry.</param>
 /// <param name="Answer">The reply to which the entries are added.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JournalRead(Slot From, Slot To, int MaxBytes, Fetched Answer) : Message;

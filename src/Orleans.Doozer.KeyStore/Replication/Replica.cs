@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
@@ -19,6 +20,7 @@ namespace Orleans.Doozer.KeyStore;
 /// leadership, <c>Replica.Applying.cs</c> applies decided slots, <c>Replica.Snapshots.cs</c> saves and installs snapshots, and
 /// <c>Replica.Repair.cs</c> replaces damaged data.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Replica
 {
     private const int BacklogPollMs = 2;

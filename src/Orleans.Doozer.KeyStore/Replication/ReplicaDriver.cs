@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -24,6 +25,7 @@ namespace Orleans.Doozer.KeyStore;
 /// </list>
 /// A node may crash, or its replica may throw, between any two of these: nothing sent by then depends on what is lost.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost host)
 {
     private readonly List<PendingReply> _awaitingSync = [];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// The options of a replica. The defaults are those of a node with the default history; a node derives the snapshot limits from
 /// its history setting.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaOptions
 {
     /// <summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// connection to the same silo, its own probes still succeed. One thread may report sends while another reports receipts.
 /// </summary>
 /// <param name="minBytes">How much must be unanswered. A few responses and one-way messages get no answer either.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StallDetector(long minBytes)
 {
     /// <summary>How long a connection may send without receiving. Only seconds in which it sends count.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 /// An operator's copy of a store: a snapshot from which another cluster can also start. It contains the files and
 /// their versions, but not the requests, voters or slots of the source cluster.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Backup
 {
     /// <summary>The length of every chunk but the last, so that a file of concatenated chunks needs no separators.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>
 /// The state after one slot, as references to immutable data: the tree, the remembered requests and the chain hash.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CapturedState
 {
     internal CapturedState(

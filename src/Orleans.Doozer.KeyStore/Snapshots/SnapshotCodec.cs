@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Google.Protobuf;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore.Protocol;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Snapshots as bytes: a sequence of chunks that can be written, sent and read one at a time
 /// (snapshots.proto).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SnapshotCodec
 {
     /// <summary>The smallest chunk that may be asked for.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>A decoded snapshot. It can be passed to <see cref="StateMachine.Restore"/> any number of times.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreSnapshot
 {
     internal StoreSnapshot(

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>One survivor's log of a store, any of whose slots may be unreadable.</summary>
 /// <param name="DecidedTo">The last slot that the log marks as decided.</param>
 /// <param name="Find">Reads a slot's entry, or returns null if it is missing or unreadable.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SurvivingLog(Slot DecidedTo, Func<Slot, AcceptedEntry?> Find)
 {
     /// <summary>Gets the survivor's ID.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The result of <see cref="SurvivingReplica.Replay"/>.</summary>
 /// <param name="Store">The store after the last entry that was kept.</param>
 /// <param name="Decided">The last revision that a survivor knows to be decided.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplayedStore(StoreView Store, Revision Decided)
 {
     /// <summary>Gets the first vote of the lowest ballot that was kept in place of a higher, unreadable one, or null.</summary>
@@ -12,6 +14,7 @@ public sealed record ReplayedStore(StoreView Store, Revision Decided)
 }
 
 /// <summary>Reads the surviving copies of a store after the majority is permanently lost.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SurvivingReplica
 {
     /// <summary>

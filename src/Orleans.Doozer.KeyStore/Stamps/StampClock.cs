@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// their order. A large step back is accepted as the correction of a clock that was far ahead; otherwise the time would stay
 /// frozen for that long.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StampClock
 {
     /// <summary>A longer step back is a correction: one minute.</summary>

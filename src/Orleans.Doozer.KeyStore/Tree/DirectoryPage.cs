@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>A page of the names in a directory.</summary>
@@ -5,4 +7,5 @@ namespace Orleans.Doozer.KeyStore;
 /// names.</param>
 /// <param name="Names">The names in byte order.</param>
 /// <param name="More">Whether there are others after the last.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectoryPage(Revision Kind, IReadOnlyList<string> Names, bool More);

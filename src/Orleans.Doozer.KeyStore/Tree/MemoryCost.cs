@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
 /// Estimates the heap that a store's objects take on a 64-bit runtime. The estimates decide only what a node admits and retains,
 /// never the result of a command, so they may differ between versions.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemoryCost
 {
     /// <summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Determines whether a transaction as a whole enlarges a store. Either branch may run, so both count.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NetGrowth
 {
     /// <summary>Determines whether a transaction can raise <see cref="StoreView.SizeBytes"/>.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Orleans.Doozer.Consensus;
 
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// The whole store at one revision. It never changes, so any thread may read it without a lock, and keeping an old one is keeping
 /// a pointer: consecutive views share all but the changed path.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreView
 {
     internal StoreView(NameMap? root, Revision revision, Slot position, long fileCount, long sizeBytes, AuthorTable authors)

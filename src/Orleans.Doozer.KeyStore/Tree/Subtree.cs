@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
 /// The files in and below one directory at one revision. It refers to that part of the immutable tree, so it costs no copy and
 /// keeps no other directory in memory.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Subtree
 {
     private readonly string _path;

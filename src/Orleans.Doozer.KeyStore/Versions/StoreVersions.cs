@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Reads the past of the versioned directories from one state of a store. Any thread may use it.</summary>
 /// <remarks>A <i>scope</i> is a path together with everything below it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreVersions(StoreView view)
 {
     private readonly VersionTable _table = view.Versions.Table;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Peer = (string Id, string Address);
 
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="view">The state of the store.</param>
 /// <param name="acceptors">The current acceptors.</param>
 /// <param name="isActive">Whether the membership lists a node as active.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RegisterPlan(StoreView view, IReadOnlyList<Peer> acceptors, Predicate<NodeId> isActive)
 {
     private readonly List<NodeId> _members = [.. PlacementFiles.Members(view).Where(node => PeerOf(view, node) is not null)];

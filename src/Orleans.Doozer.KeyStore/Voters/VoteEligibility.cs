@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.KeyStore;
 /// An in-memory node returns as a new node, so its vote does not survive a power failure. A durable vote therefore never
 /// moves into memory, and durable voters that form a quorum continue to do so. Only an operator overrides this.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class VoteEligibility
 {
     /// <summary>Determines whether a node may get a vote now. The caller checks that it runs and has caught up.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>Options for how a leader manages the voters of its store.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoterOptions
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -8,4 +9,5 @@ namespace Orleans.Doozer.KeyStore;
 /// <param name="Voter">The holder, or none if the file does not contain a node id.</param>
 /// <param name="IsEmpty">Whether the slot is free. A slot with content other than a node id is neither free nor a vote, and is
 /// left alone.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VoterSlot(string Path, Revision Revision, NodeId Voter, bool IsEmpty);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Operations.Health;
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 /// A node's metrics, under the meter <c>Orleans.Doozer</c>. Nothing is recorded without a listener, and recording does not
 /// allocate. An instance may outlive the silo, so counters continue when a host restarts its silo in the same process.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DoozerMetrics : IDisposable
 {
     /// <summary>The meter's name.</summary>

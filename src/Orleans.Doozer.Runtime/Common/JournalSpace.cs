@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>A measurement of the disk space that the journal's database has and uses.</summary>
@@ -5,6 +7,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// <param name="UsedBytes">The size of its pages, without the free ones, which SQLite reuses.</param>
 /// <param name="SettledBytes">The same, without the snapshots in progress and the data that awaits its removal.</param>
 /// <param name="IsFull">Whether the disk was full.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JournalSpace(long RoomBytes, long UsedBytes, long SettledBytes, bool IsFull = false)
 {
     /// <summary>Gets the space that the snapshots in progress still need.</summary>

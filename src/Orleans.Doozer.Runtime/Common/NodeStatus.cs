@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Operations.Health;
 
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// different; query all nodes to determine the cluster's state.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("doozer.NodeStatus")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatus
 {
     /// <summary>Gets the node's id.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// in time, regardless of the requests and the number of clients.
 /// </summary>
 /// <remarks>Not thread-safe. Dispose it as soon as the work is done, and never wait for a client before that.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SlowWorkLimiter : IDisposable
 {
     private static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(0.5);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Data.Sqlite;
@@ -11,6 +12,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// A node's data directory, which holds its identity and is locked exclusively while it is open. A lost directory is a lost node.
 /// A new directory gets a new identity, so the cluster expects no earlier votes from it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DataDirectory : IDisposable
 {
     private readonly Lock _gate = new();

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Orleans.Doozer.Runtime.Journal;
 
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.Runtime.Node;
 /// A node whose cluster was replaced has a file, which an operator can delete to overrule the decision. A node that has lost
 /// votes has a journal record, because starting it again is never safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FenceMarkers
 {
     /// <summary>Stands for a cluster whose ID the fenced node could not record. It matches every journal.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// the order in which they were appended, and several share one sync. After an error, nothing more is written and every
 /// completion fails, so the node stops instead of guessing what the disk holds.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IJournal : IAsyncDisposable
 {
     /// <summary>Gets whether the disk has space only for in-flight writes. Further writes and their completions may have to wait;
@@ -106,6 +108,7 @@ internal enum JournalFailure
 }
 
 /// <summary>The journal cannot read or write. The message gives the cause and the remedy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class JournalException : Exception
 {
     /// <summary>Initializes the exception with a message and an optional cause.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Orleans.Doozer.Runtime.Journal;
 
 /// <summary>File operations on the journal of a data directory that is not in use.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class JournalFile
 {
     /// <summary>Determines whether a directory contains a journal.</summary>

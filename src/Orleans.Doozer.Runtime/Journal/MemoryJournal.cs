@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Doozer.Consensus;
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// the process either. It uses the same writer as the disk journal: completions run in order on the writer's thread, never inline
 /// in <see cref="Append"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryJournal : IJournal
 {
     private readonly MemoryStorage _storage = new();

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Node;
 /// The ids of this node and its cluster. They come from the data directory, which this object keeps locked. An in-memory node
 /// gets a new identity at each start.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeIdentity : IDisposable
 {
     private string? _memoryCluster;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Runtime.Journal;
 /// The journal of a node with a disk: one SQLite database in WAL mode that syncs at every commit. It is thread-safe, and a
 /// dedicated thread performs all writes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteJournal : IJournal
 {
     private const int PageBytes = 1 << 20;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
@@ -9,6 +10,7 @@ using Orleans.Doozer.Runtime.Journal;
 namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>Owns the node's journal, and records whether this node bootstrapped its cluster.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeJournal : INodeRecords, IAsyncDisposable
 {
     private const string BootstrapRecord = "founder";

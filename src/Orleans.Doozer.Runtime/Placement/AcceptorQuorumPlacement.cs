@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Placement;
 using Orleans.Runtime.Placement;
 
@@ -9,10 +10,12 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// the node in its key, <c>store/node</c>, or nowhere: its votes are in that silo's journal, so it cannot run elsewhere.
 /// </summary>
 [Serializable, GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("doozer.AcceptorQuorumPlacement")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AcceptorQuorumPlacement : PlacementStrategy;
 
 /// <summary>Places a grain on the node that its key names.</summary>
 [AttributeUsage(AttributeTargets.Class)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AcceptorQuorumPlacementAttribute() : PlacementAttribute(new AcceptorQuorumPlacement());
 
 /// <summary>Chooses the silo whose journal holds the grain's votes. Orleans caches the choice.</summary>

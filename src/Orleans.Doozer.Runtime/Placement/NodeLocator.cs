@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.Runtime.Placement;
 /// Finds a node's silo: the active silo whose name is the node id, with the newest generation if an old process is still listed.
 /// Orleans' membership is only a hint about which nodes are reachable; it never decides a quorum.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeLocator(
     IClusterMembershipService membership, ILocalSiloDetails? local = null, IClusterManifestProvider? manifests = null)
 {

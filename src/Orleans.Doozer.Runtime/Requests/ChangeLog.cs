@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -5,6 +6,7 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>Reads a node's history of changes without waiting for future ones.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ChangeLog
 {
     private const int PageEvents = 1000;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Runtime;
 /// One store on this node, as the store grain, the directory grains and the TCP gateway use it. Writes and watches return
 /// rejections as values; reads throw a <see cref="DoozerException"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreNode
 {
     /// <summary>Gets the store's name.</summary>
@@ -87,6 +89,7 @@ public interface IStoreNode
 }
 
 /// <summary>Provides the stores on this node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreNodes
 {
     /// <summary>Gets this node's id.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Requests;
 
@@ -7,6 +8,7 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 /// Inspects one store on all its nodes, each of which reports its own view. The results are for operators, never for protocol
 /// decisions.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreInspector
 {
     /// <summary>Gets this node's id.</summary>
@@ -44,6 +46,7 @@ public interface IStoreInspector
 }
 
 /// <summary>Provides the inspectors of the stores on this node.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreInspectors
 {
     /// <summary>Returns a store's inspector.</summary>

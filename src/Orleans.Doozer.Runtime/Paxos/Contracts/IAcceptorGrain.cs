@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Doozer.Consensus;
 
@@ -9,6 +10,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// </summary>
 /// <remarks>Both phases carry batches, so their timeouts allow for a slow link. The replica retries on its own timers.</remarks>
 [Alias("doozer.IAcceptorGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IAcceptorGrain : IGrainWithStringKey
 {
     /// <summary>Handles a request of Paxos phase 1.</summary>

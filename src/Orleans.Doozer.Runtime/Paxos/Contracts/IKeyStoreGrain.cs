@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Concurrency;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
@@ -11,6 +12,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// replica. The key is <c>store/node</c>, and the grain is activated only on that node.
 /// </summary>
 [Alias("doozer.IKeyStoreGrain")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IKeyStoreGrain : IGrainWithStringKey
 {
     /// <summary>Handles the leader's heartbeat.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// <param name="ClusterId">The sender's cluster; null for a node that has yet to join one.</param>
 /// <param name="From">The sender.</param>
 [GenerateSerializer, Immutable, Alias("doozer.Envelope")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Envelope([property: Id(0)] string? ClusterId, [property: Id(1)] NodeId From)
 {
     /// <summary>Gets the sender's silo address, including its generation. Older nodes send none.</summary>
@@ -19,14 +21,17 @@ public readonly record struct Envelope([property: Id(0)] string? ClusterId, [pro
 
 /// <summary>Encoded commands that are forwarded to the leader.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeRequest")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposeRequest([property: Id(0)] byte[][] Commands);
 
 /// <summary>The results of the commands, in request order.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProposeReply")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProposeReply([property: Id(0)] CommandResult[] Results);
 
 /// <summary>The result of one command. The store's time is in Unix milliseconds, or 0 for none.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.CommandResult")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommandResult(
     [property: Id(0)] CommandStatus Status,
     [property: Id(1)] DoozerErrorCode Error,
@@ -40,6 +45,7 @@ public readonly record struct CommandResult(
 /// <param name="Bytes">The chunk; null after the last one.</param>
 /// <param name="Format">The <see cref="StoreFormat"/> that the log after it may have.</param>
 [GenerateSerializer, Immutable, Alias("doozer.SnapshotChunk")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotChunk(
     [property: Id(0)] string ClusterId,
     [property: Id(1)] Slot Slot,

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>Specifies the kind of a protocol event: a message of Consensus/Messages.cs, or a resulting state change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProtocolKind
 {
     /// <summary>A node asks whether it would be elected.</summary>
@@ -66,6 +68,7 @@ public enum ProtocolKind
 
 /// <summary>A protocol event on one node. Properties that do not apply to its kind have their default values.</summary>
 [GenerateSerializer, Immutable, Alias("doozer.ProtocolEvent")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProtocolEvent
 {
     /// <summary>Gets the sequence number, which starts at 1 whenever the node starts.</summary>
@@ -123,6 +126,7 @@ public sealed record ProtocolEvent
 /// <param name="Events">The newest events after the requested number, in order. Older ones that did not fit are omitted.</param>
 /// <param name="Last">The number of the last event so far.</param>
 [GenerateSerializer, Immutable, Alias("doozer.ProtocolPage")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProtocolPage(
     [property: Id(0)] NodeStatus Status,
     [property: Id(1)] long[] Counts,

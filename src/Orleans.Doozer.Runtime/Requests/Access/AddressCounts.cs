@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// Limits a resource across all connections of one address. Addresses are hashed onto a fixed set of counters, so an attacker
 /// with many addresses uses no additional memory.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AddressCounts(int limit)
 {
     private readonly int[] _counts = new int[1024];

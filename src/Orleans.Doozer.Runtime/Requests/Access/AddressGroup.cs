@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// <summary>
 /// Groups clients for rate and connection limits: by IPv4 address, or by IPv6 /64 network, because every user has at least a /64.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class AddressGroup
 {
     private const int NetworkBytes = 8;

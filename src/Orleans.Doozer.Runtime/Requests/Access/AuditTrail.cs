@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Grains;
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// Logs changes below <c>/ctl</c> and denied requests, with their callers, to the category <c>Orleans.Doozer.Audit</c>. It never
 /// logs values or secrets. Each caller is limited to a number of lines per minute, followed by a count of the suppressed ones.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AuditTrail
 {
     private const string Category = "Orleans.Doozer.Audit";

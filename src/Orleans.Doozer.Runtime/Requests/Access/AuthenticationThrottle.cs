@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -6,6 +7,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// Slows down brute-force attacks on secrets, across all connections. Each address has a few permits for concurrent checks, and a
 /// failed check holds its permit for one second. A correct secret waits only while wrong ones arrive from the same address.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthenticationThrottle(TimeProvider time)
 {
     /// <summary>The maximum number of wrong secrets that are checked per address and second.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Microsoft.AspNetCore.Connections;
 
 namespace Orleans.Doozer.Runtime.Access;
 
 /// <summary>A connection feature that tracks which limit and group the connection counts against.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConnectionIdentity
 {
     private readonly ConnectionContext _connection;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.AspNetCore.Connections;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -10,6 +11,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// Authenticated connections count against a second limit and are grouped by identity, because a whole data center may share one
 /// address. That limit rejects a new connection of the largest group, whose members would otherwise keep evicting each other.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConnectionLimit(int limit)
 {
     private readonly Lock _lock = new();

@@ -1,12 +1,15 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 
 namespace Orleans.Doozer.Runtime.Access;
 
 /// <summary>The permissions that a secret grants.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SecretRights(bool CanRead, bool CanWrite);
 
 /// <summary>The two secrets of a node, stored as hashes. An unset secret equals the empty string.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreSecrets(string? readWriteSecret, string? readOnlySecret)
 {
     private readonly byte[] _readWrite = Hash(readWriteSecret);
