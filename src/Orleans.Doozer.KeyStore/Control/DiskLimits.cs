@@ -32,9 +32,9 @@ public static class DiskLimits
     }
 
     /// <summary>Returns the share to publish, or null for none. Small changes are ignored, because each uses a revision.</summary>
-    public static long? Choose(FileMemory share, long? published)
+    public static long? Choose(CapacityShare share, long? published)
     {
-        if (share == FileMemory.Unlimited)
+        if (share == CapacityShare.Unlimited)
         {
             // A full disk has no share, and must not count as a large one.
             return published;

@@ -26,7 +26,7 @@ public sealed class DiskHealth
     public DiskRoom Room { get; set; } = DiskRoom.Unlimited;
 
     /// <summary>Gets or sets the files' share of the disk. A leader rejects the commands that would exceed it.</summary>
-    public FileMemory Share { get; set; } = FileMemory.Unlimited;
+    public CapacityShare Share { get; set; } = CapacityShare.Unlimited;
 
     /// <summary>Gets or sets whether the journal has damage that cannot be repaired, and has suspended its writes.</summary>
     public bool IsSuspended { get; set; }

@@ -38,7 +38,7 @@ public sealed partial class Replica
     private readonly ReadRounds _reads;
     private readonly PendingCommands _commands;
     private readonly BatchPacer _pacer = new();
-    private readonly MemoryAdmission _admission = new();
+    private readonly CapacityAdmission _admission = new();
     private readonly VoterReconciler _reconciler;
     private readonly LeaseManager _leases;
     private readonly ReconfigurationBarrier _barrier;
@@ -167,7 +167,7 @@ public sealed partial class Replica
     /// Gets or sets the state of the node's memory. The host sets it before it proposes, and before a tick that needs it.
     /// It limits only the commands that this node admits as the leader; every decided command is applied.
     /// </summary>
-    public FileMemory Memory { get; set; } = FileMemory.Unlimited;
+    public CapacityShare Memory { get; set; } = CapacityShare.Unlimited;
 
     /// <summary>Gets whether the next tick needs current shares of memory and disk, to set or lift the version limit.</summary>
     public bool MayLimitVersions =>
@@ -497,9 +497,9 @@ public sealed partial class Replica
         }
 
         var verdict = _admission.Check(_machine, decoded, Memory, Disk.Share, _commands.GrowthBytes, out var growth);
-        if (verdict != MemoryVerdict.Fits)
+        if (verdict != CapacityVerdict.Fits)
         {
-            var error = verdict == MemoryVerdict.Full ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
+            var error = verdict == CapacityVerdict.Full ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
             return refusal with { Outcome = new(error, _machine.Current.Revision, Duplicate: false) };
         }
 

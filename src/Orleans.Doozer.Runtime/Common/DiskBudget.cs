@@ -21,12 +21,12 @@ internal sealed class DiskBudget(MemoryBudget memory)
     public static long BacklogOf(long diskBytes) => Math.Max(MinBacklogBytes, diskBytes / 32);
 
     /// <summary>Returns the files' share of the disk, within the limit of the other voters, and how the stores use it.</summary>
-    public FileMemory ShareOf(JournalSpace? space, DiskLimit others)
+    public CapacityShare ShareOf(JournalSpace? space, DiskLimit others)
     {
         // A node with a full disk stops leading, so clients should retry their writes instead of seeing them rejected.
         if (space is not { IsFull: false })
         {
-            return FileMemory.Unlimited;
+            return CapacityShare.Unlimited;
         }
 
         var bytes = (space.RoomBytes - UnlistedBytes) / 3;
@@ -39,7 +39,7 @@ internal sealed class DiskBudget(MemoryBudget memory)
         }
 
         bytes = Math.Min(Math.Max(MinShareBytes, bytes), others.ShareBytes);
-        var share = new FileMemory(bytes) { NeedsDiskSpace = needsSpace || others.NeedsDiskSpace };
+        var share = new CapacityShare(bytes) { NeedsDiskSpace = needsSpace || others.NeedsDiskSpace };
         foreach (var store in memory.Machines)
         {
             share = share.Add(store, store.SnapshotBytes);

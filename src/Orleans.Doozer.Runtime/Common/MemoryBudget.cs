@@ -88,11 +88,11 @@ internal sealed class MemoryBudget
     public long FreeBytes => FileBytes - Files.UsedBytes;
 
     /// <summary>Gets how the stores use <see cref="FileBytes"/>.</summary>
-    public FileMemory Files
+    public CapacityShare Files
     {
         get
         {
-            var files = new FileMemory(FileBytes);
+            var files = new CapacityShare(FileBytes);
             foreach (var state in Machines)
             {
                 files = files.Add(state, SizeOf(state));

@@ -16,13 +16,13 @@ internal sealed partial class CapacityLog(string store, ILogger logger)
     private bool _neededDiskSpace;
 
     /// <summary>Warns if the request results of busy stores would take half of a share, because no delete frees them.</summary>
-    public static void CheckFixedCosts(int stores, FileMemory memory, FileMemory disk, ILogger logger)
+    public static void CheckFixedCosts(int stores, CapacityShare memory, CapacityShare disk, ILogger logger)
     {
         var requests = (long)stores * new StateMachineOptions().Requests;
         Check("memory", requests * MemoryCost.RequestBytes, memory);
         Check("disk space", requests * SnapshotCodec.RequestBytes, disk);
 
-        void Check(string resource, long bytes, FileMemory share)
+        void Check(string resource, long bytes, CapacityShare share)
         {
             if (bytes > share.MaxDataBytes / 2)
             {

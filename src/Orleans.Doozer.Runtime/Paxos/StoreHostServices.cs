@@ -33,7 +33,7 @@ internal sealed record StoreHostServices(
     public MemoryBudget Memory { get; init; } = new(Options);
 
     /// <summary>Gets the files' share of the node's disk, and how all its stores use it.</summary>
-    public FileMemory DiskShare => Memory.Disk.ShareOf(Journal.Space, DiskLimit.None);
+    public CapacityShare DiskShare => Memory.Disk.ShareOf(Journal.Space, DiskLimit.None);
 
     /// <summary>Gets the timers that the node's stores share, or null if it has only one store.</summary>
     public SharedTicks? Ticks { get; init; }

@@ -73,7 +73,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             MemoryBytes = memoryUse.UsedBytes,
             MaxMemoryBytes = memoryUse.LimitBytes,
             DiskBytes = disk.RequiredBytes,
-            MaxDiskBytes = disk == FileMemory.Unlimited ? 0 : disk.MaxDataBytes,
+            MaxDiskBytes = disk == CapacityShare.Unlimited ? 0 : disk.MaxDataBytes,
             NeedsDiskSpace = disk.NeedsDiskSpace,
             HasTokens = view?.Stat(AccessEntry.Directory).IsDirectory == true,
             VersionBytes = view?.VersionBytes ?? 0,

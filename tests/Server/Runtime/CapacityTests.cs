@@ -27,7 +27,7 @@ public sealed class CapacityTests
         Assert.Equal((shareMiB, 10, needsSpace), (share.ShareBytes / MiB, share.UsedBytes / MiB, share.NeedsDiskSpace));
         Assert.Equal(isShort, budget.Disk.RoomOf(space).IsShort);
         Assert.Equal(30 * MiB, budget.Disk.ShareOf(space with { SettledBytes = 10 * MiB }, DiskLimit.None).ShareBytes);
-        Assert.Equal(FileMemory.Unlimited, budget.Disk.ShareOf(space with { IsFull = true }, DiskLimit.None));
+        Assert.Equal(CapacityShare.Unlimited, budget.Disk.ShareOf(space with { IsFull = true }, DiskLimit.None));
         Assert.True(budget.Disk.ShareOf(space, new(5 * MiB, true)) is { ShareBytes: 5 * MiB, NeedsDiskSpace: true });
     }
 

@@ -13,10 +13,10 @@ internal static class VersionChecker
     /// Returns a node's memory for a tick. Until the faults heal, it is short in every third second, so that leaders set and
     /// lift the limit of the versions.
     /// </summary>
-    public static FileMemory MemoryOf(SimNode node, World world)
+    public static CapacityShare MemoryOf(SimNode node, World world)
     {
         var isShort = !world.Network.Calm && ((world.Queue.NowUs / 1_000_000) + node.Index) % 3 == 0;
-        return isShort ? new FileMemory(64_000) { UsedBytes = 58_500 } : FileMemory.Unlimited;
+        return isShort ? new CapacityShare(64_000) { UsedBytes = 58_500 } : CapacityShare.Unlimited;
     }
 
     /// <summary>Requires that a file's versions are its latest changes, and that each reconstructs the state before it.</summary>

@@ -192,7 +192,7 @@ internal sealed partial class SimNode
     public void Propose(byte[] command, Action<CommandCompletion> completed, NodeId origin = default)
     {
         _commands.Add(++_tokens, completed);
-        Replica!.Memory = FileMemory.Unlimited;
+        Replica!.Memory = CapacityShare.Unlimited;
         Replica.Propose(_tokens, command, _driver!.Effects, origin);
         FinishLater();
     }

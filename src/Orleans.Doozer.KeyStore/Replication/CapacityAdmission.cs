@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.KeyStore;
 
-/// <summary>Whether the leader's memory can hold a command.</summary>
-internal enum MemoryVerdict
+/// <summary>Whether the leader's memory and disk can hold a command.</summary>
+internal enum CapacityVerdict
 {
     Fits,
 
@@ -12,17 +12,17 @@ internal enum MemoryVerdict
 }
 
 /// <summary>Decides which commands a leader has memory and disk space for, and makes versions yield to them.</summary>
-internal sealed class MemoryAdmission
+internal sealed class CapacityAdmission
 {
     // The growth of the largest command that waits for an eviction in this store.
     private long _wantedBytes;
 
     /// <summary>Checks a command against both shares. A file takes more memory than disk, so one estimate serves both.</summary>
-    public MemoryVerdict Check(
-        StateMachine store, Command command, FileMemory memory, FileMemory disk, long pendingBytes, out long growth)
+    public CapacityVerdict Check(
+        StateMachine store, Command command, CapacityShare memory, CapacityShare disk, long pendingBytes, out long growth)
     {
         var verdict = Check(store, command, disk, pendingBytes, out growth);
-        if (verdict != MemoryVerdict.Fits)
+        if (verdict != CapacityVerdict.Fits)
         {
             return verdict;
         }
@@ -34,43 +34,43 @@ internal sealed class MemoryAdmission
     }
 
     /// <summary>Checks a command. <paramref name="growth"/> must count as pending until the command is applied.</summary>
-    public MemoryVerdict Check(StateMachine store, Command command, FileMemory memory, long pendingBytes, out long growth)
+    public CapacityVerdict Check(StateMachine store, Command command, CapacityShare share, long pendingBytes, out long growth)
     {
         growth = MemoryCost.MaxGrowth(command);
-        if (memory.NeedsDiskSpace && MemoryCost.IsNewRequest(store, command) && Coordination.ChangesData(command.Transaction))
+        if (share.NeedsDiskSpace && MemoryCost.IsNewRequest(store, command) && Coordination.ChangesData(command.Transaction))
         {
-            return MemoryVerdict.Full;
+            return CapacityVerdict.Full;
         }
 
-        if (growth <= memory.FreeBytes - pendingBytes)
+        if (growth <= share.FreeBytes - pendingBytes)
         {
-            return MemoryVerdict.Fits;
+            return CapacityVerdict.Fits;
         }
 
         growth = MemoryCost.Growth(store, command);
-        var room = memory.RoomFor(command.Transaction, memory.FreeBytes);
+        var room = share.RoomFor(command.Transaction, share.FreeBytes);
         if (growth == 0 || growth <= room - pendingBytes)
         {
-            return MemoryVerdict.Fits;
+            return CapacityVerdict.Fits;
         }
 
         if (growth <= room)
         {
             // The growth of the pending commands is only an upper bound.
-            return MemoryVerdict.Later;
+            return CapacityVerdict.Later;
         }
 
         if (!MemoryCost.Enlarges(store.Current, command.Transaction))
         {
             // The command frees as much as it adds, but a pending one may have claimed the same space.
-            return pendingBytes == 0 ? MemoryVerdict.Fits : MemoryVerdict.Later;
+            return pendingBytes == 0 ? CapacityVerdict.Fits : CapacityVerdict.Later;
         }
 
-        return memory.NeedsDiskSpace ? MemoryVerdict.Full : CheckEviction(store, memory, growth);
+        return share.NeedsDiskSpace ? CapacityVerdict.Full : CheckEviction(store, share, growth);
     }
 
     /// <summary>Returns the command that sets or lifts the <see cref="VersionLimit"/>, or null if none is needed.</summary>
-    public Command? PlanVersionLimit(StoreView view, FileMemory memory, FileMemory disk)
+    public Command? PlanVersionLimit(StoreView view, CapacityShare memory, CapacityShare disk)
     {
         var wanted = _wantedBytes;
         _wantedBytes = 0;
@@ -103,7 +103,7 @@ internal sealed class MemoryAdmission
     }
 
     // The margins here and in IsAmple keep a store at its limit from logging a new one after every write.
-    private static VersionLimit? FindLimit(VersionTable table, FileMemory share, long wantedBytes)
+    private static VersionLimit? FindLimit(VersionTable table, CapacityShare share, long wantedBytes)
     {
         var missing = Math.Max(share.HeadroomBytes, wantedBytes) - share.FreeBytes;
         if (missing <= 0 || table.BytesAbove(share.VersionFloorBytes) == 0)
@@ -114,18 +114,18 @@ internal sealed class MemoryAdmission
         return new VersionLimit(Math.Max(0, table.Index.Bytes - missing - (share.HeadroomBytes / 2)), share.VersionFloorBytes);
     }
 
-    private static bool IsAmple(FileMemory share) => share.FreeBytes > 2 * share.HeadroomBytes;
+    private static bool IsAmple(CapacityShare share) => share.FreeBytes > 2 * share.HeadroomBytes;
 
-    private MemoryVerdict CheckEviction(StateMachine store, FileMemory memory, long growth)
+    private CapacityVerdict CheckEviction(StateMachine store, CapacityShare share, long growth)
     {
-        if (growth <= memory.FreeBytes + store.Current.Versions.Table.BytesAbove(memory.VersionFloorBytes))
+        if (growth <= share.FreeBytes + store.Current.Versions.Table.BytesAbove(share.VersionFloorBytes))
         {
             _wantedBytes = Math.Max(_wantedBytes, growth);
-            return MemoryVerdict.Later;
+            return CapacityVerdict.Later;
         }
 
         // The leaders of other stores do not know of this command, and evict only until the headroom is free.
-        var expected = Math.Min(memory.HeadroomBytes, memory.FreeBytes + memory.EvictableBytes);
-        return growth <= expected ? MemoryVerdict.Later : MemoryVerdict.Full;
+        var expected = Math.Min(share.HeadroomBytes, share.FreeBytes + share.EvictableBytes);
+        return growth <= expected ? CapacityVerdict.Later : CapacityVerdict.Full;
     }
 }

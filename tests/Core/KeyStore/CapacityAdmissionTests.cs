@@ -3,20 +3,20 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 namespace Orleans.Doozer.KeyStore.Tests;
 
 /// <summary>Tests what yields, and what is still admitted, when the files' share of the memory is used up.</summary>
-public sealed class MemoryAdmissionTests
+public sealed class CapacityAdmissionTests
 {
     private const string Format = "/ctl/node/A/format";
     private static readonly LeaseId Lease = new(7);
     private static readonly DoozerWrite TakeLock = new(WriteKind.Append, "/lock/a", new byte[40], Lease);
     private readonly StateMachine _store = NewMachine();
-    private readonly MemoryAdmission _admission = new();
+    private readonly CapacityAdmission _admission = new();
     private long _shareBytes = 1 << 20;
 
-    public MemoryAdmissionTests() => _store.Apply(
+    public CapacityAdmissionTests() => _store.Apply(
         Set(Format, "5"), Set("/ctl/node/A/addr"), Set(Lease.Path, "1000 me"),
         Set(ControlPaths.VersionedDirectories, "total=33554432\n/config days=30 bytes=4194304\n/flags days=30 bytes=4194304"));
 
-    private FileMemory Memory => new FileMemory(_shareBytes).Add(_store, _store.MemoryBytes);
+    private CapacityShare Memory => new CapacityShare(_shareBytes).Add(_store, _store.MemoryBytes);
 
     [Fact]
     public void Check_VersionsFillTheShare_EvictsThemDownToTheFloorUntilFilesAreDeleted()
@@ -29,7 +29,7 @@ public sealed class MemoryAdmissionTests
         Assert.InRange(Fill(i => Write($"/data/{i}", 1000)), 450, 500);
         Assert.InRange(_store.Current.VersionBytes, Memory.VersionFloorBytes - 4000, Memory.VersionFloorBytes + 2000);
         Assert.Equal(2, new StoreVersions(_store.Current).ChangesIn("/flags").Count());
-        Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory, FileMemory.Unlimited));
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, Memory, CapacityShare.Unlimited));
 
         Assert.True(TryWrite(new DoozerWrite(WriteKind.Delete, "/large")));
         Assert.Equal(1000, Fill(_ => Write("/config/a/x", 3000)));
@@ -50,9 +50,9 @@ public sealed class MemoryAdmissionTests
         _store.Apply(Set(Format, "6"));
         var command = Set("/a", new string('x', 10_000), request: Request(1));
 
-        Assert.Equal(MemoryVerdict.Later, new MemoryAdmission().Check(NewMachine(), command, Memory, 0, out _));
+        Assert.Equal(CapacityVerdict.Later, new CapacityAdmission().Check(NewMachine(), command, Memory, 0, out _));
         Tick();
-        Assert.Equal(MemoryVerdict.Fits, new MemoryAdmission().Check(NewMachine(), command, Memory, 0, out _));
+        Assert.Equal(CapacityVerdict.Fits, new CapacityAdmission().Check(NewMachine(), command, Memory, 0, out _));
     }
 
     [Theory]
@@ -96,8 +96,8 @@ public sealed class MemoryAdmissionTests
         var delete = new DoozerWrite(WriteKind.Delete, "/data/1");
         var move = new Command(Request(1), new DoozerTransaction([], [delete, Write("/data/x", 10_000)], []));
 
-        Assert.Equal(MemoryVerdict.Fits, _admission.Check(_store, move, Memory, 0, out var growth));
-        Assert.Equal(MemoryVerdict.Later, _admission.Check(_store, move, Memory, growth, out _));
+        Assert.Equal(CapacityVerdict.Fits, _admission.Check(_store, move, Memory, 0, out var growth));
+        Assert.Equal(CapacityVerdict.Later, _admission.Check(_store, move, Memory, growth, out _));
         Assert.False(TryWrite(delete, delete, Write("/data/x", 20_000)));
         Assert.False(NetGrowth.EnlargesSize(_store.Current, move.Transaction));
         Assert.True(NetGrowth.EnlargesSize(_store.Current, new([], [delete, delete, Write("/data/x", 10_001)], [])));
@@ -110,7 +110,7 @@ public sealed class MemoryAdmissionTests
     public void Check_DiskShareIsExceeded_AdmitsCoordinationAndOnlyWithRoomForASnapshotDeletes(bool needsSpace)
     {
         Fill(i => Write($"/data/{i}", 10_000));
-        var disk = new FileMemory(1 << 19) { NeedsDiskSpace = needsSpace }.Add(_store, _store.SnapshotBytes);
+        var disk = new CapacityShare(1 << 19) { NeedsDiskSpace = needsSpace }.Add(_store, _store.SnapshotBytes);
 
         Assert.False(Fits(Write("/data/1", 10_001)));
         Assert.Equal(!needsSpace, Fits(Write("/data/1", 10_000)));
@@ -124,8 +124,8 @@ public sealed class MemoryAdmissionTests
         Assert.True(Fits(Write("/ctl/cal/1", 0)));
         Assert.True(Fits(Write("/orleans/blue/silo/a", 300), Delete("/orleans/blue/alive/b")));
 
-        bool Fits(params DoozerWrite[] writes) => MemoryVerdict.Fits == _admission.Check(
-            _store, new(Request(1), new DoozerTransaction([], writes, [])), FileMemory.Unlimited, disk, 0, out _);
+        bool Fits(params DoozerWrite[] writes) => CapacityVerdict.Fits == _admission.Check(
+            _store, new(Request(1), new DoozerTransaction([], writes, [])), CapacityShare.Unlimited, disk, 0, out _);
 
         static DoozerWrite Delete(string path) => new(WriteKind.Delete, path);
     }
@@ -138,14 +138,14 @@ public sealed class MemoryAdmissionTests
         Assert.InRange(Disk().FreeBytes, long.MinValue, -1);
         Assert.InRange(Disk().RequiredBytes, 0, 20_000);
         Assert.Null(_admission.PlanVersionLimit(_store.Current, Disk(), Disk() with { NeedsDiskSpace = true }));
-        Assert.Null(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk() with { UsedBytes = 9 << 20 }));
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, CapacityShare.Unlimited, Disk() with { UsedBytes = 9 << 20 }));
 
-        _store.Apply(Assert.IsType<Command>(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk())));
+        _store.Apply(Assert.IsType<Command>(_admission.PlanVersionLimit(_store.Current, CapacityShare.Unlimited, Disk())));
 
         Assert.InRange(Disk().FreeBytes, Disk().HeadroomBytes, 2 * Disk().HeadroomBytes);
-        Assert.Null(_admission.PlanVersionLimit(_store.Current, FileMemory.Unlimited, Disk()));
+        Assert.Null(_admission.PlanVersionLimit(_store.Current, CapacityShare.Unlimited, Disk()));
 
-        FileMemory Disk() => new FileMemory(1 << 19).Add(_store, _store.SnapshotBytes);
+        CapacityShare Disk() => new CapacityShare(1 << 19).Add(_store, _store.SnapshotBytes);
     }
 
     private static DoozerWrite Write(string path, int bytes) => new(WriteKind.Set, path, new byte[bytes]);
@@ -158,14 +158,14 @@ public sealed class MemoryAdmissionTests
         var command = new Command(Request(1), new DoozerTransaction([], writes, []));
         var verdict = _admission.Check(_store, command, Memory, 0, out _);
         Tick();
-        if (verdict == MemoryVerdict.Full)
+        if (verdict == CapacityVerdict.Full)
         {
             return false;
         }
 
-        if (verdict == MemoryVerdict.Later)
+        if (verdict == CapacityVerdict.Later)
         {
-            Assert.Equal(MemoryVerdict.Fits, _admission.Check(_store, command, Memory, 0, out _));
+            Assert.Equal(CapacityVerdict.Fits, _admission.Check(_store, command, Memory, 0, out _));
         }
 
         _store.Apply(command with { Request = null });
@@ -174,7 +174,7 @@ public sealed class MemoryAdmissionTests
 
     private void Tick()
     {
-        if (_admission.PlanVersionLimit(_store.Current, Memory, FileMemory.Unlimited) is { } limit)
+        if (_admission.PlanVersionLimit(_store.Current, Memory, CapacityShare.Unlimited) is { } limit)
         {
             _store.Apply(limit);
         }

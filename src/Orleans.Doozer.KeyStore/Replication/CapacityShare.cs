@@ -3,20 +3,20 @@ using System.ComponentModel;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// The files' share of a node's memory, and how all its stores use it. It holds the files, their versions and the remembered
-/// requests. Data leaves two reserves free: one for acquisitions, and one more for completions (<see cref="WritePriority"/>).
+/// The files' share of a node's memory or disk, and how all its stores use it. Data leaves two reserves free: one for
+/// acquisitions, and one more for completions (<see cref="WritePriority"/>).
 /// </summary>
-/// <remarks>The same rules apply to the files' share of the disk, which holds their snapshots.</remarks>
+/// <remarks>Memory holds the files, their versions and the remembered requests. The disk holds their snapshots.</remarks>
 /// <param name="ShareBytes">The size of the share, including the reserves.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FileMemory(long ShareBytes)
+public readonly record struct CapacityShare(long ShareBytes)
 {
     private const long MiB = 1 << 20;
 
     /// <summary>Gets a share that no store can fill.</summary>
-    public static FileMemory Unlimited { get; } = new(long.MaxValue / 2);
+    public static CapacityShare Unlimited { get; } = new(long.MaxValue / 2);
 
-    /// <summary>Gets the memory in use.</summary>
+    /// <summary>Gets the space in use.</summary>
     public long UsedBytes { get; init; }
 
     /// <summary>
@@ -31,16 +31,16 @@ public readonly record struct FileMemory(long ShareBytes)
     /// <summary>Gets the use that the status reports, which omits the versions that would yield to a write.</summary>
     public long RequiredBytes => NeedsDiskSpace ? UsedBytes : UsedBytes - EvictableBytes;
 
-    /// <summary>Gets the memory that data may fill.</summary>
+    /// <summary>Gets the space that data may fill.</summary>
     public long MaxDataBytes => ShareBytes - (2 * ReserveBytes);
 
     /// <summary>Gets by how much data may grow without evicting versions. It can be negative.</summary>
     public long FreeBytes => MaxDataBytes - UsedBytes;
 
-    /// <summary>Gets the size of the versions that each versioned directory keeps when memory is short.</summary>
+    /// <summary>Gets the size of the versions that each versioned directory keeps when space is short.</summary>
     internal long VersionFloorBytes => Math.Min(ShareBytes / 64, 4 * MiB);
 
-    /// <summary>Gets the memory that versions leave free, so that a write seldom waits for an eviction.</summary>
+    /// <summary>Gets the space that versions leave free, so that a write seldom waits for an eviction.</summary>
     internal long HeadroomBytes => Math.Min(ShareBytes / 16, 8 * MiB);
 
     private long ReserveBytes => Math.Min(ShareBytes / 64, 8 * MiB);
@@ -50,7 +50,7 @@ public readonly record struct FileMemory(long ShareBytes)
     private long MembershipBytes { get; init; }
 
     /// <summary>Returns the share with one more store, which takes <paramref name="bytes"/> of it.</summary>
-    public FileMemory Add(StateMachine store, long bytes) => this with
+    public CapacityShare Add(StateMachine store, long bytes) => this with
     {
         UsedBytes = UsedBytes + bytes,
         EvictableBytes = EvictableBytes + store.Current.Versions.Table.BytesAbove(VersionFloorBytes),
