@@ -44,15 +44,6 @@ internal static class Snippets
         }
     }
 
-    /// <summary>Runs the code in the braces in one process at a time.</summary>
-    public static async Task ReportAsync(IDoozer doozer, CancellationToken stopping)
-    {
-        await using (var held = await doozer.AcquireLockAsync("shop/report", stopping))
-        {
-            await CreateReportAsync(held.Lost);
-        }
-    }
-
     /// <summary>Shows every kind of lock.</summary>
     public static async Task LockAsync(IDoozer doozer, string address)
     {
@@ -129,8 +120,6 @@ internal static class Snippets
 
     private static Task ReadPricesAsync(ScheduledRun run, CancellationToken stopping) =>
         Task.Delay(TimeSpan.FromSeconds(1), stopping);
-
-    private static Task CreateReportAsync(CancellationToken lost) => Task.Delay(TimeSpan.FromSeconds(1), lost);
 
     public sealed class ShopOptions
     {

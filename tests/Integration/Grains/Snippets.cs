@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.TestingHost;
 
@@ -8,15 +6,6 @@ namespace Orleans.Doozer.Integration.Tests.Grains;
 /// <summary>The code of docs/guides/grains.md and of the README. <see cref="GuideTests"/> runs the grain and filter.</summary>
 internal static class Snippets
 {
-    public static void HostSilo(HostApplicationBuilder builder)
-    {
-        // In a silo: host the store. Grains inject IDoozer or GrainDoozer.
-        builder.UseOrleans(silo => silo.UseLocalhostClustering()
-            .AddDoozer(store => store.DataDirectory = "data")
-            .AddDoozerGrainStorageAsDefault());
-        builder.Services.AddDoozerClient();
-    }
-
     public static async Task<string?> ReadAsync(IClusterClient client)
     {
         // From an Orleans client: every directory is a grain.

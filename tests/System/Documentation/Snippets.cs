@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -9,11 +7,6 @@ namespace Orleans.Doozer.SystemTests.Documentation;
 /// <summary>Code samples of the manual that need packages which the sample applications do not reference.</summary>
 internal static class Snippets
 {
-    public static void PersistKeys(WebApplicationBuilder builder)
-    {
-        builder.Services.AddDataProtection().PersistKeysToDoozer("shop");
-    }
-
     public static void UseProviders(ISiloBuilder silo, string cluster)
     {
         silo.Configure<ClusterOptions>(ids => (ids.ClusterId, ids.ServiceId) = ("blue", "shop"))

@@ -1,5 +1,4 @@
 using System.Net;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry;
@@ -13,15 +12,6 @@ internal static class Snippets
     {
         // In a silo: host the store. Grains inject IDoozer or GrainDoozer.
         builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
-    }
-
-    public static IHost ReadSettings(HostApplicationBuilder builder)
-    {
-        builder.Services.AddHealthChecks().AddDoozer(tags: ["ready"]);
-        var app = builder.Build();
-        builder.Configuration.AddDoozer(
-            app.Services.GetRequiredService<IDoozer>(), "/config/shop", source => source.Optional = true);
-        return app;
     }
 
     public static void UseIndividualCalls(ISiloBuilder silo, string secret)
