@@ -99,7 +99,9 @@ list_routing() { kube get deployments -l doozer/role=routing -o name; }
 require_file_jobs() {
   local ready
   ready=$(ready_pods)
-  [ -z "$ready" ] || open_volume "${ready%%$'\n'*}"
+  [ -n "$ready" ] || return 0
+  open_volume "${ready%%$'\n'*}"
+  on_volume true
 }
 
 command_stop() {

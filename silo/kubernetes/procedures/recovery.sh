@@ -31,7 +31,8 @@ require_startable() {
   local volumes pod
   read_progress
   require_exchanged
-  [ "$last_phase" != abandoned ] || fail "'$last_operation' has exchanged only a part of the data; use 'restore' or 'recover'"
+  [ "$last_phase" != abandoned ] || fail "'$last_operation' has exchanged only a part of the data; use 'restore', or" \
+    "return to the directories replaced-* as \"Delete replaced data\" describes"
   [ "$replicas" -eq 0 ] || return 0
   volumes=$(list_volumes)
   for pod in $volumes; do
@@ -113,6 +114,7 @@ replace_cluster() {
     "exchanged $operation")
       start_pods
       say "an earlier run of '$operation' is now complete; this run only started the pods, and replaced no data"
+      [ "$command" != restore ] || say "to restore the file once more, repeat the command with --again"
       return
       ;;
     "staged $operation")

@@ -12,13 +12,13 @@ require_volume() {
 }
 
 require_quorum() {
-  local report
+  local report outages='NO QUORUM|NO LEADER|SPLIT BRAIN|UNKNOWN:'
   start_program '' doozer status
   wait_for check_job_exited
   report=$(kube logs "$job_pod")
   echo "$report"
   # The status also fails for a store that has a quorum but is full, for which a new volume can be the remedy.
-  [ "$job_phase" = Succeeded ] || [[ $report == *"STORE FULL"* && $report != *"NO QUORUM"* ]] ||
+  [ "$job_phase" = Succeeded ] || [[ $report == *"STORE FULL"* && ! $report =~ $outages ]] ||
     fail "nothing has changed, because 'doozer status' has not confirmed a quorum; see its output above"
 }
 
