@@ -150,7 +150,7 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets whether the silo belongs to an application, whose cluster may run grains of its own.</summary>
     internal bool HasApplication { get; set; } = true;
 
-    /// <summary>Gets or sets whether each silo stops only after the previous one, as in Orleans' test clusters.</summary>
+    /// <summary>Gets or sets whether each silo normally stops only after the previous one, as in Orleans' test clusters.</summary>
     internal bool SilosStopInTurn { get; set; }
 
     /// <summary>Gets or sets the timing of the consensus protocol. Change the values together, and identically on all

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using System.Reflection;
@@ -68,6 +69,19 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ForwardedWrite_RefusedByANewStore_IsRetriedWithoutTheOverloadDelay()
+    {
+        var time = new RecordingClock();
+        var leader = new ScriptedLeader(new([CommandStatus.NotProposed, CommandStatus.Applied]));
+        var forwarder = new WriteForwarder(_store.Host, _store.Services with { Peers = leader, Time = time });
+
+        var reply = await forwarder.WriteAsync(Write, id: null, CancellationToken.None).WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(DoozerErrorCode.None, reply.Error);
+        Assert.InRange(time.Delays.Max().TotalMilliseconds, 1, 100);
+    }
+
+    [Fact]
     public async Task Link_OnlyTheRegisterIsUnresponsive_IsCutUntilItAnswers()
     {
         var time = new FakeTimeProvider();
@@ -99,6 +113,17 @@ public sealed class FollowerTests : IAsyncLifetime
         ((ConfirmedNodesTests.Constant)(object)membership).Value =
             new ClusterMembershipSnapshot(silos.ToImmutableDictionary(silo => silo.SiloAddress), default);
         return membership;
+    }
+
+    private sealed class RecordingClock : TimeProvider
+    {
+        public ConcurrentQueue<TimeSpan> Delays { get; } = [];
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Delays.Enqueue(dueTime);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 
     private sealed class FailingJournal(StateMachine first) : InlineJournal(first, Self, Leader)

@@ -6,6 +6,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Paxos;
+using Orleans.Doozer.Runtime.Requests;
 
 namespace Orleans.Doozer.Runtime.Tests;
 

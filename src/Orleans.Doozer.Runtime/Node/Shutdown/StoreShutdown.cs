@@ -25,6 +25,7 @@ internal sealed partial class StoreShutdown(
     // Like the host's shutdown timeout, the waits use real time. A test's fake clock would never advance during disposal.
     private readonly TimeProvider _time = TimeProvider.System;
     private PeerSilo[]? _peers;
+    private bool _overlapsAnotherStop;
     private volatile bool _isStopping;
     private volatile string? _reason;
 
@@ -106,7 +107,7 @@ internal sealed partial class StoreShutdown(
     private ShutdownRules CreateRules(PeerSilo[] peers) => new(
         stores.Self, [.. options.Value.Stores.Select(store => stores.GetHost(store).Status.Voters)], peers)
     {
-        SilosStopInTurn = options.Value.SilosStopInTurn,
+        SilosStopInTurn = options.Value.SilosStopInTurn && !_overlapsAnotherStop,
     };
 
     private async Task<ShutdownRules> SurveyAsync(CancellationToken cancellationToken)
@@ -131,6 +132,7 @@ internal sealed partial class StoreShutdown(
         }
 
         _peers = [.. peers];
+        _overlapsAnotherStop |= peers.Exists(peer => peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown);
         return CreateRules(_peers);
     }
 
