@@ -53,7 +53,7 @@ public sealed class ScreenshotTests(Browser browser)
         await site.Client.SetAsync("/elections/scheduler", "db1", "scheduler@db1");
         await site.Client.SetAsync("/app/motd", "Build carefully.\n", "alice@laptop");
         await site.Client.SetAsync("/app/checkout/old.json", "{}", "deploy@ci");
-        await site.Client.DeleteAsync("/app/checkout/old.json");
+        await site.Client.DeleteAsync("/app/checkout/old.json", "deploy@ci");
         await site.Client.SetAsync("/app/checkout/config.json", Config, "deploy@ci");
     }
 

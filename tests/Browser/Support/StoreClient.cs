@@ -33,7 +33,8 @@ internal sealed class StoreClient : IDisposable
     public async Task<long> SetAsync(string path, ByteString value, string author = "") =>
         (await CallAsync(new Request { Verb = DoozerVerb.Set, Path = path, Value = value, Rev = Clobber, Author = author })).Rev;
 
-    public Task DeleteAsync(string path) => CallAsync(new Request { Verb = DoozerVerb.Delete, Path = path, Rev = Clobber });
+    public Task DeleteAsync(string path, string author = "") =>
+        CallAsync(new Request { Verb = DoozerVerb.Delete, Path = path, Rev = Clobber, Author = author });
 
     public async Task<string> GetAsync(string path) => (await GetBytesAsync(path)).ToStringUtf8();
 

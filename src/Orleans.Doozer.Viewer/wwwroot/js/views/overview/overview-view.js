@@ -161,7 +161,7 @@ class OverviewView {
                     h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
                     h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, readable(change.path))),
                     h('td', {}, change.kind === 'delete' ? 'deleted' : change.previous === undefined ? 'created' : (change.changes ?? 1) > 1 ? `written ${integer(change.changes)} times` : 'changed'),
-                    h('td', {}, visible(change.author ?? 'not known'))))))]));
+                    h('td', {}, visible(change.author ?? 'Unknown'))))))]));
     }
 
     #drawWaiting() {
