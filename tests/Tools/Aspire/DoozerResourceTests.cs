@@ -34,6 +34,21 @@ public sealed class DoozerResourceTests
             await ((IResourceWithConnectionString)cluster.Resource).GetConnectionStringAsync());
     }
 
+    [Theory]
+    [InlineData("shop")]
+    [InlineData("silo")]
+    public void Project_OfTheGuide_RefersToThreeNodesAndWaitsForThem(string name)
+    {
+        Snippets.AddCluster(_host);
+
+        var cluster = Assert.Single(_host.Resources.OfType<DoozerResource>());
+        var annotations = _host.Resources.OfType<ProjectResource>().Single(project => project.Name == name).Annotations;
+        Assert.Equal(3, cluster.Ports.Count);
+        Assert.Contains(annotations.OfType<WaitAnnotation>(), wait => wait.Resource == cluster);
+        Assert.Contains(
+            annotations.OfType<ResourceRelationshipAnnotation>(), link => link.Resource == cluster && link.Type == "Reference");
+    }
+
     /// <summary>A node refuses a list that names only itself.</summary>
     [Fact]
     public async Task Cluster_WithOneNode_GivesItNoList()

@@ -5,6 +5,13 @@ namespace Orleans.Doozer.AspireTests;
 /// <summary>Code samples of the manual, kept here so that they compile.</summary>
 internal static class Snippets
 {
+    public static void Run(string[] args)
+    {
+        var builder = DistributedApplication.CreateBuilder(args);
+        AddCluster(builder);
+        builder.Build().Run();
+    }
+
     public static void AddCluster(IDistributedApplicationBuilder builder)
     {
         var coordination = builder.AddDoozer("coordination").WithReplicas(3);
@@ -20,7 +27,7 @@ internal static class Snippets
     {
         public sealed class Shop : IProjectMetadata
         {
-            public string ProjectPath => "Shop.csproj";
+            public string ProjectPath => Path.Combine(Programs.Root, "client", "Samples", "Shop", "Doozer.Sample.csproj");
         }
     }
 }
