@@ -100,14 +100,9 @@ internal static class Snippets
         builder.Services.AddOptions<ShopOptions>().BindConfiguration("Shop").ValidateDataAnnotations().KeepLastValid();
     }
 
-    /// <summary>Gives each environment its own names and settings.</summary>
-    public static void ShareACluster(WebApplicationBuilder builder, string cluster)
+    /// <summary>Gives each environment its own settings.</summary>
+    public static void LayerSettings(WebApplicationBuilder builder, string cluster, string name)
     {
-        var name = $"shop-{builder.Environment.EnvironmentName.ToLowerInvariant()}";    // shop-staging
-        builder.Services.AddScheduledJob<NightlyReport>($"{name}/report", "0 2 * * *");
-        builder.Services.AddLeaderElectedService<StockWatch>($"{name}/stock");
-        builder.Services.AnnounceDoozerEndpoint(name);
-
         builder.Configuration.AddDoozer(cluster, "/config/shop");
         builder.Configuration.AddDoozer(cluster, $"/config/{name}");
     }

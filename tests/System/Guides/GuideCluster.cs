@@ -18,32 +18,36 @@ public sealed class GuideCluster : IAsyncLifetime
 
     internal WebApplication Routing { get; private set; } = null!;
 
+    internal string Uri { get; private set; } = null!;
+
     public async Task InitializeAsync()
     {
         var ports = HostedSilo.TakePorts(2);
+        Uri = $"doozer:?ca=127.0.0.1:{ports[0]}";
         Storage = await StartAsync(ports[0], $"--Orleans:Doozer:DataDirectory={_root.Below("data")}");
         Routing = await StartAsync(ports[1], $"--Orleans:Doozer:Peers=127.0.0.1:{ports[0]}");
     }
 
     public async Task DisposeAsync()
     {
-        while (_running.TryPop(out var silo))
+        while (_running.TryPop(out var app))
         {
-            await silo.StopAsync();
-            await silo.DisposeAsync();
+            await app.StopAsync();
+            await app.DisposeAsync();
         }
 
         Log.Dispose();
         _root.Dispose();
     }
 
-    private async Task<WebApplication> StartAsync(int port, string role)
+    /// <summary>Creates an example's builder with its own directory, a free HTTP port and timeouts for a busy machine.</summary>
+    internal WebApplicationBuilder CreateBuilder(Func<string[], WebApplicationBuilder> example, params string[] arguments)
     {
-        var builder = Snippets.CreateBuilder(
+        var directory = Directory.CreateDirectory(_root.Below(Path.GetRandomFileName()));
+        var builder = example(
         [
-            role,
-            $"--Orleans:Doozer:Address=127.0.0.1:{port}",
-            $"--contentRoot={_root.Path}",
+            .. arguments,
+            $"--contentRoot={directory.FullName}",
             "--urls=http://127.0.0.1:0",
             "--hostBuilder:reloadConfigOnChange=false",
         ]);
@@ -54,11 +58,22 @@ public sealed class GuideCluster : IAsyncLifetime
             client.RequestTimeout = TestTimes.Hang;
             client.LeaseTime = TestTimes.Hang;
         });
+        return builder;
+    }
 
+    /// <summary>Starts an application, which runs until the fixture is disposed.</summary>
+    internal async Task<WebApplication> StartAsync(Func<WebApplication> build)
+    {
+        var app = await Task.Run(build);
+        await Task.Run(() => app.StartAsync()).WaitAsync(TestTimes.Hang);
+        _running.Push(app);
+        return app;
+    }
+
+    private async Task<WebApplication> StartAsync(int port, string role)
+    {
+        var builder = CreateBuilder(Snippets.CreateBuilder, role, $"--Orleans:Doozer:Address=127.0.0.1:{port}");
         await TestPorts.UntilFreeAsync(HostedSilo.PortsOf(port));
-        var silo = await Task.Run(() => Snippets.Build(builder));
-        await Task.Run(() => silo.StartAsync()).WaitAsync(TestTimes.Hang);
-        _running.Push(silo);
-        return silo;
+        return await StartAsync(() => Snippets.Build(builder));
     }
 }

@@ -1,13 +1,18 @@
+using System.Diagnostics;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
+using Orleans.Doozer.Security;
+using Orleans.Doozer.SystemTests.Documentation;
+using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.SystemTests.Guides;
 
-/// <summary>Runs the examples of the guides in silos that call <c>UseEmbeddedDoozer</c>.</summary>
+/// <summary>Runs the examples of the guides, most of them in or against silos that call <c>UseEmbeddedDoozer</c>.</summary>
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<GuideCluster>
 {
@@ -21,13 +26,33 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     public async Task Watcher_Restarted_ReceivesOnlyTheChangesThatItMissed()
     {
         var first = await Store.CreateAsync("/orders/1", "tea");
-        Assert.Equal(["Starting with 1 orders"], await WatchUntilAsync(first));
+        Assert.Equal(["Starting with 1 orders"], await WatchUntilAsync(Store, first));
 
         var second = await Store.CreateAsync("/orders/2", "milk");
-        Assert.Equal(["Set /orders/2"], await WatchUntilAsync(second));
+        Assert.Equal(["Set /orders/2"], await WatchUntilAsync(Store, second));
 
         var deleted = await Store.DeleteAsync("/orders/1", first);
-        Assert.Equal(["Delete /orders/1"], await WatchUntilAsync(deleted));
+        Assert.Equal(["Delete /orders/1"], await WatchUntilAsync(Store, deleted));
+    }
+
+    [Fact]
+    public async Task Watcher_CursorHasLeftTheHistory_ReadsAllOrdersAgain()
+    {
+        const int History = 20;
+        await using var compacting = await DoozerTestCluster.StartAsync(1, options =>
+        {
+            options.StartTimeout = TestTimes.Hang;
+            options.ConfigureNode = (_, node) => node.History = History;
+        });
+        var store = compacting.Client;
+        var last = await store.CreateAsync("/orders/1", "tea");
+        await store.SetAsync("/shop/cursor", last.Value, Revision.Clobber);
+        for (var write = 0; write < 2 * History; write++)
+        {
+            last = await store.SetAsync("/orders/2", $"{write}", Revision.Clobber);
+        }
+
+        Assert.Equal(["Starting with 2 orders"], await WatchUntilAsync(store, last));
     }
 
     [Fact]
@@ -108,12 +133,20 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         await trial.StartAsync(TimeSpan.FromDays(14));
         Assert.Equal(2, await CountAsync("/reminder/**/meter") + await CountAsync("/reminder/**/expire"));
 
-        await trial.StartAsync(TimeSpan.FromSeconds(1));
+        await Wait.UntilAsync(ShortenInTimeAsync, "the reminder is registered before it is due");
 
-        // A busy machine can miss the first tick, and the second follows a minute later.
         await Wait.UntilAsync(async () => await CountAsync("/reminder/**/expire") == 0, "the trial expires", 2 * TestTimes.Hang);
         Assert.Equal(0, await CountAsync("/reminder/**/meter"));
         Assert.Contains("expire ann", cluster.Log.All);
+
+        // Orleans skips a tick that becomes due during a slow registration, and the next one follows a minute later.
+        async Task<bool> ShortenInTimeAsync()
+        {
+            var length = TimeSpan.FromSeconds(1);
+            var start = Stopwatch.GetTimestamp();
+            await trial.StartAsync(length);
+            return Stopwatch.GetElapsedTime(start) < length / 2;
+        }
     }
 
     [Fact]
@@ -154,6 +187,92 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         Assert.NotEmpty(await Store.ListAsync("/keys/shop"));
     }
 
+    [Fact]
+    public async Task SecondStore_WrittenOnEachSilo_IsSeparateFromTheDefaultStore()
+    {
+        Assert.Equal(1, await PostAsync(cluster.Storage, "/raise"));
+        Assert.Equal(2, await PostAsync(cluster.Routing, "/raise"));
+        Assert.Null(await Store.GetAsync("/tea"));
+    }
+
+    [Fact]
+    public async Task Client_OfASeparateCluster_WritesAndIsHealthy()
+    {
+        var builder = cluster.CreateBuilder(Snippets.CreateClient, $"--cluster={cluster.Uri}");
+        var app = await cluster.StartAsync(() => Snippets.BuildClient(builder));
+
+        Assert.Equal(1, await PostAsync(app, "/visits"));
+        Assert.Equal(1, (await Store.GetAsync<long>("/shop/visits"))!.Value);
+        await Wait.UntilAsync(IsHealthyAsync, "the application is healthy");
+
+        async Task<bool> IsHealthyAsync()
+        {
+            using var response = await Http.GetAsync(new Uri(app.Urls.Single() + "/health"));
+            return await response.Content.ReadAsStringAsync() == "Healthy";
+        }
+    }
+
+    [Fact]
+    public async Task Names_InStaging_StartWithTheEnvironmentsPrefix()
+    {
+        var builder = cluster.CreateBuilder(Snippets.CreateClient, $"--cluster={cluster.Uri}", "--environment=Staging");
+        var app = await cluster.StartAsync(() => Snippets.BuildWithPrefixedNames(builder));
+
+        var run = await app.Services.GetRequiredService<IDoozer>().RunJobAsync("shop-staging/report").WaitAsync(TestTimes.Hang);
+
+        Assert.True(run.Succeeded, run.Error);
+        await Wait.UntilAsync(async () => await CountAsync("/service/shop-staging/*") == 1, "the instance is announced");
+    }
+
+    [Fact]
+    public async Task Clustering_WithoutAStore_ListsTheSiloAsActive()
+    {
+        var silo = await cluster.StartAsync(CreateOnFreePorts(Snippets.CreateWithClustering).Build);
+
+        var members = silo.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members;
+
+        Assert.Equal(SiloStatus.Active, Assert.Single(members.Values).Status);
+    }
+
+    [Fact]
+    public async Task IndividualCalls_WithASecret_ServeGrainStateOnTheClientPort()
+    {
+        var secret = ClusterSecret.Create();
+        var address = $"127.0.0.1:{TestPorts.Take()}";
+        var builder = CreateOnFreePorts(Snippets.CreateWithIndividualCalls, $"--DOOZER_SECRET={secret}");
+        builder.Services.Configure<DoozerEndpointOptions>(endpoints => endpoints.Listen = address);
+        var silo = await cluster.StartAsync(builder.Build);
+
+        await silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IPageGrain>("home").VisitAsync();
+
+        await using var client = DoozerClient.Connect(
+            $"doozer:?ca={address}",
+            new() { SinglePort = true, Identity = new() { Secret = secret }, RequestTimeout = TestTimes.Hang });
+        Assert.Single(await client.WalkAsync("/grain/*/Default/page*/*").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Import_Pasted_PrintsTheImportedSetting() =>
+        Assert.EndsWith("\n10", await PasteAsync("importing", blocks: 1), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Rollback_Pasted_RestoresTheFirstValue()
+    {
+        var output = await PasteAsync("versions", blocks: 2);
+
+        Assert.EndsWith("\nchange /config/demo/Limit\n", output, StringComparison.Ordinal);
+        Assert.Equal("10", (await Store.GetAsync("/config/demo/Limit"))?.Text);
+    }
+
+    [Fact]
+    public async Task Encryption_Pasted_StoresCiphertextAndPrintsThePlaintext()
+    {
+        Assert.Contains("hello", await PasteAsync("secrets", blocks: 1), StringComparison.Ordinal);
+
+        var written = await Store.WaitAsync("/config/demo/Password", new Revision(1)).WaitAsync(TestTimes.Hang);
+        Assert.DoesNotContain("hello", written.Text, StringComparison.Ordinal);
+    }
+
     private static Task<string> GetAsync(WebApplication silo, string path) =>
         Http.GetStringAsync(new Uri(silo.Urls.Single() + path));
 
@@ -165,19 +284,49 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
 
     private ValueTask<int> CountAsync(string glob) => Store.WalkAsync(glob).CountAsync();
 
+    private WebApplicationBuilder CreateOnFreePorts(Func<string[], WebApplicationBuilder> example, params string[] arguments)
+    {
+        var ports = TestPorts.Take(3);
+        var builder = cluster.CreateBuilder(example, [.. arguments, $"--listen=127.0.0.1:{ports[0]}"]);
+        builder.Services.Configure<EndpointOptions>(endpoints =>
+        {
+            endpoints.SiloPort = ports[1];
+            endpoints.GatewayPort = ports[2];
+        });
+        return builder;
+    }
+
+    /// <summary>Runs a guide's first shell blocks in an empty directory, and returns their output.</summary>
+    private async Task<string> PasteAsync(string guide, int blocks)
+    {
+        using var home = new ScratchDirectory();
+        var variables = new Dictionary<string, string>
+        {
+            ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:/usr/bin:/bin",
+            ["HOME"] = home.Path,
+        };
+
+        // The blocks share their variables. Only the exit code of a whole block stops the reader.
+        var steps = Manual.Blocks(Manual.Read($"docs/guides/{guide}.md"), "sh").Take(blocks).Prepend("cd\n");
+        var script = string.Concat(steps.Select(step => $"{{ {step} }} || exit\n"));
+        var result = await Programs.RunAsync("/bin/bash", ["-c", script], uri: cluster.Uri, environment: variables);
+        Assert.True(result.ExitCode == 0, $"{script}: {result}");
+        return result.Output;
+    }
+
     /// <summary>Runs the watcher in a new host until it has saved a revision, and returns what it has reported.</summary>
-    private async Task<List<string>> WatchUntilAsync(Revision revision)
+    private async Task<List<string>> WatchUntilAsync(IDoozer store, Revision revision)
     {
         var earlier = ListReports().Count();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(cluster.Log);
-        builder.Services.AddSingleton(Store);
+        builder.Services.AddSingleton(store);
         Snippets.AddWatcher(builder);
         using var host = builder.Build();
 
         await host.StartAsync();
         await Wait.UntilAsync(
-            async () => (await Store.GetAsync<long>("/shop/cursor"))?.Value >= revision.Value, "the cursor is saved");
+            async () => (await store.GetAsync<long>("/shop/cursor"))?.Value >= revision.Value, "the cursor is saved");
         await host.StopAsync();
         return [.. ListReports().Skip(earlier)];
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
@@ -9,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.SystemTests.Guides;
 
-/// <summary>The examples of the guides, combined into one application. <see cref="GuideExampleTests"/> runs them.</summary>
+/// <summary>The examples of the guides, which <see cref="GuideExampleTests"/> runs. Most form one application.</summary>
 /// <remarks>No grain here may inject a client, or the startup of every silo in this assembly would wait for the store.</remarks>
 internal static class Snippets
 {
@@ -30,6 +31,10 @@ internal static class Snippets
         builder.Services.AddServiceDiscovery().AddDoozerEndpoints();    // resolves http://shop
         builder.Services.ConfigureHttpClientDefaults(client => client.AddServiceDiscovery());
 
+        builder.Services.Configure<DoozerOptions>(store => store.Stores.Add("prices"));
+        builder.Services.AddKeyedSingleton(
+            "prices", (services, _) => services.GetRequiredService<IClusterClient>().GetDoozer("prices"));
+
         builder.Services.AddHealthChecks().AddDoozer(tags: ["ready"]);
         var app = builder.Build();
         builder.Configuration.AddDoozer(
@@ -37,6 +42,8 @@ internal static class Snippets
         app.MapGet("/discount", (IConfiguration settings) => settings["Prices:Discount"] ?? "0");
 
         app.MapPost("/tickets", (IDoozer doozer) => new Counter(doozer, "/shop/tickets").AddAsync(1));
+
+        app.MapPost("/raise", ([FromKeyedServices("prices")] IDoozer prices) => new Counter(prices, "/tea").AddAsync(1));
 
         app.MapPost("/import", async (IDoozer doozer, CancellationToken aborted) =>
         {
@@ -49,6 +56,61 @@ internal static class Snippets
         app.MapGet("/call", (HttpClient http) => http.GetStringAsync("http://shop/hello"));
 
         return app;
+    }
+
+    public static WebApplicationBuilder CreateClient(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        var cluster = builder.Configuration["cluster"] ?? "doozer:?ca=127.0.0.1:8046";
+        builder.Services.AddDoozerClient(cluster);
+        return builder;
+    }
+
+    public static WebApplication BuildClient(WebApplicationBuilder builder)
+    {
+        builder.Services.AddHealthChecks().AddDoozer().AddDoozerJobs();
+        var app = builder.Build();
+        app.MapHealthChecks("/health");
+        app.MapPost("/visits", (IDoozer doozer) => new Counter(doozer, "/shop/visits").AddAsync(1));
+        return app;
+    }
+
+    public static WebApplication BuildWithPrefixedNames(WebApplicationBuilder builder)
+    {
+        var name = $"shop-{builder.Environment.EnvironmentName.ToLowerInvariant()}";    // shop-staging
+        builder.Services.AddScheduledJob($"{name}/report", "0 2 * * *", (_, stopping) => Task.Delay(100, stopping));
+        builder.Services.AnnounceDoozerEndpoint(name);
+        return builder.Build();
+    }
+
+    public static WebApplicationBuilder CreateWithClustering(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        var listen = builder.Configuration["listen"] ?? "127.0.0.1:23046";
+        var silos = builder.Configuration["silos"]?.Split(',') ?? [listen];
+        builder.UseOrleans(silo => silo
+            .ConfigureEndpoints(IPEndPoint.Parse(listen).Address, siloPort: 18046, gatewayPort: 28046)
+            .UseDoozerClustering(listen, silos, Path.Combine(builder.Environment.ContentRootPath, "doozer-register")));
+        return builder;
+    }
+
+    public static WebApplicationBuilder CreateWithIndividualCalls(string[] args)
+    {
+        var builder = WebApplication.CreateBuilder(args);
+        var listen = builder.Configuration["listen"] ?? "127.0.0.1:23046";
+        var silos = builder.Configuration["silos"]?.Split(',') ?? [listen];
+        var ip = IPEndPoint.Parse(listen).Address;
+        builder.UseOrleans(silo => silo
+            .ConfigureEndpoints(ip, siloPort: 18046, gatewayPort: 28046)
+            .UseDoozerClustering(listen, silos, directory: null, secret: builder.Configuration["DOOZER_SECRET"])
+            .AddDoozer(store => store.DataDirectory = Path.Combine(builder.Environment.ContentRootPath, "doozer-data"))
+            .AddDoozerEndpoints(endpoints => endpoints.Listen = $"{ip}:8046")
+            .AddDoozerGrainStorageAsDefault()
+            .AddDoozerGrainStorage("PubSubStore")
+            .UseDoozerReminderService());
+        builder.Services.AddDoozerClient();
+        builder.Services.AddHealthChecks().AddDoozerNode();
+        return builder;
     }
 
     public static void AddWatcher(IHostApplicationBuilder builder)
