@@ -154,9 +154,18 @@ command_restore() {
   replace_cluster "restore $file" "$target" stage_backup "$target" "$file"
 }
 
-# stage_survivors POD... OPTION... recovers copies of the pods' directories, on the volume of the first.
+copy_survivor() { transfer "tar -cf - -C $directory ." "mkdir staging/$1; tar -xf - -C staging/$1"; }
+
+warn_if_unread() {
+  if has_journal; then
+    say "WARNING: the journal of $1 is not read; name that pod too, unless it has started on an empty volume"
+  fi
+}
+
+# stage_survivors TARGET POD... OPTION... recovers copies of the pods' directories, on the target's volume.
 stage_survivors() {
-  local target=$1 survivors=' ' arguments=(recover) volumes pod
+  local target=$1 first=$2 survivors=' ' arguments=(recover) volumes pod
+  shift
   require_machines -l "$selector"
   require_no_quorum
   while [ $# -gt 0 ] && [[ $1 != -* ]]; do
@@ -165,16 +174,23 @@ stage_survivors() {
     shift
   done
   open_staging "$target"
-  on_volume "cp -R $directory staging/$target"
+  if [[ $survivors == *" $target "* ]]; then
+    first=$target
+    on_volume "cp -R $directory staging/$target"
+  else
+    warn_if_unread "$target"
+  fi
   volumes=$(list_volumes)
   for pod in $volumes; do
     [ "$pod" != "$target" ] || continue
     open_volume "$pod"
-    if [[ $survivors == *" $pod "* ]]; then
-      transfer "tar -cf - -C $directory ." "mkdir staging/$pod; tar -xf - -C staging/$pod"
+    if [ "$pod" = "$first" ]; then
+      copy_survivor "$target"
+    elif [[ $survivors == *" $pod "* ]]; then
+      copy_survivor "$pod"
       arguments+=(--survivor "/volume/staging/$pod")
-    elif has_journal; then
-      say "WARNING: the journal of $pod is not read; name that pod too, unless it has started on an empty volume"
+    else
+      warn_if_unread "$pod"
     fi
   done
   start_as "$target" "${arguments[@]}" "$@"
@@ -183,8 +199,11 @@ stage_survivors() {
 }
 
 command_recover() {
+  local target=$1
   require_pod_name "$1"
+  # The first three pods list only each other. If none of them had the data, they would bootstrap an empty cluster.
+  [ "${target##*-}" -lt 3 ] || target=${storage#*/}-0
   read_progress
   [ "$last_phase $last_operation" != "done recover $*" ] || fail "nothing has changed, because this recovery is already complete"
-  replace_cluster "recover $*" "$1" stage_survivors "$@"
+  replace_cluster "recover $*" "$target" stage_survivors "$target" "$@"
 }
