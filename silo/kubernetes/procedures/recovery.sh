@@ -27,6 +27,9 @@ has_journal() {
   [ -n "$found" ]
 }
 
+# The first three pods list only each other. If none of them had the data, they would bootstrap an empty cluster.
+is_bootstrap_pod() { [ "${1##*-}" -lt 3 ]; }
+
 require_startable() {
   local volumes pod
   read_progress
@@ -36,12 +39,13 @@ require_startable() {
   [ "$replicas" -eq 0 ] || return 0
   volumes=$(list_volumes)
   for pod in $volumes; do
+    is_bootstrap_pod "$pod" || continue
     open_volume "$pod"
     if has_journal; then
       return 0
     fi
   done
-  fail "no volume has data, so the pods would create an empty cluster; use 'restore'"
+  fail "no volume has data among the first three, so those pods would create an empty cluster; use 'recover' or 'restore'"
 }
 
 # Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
@@ -201,8 +205,7 @@ stage_survivors() {
 command_recover() {
   local target=$1
   require_pod_name "$1"
-  # The first three pods list only each other. If none of them had the data, they would bootstrap an empty cluster.
-  [ "${target##*-}" -lt 3 ] || target=${storage#*/}-0
+  is_bootstrap_pod "$target" || target=${storage#*/}-0
   read_progress
   [ "$last_phase $last_operation" != "done recover $*" ] || fail "nothing has changed, because this recovery is already complete"
   replace_cluster "recover $*" "$target" stage_survivors "$target" "$@"

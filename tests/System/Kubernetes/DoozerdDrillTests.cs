@@ -96,6 +96,7 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
         await cluster.Writes.DuringAsync(Task.CompletedTask);
         await Losses.LoseQuorumAsync(cluster, 0, 1, 2);
         await cluster.Operator.PasteAsync($"{Runbook} discard doozer-0 doozer-1 doozer-2");
+        await cluster.Operator.FailAsync($"RUNBOOK_TIMEOUT=60 {Runbook} start", "no volume has data");
 
         const string Recover = $"{Runbook} recover doozer-3 doozer-4";
         Assert.Contains("Merged:", await Losses.RecoverAsync(cluster, Recover, $"{Recover} --yes $ID"), StringComparison.Ordinal);
