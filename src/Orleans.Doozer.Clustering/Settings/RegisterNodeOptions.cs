@@ -85,7 +85,8 @@ public class RegisterNodeOptions
     /// </summary>
     internal bool HasDynamicPorts { get; set; }
 
-    /// <summary>Gets or sets the storage of the node's votes.</summary>
+    /// <summary>Gets or sets the storage of the node's votes. The default is memory. To keep them on disk, pass a directory to
+    /// <c>UseDoozerClustering</c>, or assign <c>SqliteRegisterStorage.Open(directory)</c>.</summary>
     public IRegisterStorage Storage { get; set; } = new MemoryRegisterStorage();
 
     /// <summary>Gets or sets the connection timeout. A TLS handshake may then take four times as long.</summary>

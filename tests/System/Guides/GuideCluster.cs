@@ -11,6 +11,7 @@ public sealed class GuideCluster : IAsyncLifetime
 {
     private readonly ScratchDirectory _root = new();
     private readonly Stack<WebApplication> _running = new();
+    private readonly int _storagePort = HostedSilo.TakePorts(1)[0];
 
     internal LogLines Log { get; } = new();
 
@@ -18,14 +19,14 @@ public sealed class GuideCluster : IAsyncLifetime
 
     internal WebApplication Routing { get; private set; } = null!;
 
-    internal string Uri { get; private set; } = null!;
+    internal string Uri => $"doozer:?ca=127.0.0.1:{_storagePort}";
 
     public async Task InitializeAsync()
     {
-        var ports = HostedSilo.TakePorts(2);
-        Uri = $"doozer:?ca=127.0.0.1:{ports[0]}";
-        Storage = await StartAsync(ports[0], $"--Orleans:Doozer:DataDirectory={_root.Below("data")}");
-        Routing = await StartAsync(ports[1], $"--Orleans:Doozer:Peers=127.0.0.1:{ports[0]}");
+        var storage = await CreateSiloAsync(_storagePort, $"--Orleans:Doozer:DataDirectory={_root.Below("data")}");
+        Storage = await StartAsync(() => Snippets.Build(storage));
+        var routing = await CreateRoutingSiloAsync();
+        Routing = await StartAsync(() => Snippets.Build(routing));
     }
 
     public async Task DisposeAsync()
@@ -70,10 +71,13 @@ public sealed class GuideCluster : IAsyncLifetime
         return app;
     }
 
-    private async Task<WebApplication> StartAsync(int port, string role)
+    internal Task<WebApplicationBuilder> CreateRoutingSiloAsync() =>
+        CreateSiloAsync(HostedSilo.TakePorts(1)[0], $"--Orleans:Doozer:Peers=127.0.0.1:{_storagePort}");
+
+    private async Task<WebApplicationBuilder> CreateSiloAsync(int port, string role)
     {
         var builder = CreateBuilder(Snippets.CreateBuilder, role, $"--Orleans:Doozer:Address=127.0.0.1:{port}");
         await TestPorts.UntilFreeAsync(HostedSilo.PortsOf(port));
-        return await StartAsync(() => Snippets.Build(builder));
+        return builder;
     }
 }

@@ -26,13 +26,13 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     public async Task Watcher_Restarted_ReceivesOnlyTheChangesThatItMissed()
     {
         var first = await Store.CreateAsync("/orders/1", "tea");
-        Assert.Equal(["Starting with 1 orders"], await WatchUntilAsync(Store, first));
+        Assert.Equal(["Starting with 1 orders"], await WatchInASiloUntilAsync(first));
 
         var second = await Store.CreateAsync("/orders/2", "milk");
-        Assert.Equal(["Set /orders/2"], await WatchUntilAsync(Store, second));
+        Assert.Equal(["Set /orders/2"], await WatchInASiloUntilAsync(second));
 
         var deleted = await Store.DeleteAsync("/orders/1", first);
-        Assert.Equal(["Delete /orders/1"], await WatchUntilAsync(Store, deleted));
+        Assert.Equal(["Delete /orders/1"], await WatchInASiloUntilAsync(deleted));
     }
 
     [Fact]
@@ -52,7 +52,13 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
             last = await store.SetAsync("/orders/2", $"{write}", Revision.Clobber);
         }
 
-        Assert.Equal(["Starting with 2 orders"], await WatchUntilAsync(store, last));
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(cluster.Log);
+        builder.Services.AddSingleton(store);
+        Snippets.AddWatcher(builder);
+        using var host = builder.Build();
+
+        Assert.Equal(["Starting with 2 orders"], await WatchUntilAsync(host, store, last));
     }
 
     [Fact]
@@ -98,11 +104,13 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     }
 
     [Fact]
-    public async Task Barrier_Opened_ReleasesItsWaiter()
+    public async Task Barrier_ClosedAndOpened_WritesAndDeletesItsFile()
     {
         await Snippets.UseBarrierAsync(Store).WaitAsync(TestTimes.Hang);
 
-        Assert.Null(await Store.GetAsync("/shop/maintenance"));
+        var changes = Store.WatchAsync("/shop/maintenance", new Revision(1)).Take(2).Select(change => change.Kind);
+        var kinds = await changes.ToListAsync().AsTask().WaitAsync(TestTimes.Hang);
+        Assert.Equal([DoozerEventKind.Set, DoozerEventKind.Delete], kinds);
     }
 
     [Fact]
@@ -314,17 +322,19 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         return result.Output;
     }
 
-    /// <summary>Runs the watcher in a new host until it has saved a revision, and returns what it has reported.</summary>
-    private async Task<List<string>> WatchUntilAsync(IDoozer store, Revision revision)
+    private async Task<List<string>> WatchInASiloUntilAsync(Revision revision)
+    {
+        var builder = await cluster.CreateRoutingSiloAsync();
+        Snippets.AddWatcher(builder);
+        await using var silo = builder.Build();
+        return await WatchUntilAsync(silo, Store, revision);
+    }
+
+    /// <summary>Runs the watcher's host until it has saved a revision, and returns what it has reported.</summary>
+    private async Task<List<string>> WatchUntilAsync(IHost host, IDoozer store, Revision revision)
     {
         var earlier = ListReports().Count();
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddProvider(cluster.Log);
-        builder.Services.AddSingleton(store);
-        Snippets.AddWatcher(builder);
-        using var host = builder.Build();
-
-        await host.StartAsync();
+        await Task.Run(() => host.StartAsync()).WaitAsync(TestTimes.Hang);
         await Wait.UntilAsync(
             async () => (await store.GetAsync<long>("/shop/cursor"))?.Value >= revision.Value, "the cursor is saved");
         await host.StopAsync();

@@ -39,6 +39,7 @@ internal static class Snippets
         var app = builder.Build();
         builder.Configuration.AddDoozer(
             app.Services.GetRequiredService<IDoozer>(), "/config/shop", source => source.Optional = true);
+        app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
         app.MapGet("/discount", (IConfiguration settings) => settings["Prices:Discount"] ?? "0");
 
         app.MapPost("/tickets", (IDoozer doozer) => new Counter(doozer, "/shop/tickets").AddAsync(1));
@@ -99,11 +100,12 @@ internal static class Snippets
         var builder = WebApplication.CreateBuilder(args);
         var listen = builder.Configuration["listen"] ?? "127.0.0.1:23046";
         var silos = builder.Configuration["silos"]?.Split(',') ?? [listen];
+        var data = builder.Configuration["data"] ?? Path.Combine(builder.Environment.ContentRootPath, "doozer-data");
         var ip = IPEndPoint.Parse(listen).Address;
         builder.UseOrleans(silo => silo
             .ConfigureEndpoints(ip, siloPort: 18046, gatewayPort: 28046)
             .UseDoozerClustering(listen, silos, directory: null, secret: builder.Configuration["DOOZER_SECRET"])
-            .AddDoozer(store => store.DataDirectory = Path.Combine(builder.Environment.ContentRootPath, "doozer-data"))
+            .AddDoozer(store => store.DataDirectory = data)
             .AddDoozerEndpoints(endpoints => endpoints.Listen = $"{ip}:8046")
             .AddDoozerGrainStorageAsDefault()
             .AddDoozerGrainStorage("PubSubStore")
