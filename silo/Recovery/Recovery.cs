@@ -12,8 +12,8 @@ namespace Doozer.Silo;
 internal static class Recovery
 {
     private const string NoDataMessage = "cannot recover: this node had joined a cluster, but has none of its data; "
-        + "recover another node. If none has any, not even in a damaged-copy, the disk of the first node was lost "
-        + "before the others had a copy: delete the data directories of all nodes, and start them normally";
+        + "recover another node. If none has any, not even in a damaged-copy, restore a backup. Without one, only an empty "
+        + "cluster is possible: delete the data directories of all nodes, and start them normally";
 
     /// <summary>Prints the consequences, asks for confirmation, and recovers all stores.</summary>
     /// <param name="input">The operator's input, or null without a terminal.</param>

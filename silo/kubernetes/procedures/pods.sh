@@ -112,7 +112,7 @@ command_stop() {
     require_machines -l "$pods"
   done
   require_file_jobs
-  advice=" The pods may be stopped. Repeat the command to continue, or use 'start' to return to the data on the volumes."
+  advice=" The pods may be stopped. Repeat the command to continue. If no volume is lost, 'start' returns to their data."
   for workload in $routing $storage; do
     count=$(field '{.spec.replicas}' "$workload")
     if [ "$count" -gt 0 ]; then
@@ -146,6 +146,7 @@ start_pods() {
   done
   wait_for_routing
   wait_until_healthy
+  annotate pvc -l "$selector" doozer/lost-
   read_progress
   [ "$last_phase" != exchanged ] || annotate "$storage" "doozer/progress=done $last_operation"
 }

@@ -21,9 +21,9 @@ require_exchanged() {
   [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command"
 }
 
-has_journal() {
+has_file() {
   local found
-  found=$(on_volume "if [ -e $directory/journal.db ]; then echo yes; fi") || exit
+  found=$(on_volume "if [ -e $directory/$1 ]; then echo yes; fi") || exit
   [ -n "$found" ]
 }
 
@@ -31,17 +31,21 @@ has_journal() {
 is_bootstrap_pod() { [ "${1##*-}" -lt 3 ]; }
 
 require_startable() {
-  local volumes pod
+  local volumes pod evidence
   read_progress
   require_exchanged
   [ "$last_phase" != abandoned ] || fail "'$last_operation' has exchanged only a part of the data; use 'restore', or" \
     "return to the directories replaced-* as \"Delete replaced data\" describes"
   [ "$replicas" -eq 0 ] || return 0
+
+  # A pod creates a journal even on an empty volume, but the identity file only in a cluster. New data gets it at its first start.
+  evidence=journal.db-identity
+  [ "$last_phase" != exchanged ] || evidence=journal.db
   volumes=$(list_volumes)
   for pod in $volumes; do
     is_bootstrap_pod "$pod" || continue
     open_volume "$pod"
-    if has_journal; then
+    if has_file "$evidence"; then
       return 0
     fi
   done
@@ -100,7 +104,7 @@ exchange_data() {
   advice=" The pods are stopped; repeat the command to continue."
   open_volume "$target"
   on_volume "if [ -e staging/$target ]; then $set_aside; mv staging/$target $directory; fi; rm -rf staging; sync"
-  has_journal || fail "the new data is missing on the volume of $target; use 'discard $target', and begin again"
+  has_file journal.db || fail "the new data is missing on the volume of $target; use 'discard $target', and begin again"
   say "the new data is in place on the volume of $target"
   volumes=$(list_volumes)
   for pod in $volumes; do
@@ -161,7 +165,7 @@ command_restore() {
 copy_survivor() { transfer "tar -cf - -C $directory ." "mkdir staging/$1; tar -xf - -C staging/$1"; }
 
 warn_if_unread() {
-  if has_journal; then
+  if has_file journal.db; then
     say "WARNING: the journal of $1 is not read; name that pod too, unless it has started on an empty volume"
   fi
 }
@@ -198,7 +202,7 @@ stage_survivors() {
     fi
   done
   start_as "$target" "${arguments[@]}" "$@"
-  advice=" The pods stay stopped; to give up the recovery, use 'start'."
+  advice=" The pods stay stopped. If a majority of the volumes exists after all, 'start' gives up the recovery."
   follow_job "the data is unchanged; if doozerd asks for --yes above, repeat the command with that option"
 }
 

@@ -75,15 +75,35 @@ command_replace() {
   wait_until_healthy
 }
 
+# Only a Pending pod shows that its volume is lost. The claim records that for a repeated command, when the pods are stopped.
+require_lost() {
+  local pod=$1 option=$2 phase claim
+  require_pod_name "$pod"
+  phase=$(field '{.status.phase}' pod "$pod")
+  [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
+  claim=$(field '{.status.phase}{.metadata.annotations.doozer/lost}' pvc "data-$pod")
+  if [ "$claim" = Bound ] && [ "$phase" != Pending ] && [ -z "$option" ]; then
+    fail "nothing has changed, because $pod is stopped, and its volume may still have data; if it is lost, add --force"
+  fi
+}
+
 # All pods stop first, because pods on empty volumes could bootstrap an empty cluster.
 command_discard() {
-  local pod phase
+  local pod volumes option=
+  if [ $# -gt 1 ] && [ "${!#}" = --force ]; then
+    option=--force
+    set -- "${@:1:$#-1}"
+  fi
   require_machines -l "$selector"
   require_no_quorum
   for pod in "$@"; do
-    require_pod_name "$pod"
-    phase=$(field '{.status.phase}' pod "$pod")
-    [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
+    require_lost "$pod" "$option"
+  done
+  volumes=$(list_volumes)
+  for pod in "$@"; do
+    if grep -qxF "$pod" <<<"$volumes"; then
+      annotate pvc "data-$pod" doozer/lost=true
+    fi
   done
   command_stop
   abandon_progress

@@ -110,7 +110,9 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
         await cluster.Writes.DuringAsync(Task.CompletedTask);
         await Backups.TakeAsync(cluster);
         await Losses.LoseQuorumAsync(cluster, 0, 1, 2);
-        await cluster.Operator.PasteAsync($"{Runbook} discard doozer-0 doozer-1 doozer-2");
+        await cluster.Operator.PasteAsync($"{Runbook} discard doozer-0 doozer-1");
+        await cluster.Operator.PasteAsync($"{Runbook} discard doozer-2 --force");
+        await RunFirstPodOnAnEmptyVolumeAsync(cluster);
 
         await cluster.Operator.FailAsync($"{Runbook} start", "no volume has data");
         await cluster.Operator.PasteAsync(Operator.Block("Restore a backup"));
@@ -121,6 +123,16 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
     {
         cluster.Operator.Edit("count: 3", "count: 5");
         cluster.Operator.Edit("VOTERS=3", "VOTERS=5");
+    }
+
+    private static async Task RunFirstPodOnAnEmptyVolumeAsync(KubernetesCluster cluster)
+    {
+        await cluster.Operator.KubectlAsync("scale statefulset doozer --replicas=1");
+        await Wait.UntilAsync(() => cluster.Kubelet.Pods.Any(), "the pod runs", stop: cluster.Stop);
+        var journal = Path.Combine(await cluster.FindVolumeAsync("data-doozer-0"), "node", "journal.db");
+        await Wait.UntilAsync(() => File.Exists(journal), "the pod has a journal", stop: cluster.Stop);
+        await cluster.Operator.KubectlAsync("scale statefulset doozer --replicas=0");
+        await Wait.UntilAsync(() => !cluster.Kubelet.Pods.Any(), "the pod stops", stop: cluster.Stop);
     }
 
     private static async Task RequireRealAddressesAsync(KubernetesCluster cluster)

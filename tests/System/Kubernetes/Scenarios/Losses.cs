@@ -38,8 +38,10 @@ internal static class Losses
         await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0]}", "can still mount");
         await person.FailAsync(Recovery[1], "no machine can run");
 
+        await person.InterruptAsync(Recovery[0], $"{cluster.Deployment.Storage} scaled");
         await person.PasteAsync(Recovery[0]);
         await person.PasteAsync(Recovery[0]);
+        await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0]}", "add --force");
         await person.FailAsync($"SURVIVOR=$LOST1\n{Recovery[1]}", "has no data volume");
         await RecoverAsync(cluster, Recovery[1], Recovery[2]);
 
