@@ -23,8 +23,9 @@ public static class DoozerPath
 
     private const int HashedPrefixLength = 32;
 
-    private static readonly SearchValues<char> NameCharacters =
-        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%");
+    private const string NameAlphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%";
+    private static readonly SearchValues<char> NameCharacters = SearchValues.Create(NameAlphabet);
+    private static readonly SearchValues<char> PathCharacters = SearchValues.Create(NameAlphabet + "/");
 
     /// <summary>
     /// Determines whether <paramref name="path"/> is valid and at most <paramref name="maxLength"/> characters long.
@@ -130,29 +131,18 @@ public static class DoozerPath
 
     private static string? DescribeNames(string path)
     {
-        var rest = path.AsSpan(1);
-        while (true)
+        var bad = path.AsSpan().IndexOfAnyExcept(PathCharacters);
+        if (bad >= 0)
         {
-            var slash = rest.IndexOf('/');
-            var name = slash < 0 ? rest : rest[..slash];
-            if (name.IsEmpty)
-            {
-                return $"the path '{Shorten(path)}' has an empty name; remove any '//' and a trailing '/'";
-            }
-
-            var bad = name.IndexOfAnyExcept(NameCharacters);
-            if (bad >= 0)
-            {
-                return $"the path '{Shorten(path)}' contains the character U+{(int)name[bad]:X4}; "
-                    + "a name is made of ASCII letters, digits and . - _ : @ + = , ~ %";
-            }
-
-            if (slash < 0)
-            {
-                return null;
-            }
-
-            rest = rest[(slash + 1)..];
+            return $"the path '{Shorten(path)}' contains the character U+{(int)path[bad]:X4}; "
+                + "a name is made of ASCII letters, digits and . - _ : @ + = , ~ %";
         }
+
+        if (path[^1] == '/' || path.Contains("//", StringComparison.Ordinal))
+        {
+            return $"the path '{Shorten(path)}' has an empty name; remove any '//' and a trailing '/'";
+        }
+
+        return null;
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -249,6 +250,7 @@ public sealed class StateMachine
     /// <summary>Determines whether a view is a state of this instance, rather than of one that it has replaced.</summary>
     public bool Owns(StoreView view) => view.Authors == _authors;
 
+    [MethodImpl(Compilation.HotInReplay)]
     private CommandOutcome[] ApplyCommands(Slot slot, ReadOnlyMemory<byte> batch, Command[]? commands = null)
     {
         // All are decoded before the first is applied: a slot is applied as a whole or not at all.
@@ -278,6 +280,7 @@ public sealed class StateMachine
         return outcomes;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private CommandOutcome ApplyOnce(Command command, Slot slot, ref StoreView view)
     {
         if (command.Request is not { } id)
@@ -301,6 +304,7 @@ public sealed class StateMachine
         return outcome;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private CommandOutcome Apply(Command command, Slot slot, ref StoreView view)
     {
         var transaction = command.Transaction;
@@ -350,6 +354,7 @@ public sealed class StateMachine
         return new(holds ? DoozerErrorCode.None : DoozerErrorCode.RevisionMismatch, view.Revision, Duplicate: false);
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private DoozerErrorCode Change(DoozerWrite write, Slot slot, uint edit, Command command, Stamp stamp, ref StoreView view)
     {
         var error = CommandRules.Evaluate(view, write, slot, Leases, command, stamp, out var change);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore.Protocol;
 
@@ -8,6 +9,7 @@ internal static class CommandReader
 {
     /// <summary>Reads a command of a format up to <paramref name="newest"/>.</summary>
     /// <exception cref="InvalidDataException">The command is malformed, or uses something that its format lacks.</exception>
+    [MethodImpl(Compilation.HotInReplay)]
     public static Command Read(ReadOnlyMemory<byte> bytes, int newest)
     {
         var fields = new FieldReader(bytes);
@@ -33,6 +35,7 @@ internal static class CommandReader
         return new(request, new(compares, then, otherwise)) { Author = author };
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private static RequestId? ReadRequest(FieldReader? message)
     {
         if (message is not { } fields)
@@ -48,6 +51,7 @@ internal static class CommandReader
         return new(CommandCodec.FromHalves((ulong)low, (ulong)high), sequence, since);
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private static DoozerCompare ReadCompare(FieldReader fields, string firstPath)
     {
         var path = fields.ReadString(CompareMessage.PathFieldNumber) ?? firstPath;
@@ -60,6 +64,7 @@ internal static class CommandReader
         return new(path, (CompareKind)kind, new(revision), value, new(lease));
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private static DoozerWrite ReadWrite(FieldReader fields, long format)
     {
         var kind = fields.ReadInt64(WriteMessage.KindFieldNumber);

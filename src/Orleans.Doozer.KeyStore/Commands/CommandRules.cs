@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -26,6 +27,7 @@ internal static class CommandRules
     /// Validates a write against the view and the leases that precede it. <paramref name="record"/> is the resulting change, or
     /// null if the write is rejected.
     /// </summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public static DoozerErrorCode Evaluate(
         StoreView view, DoozerWrite write, Slot slot, LeaseTable leases, Command command, Stamp stamp, out HistoryRecord? record)
     {
@@ -81,6 +83,7 @@ internal static class CommandRules
         return error;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private static bool Holds(StoreView view, DoozerCompare compare)
     {
         if (!DoozerPath.IsValid(compare.Path))

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using static Google.Protobuf.WireFormat;
@@ -17,6 +18,7 @@ internal struct FieldReader(ReadOnlyMemory<byte> message)
     private const int MaxVarintBytes = 10;
     private ReadOnlyMemory<byte> _rest = message;
 
+    [MethodImpl(Compilation.HotInReplay)]
     public long ReadInt64(int field) => TakeTag(field, WireType.Varint) ? NonZero(TakeVarint()) : 0;
 
     public long ReadSInt64(int field)
@@ -25,13 +27,16 @@ internal struct FieldReader(ReadOnlyMemory<byte> message)
         return (zigZag >>> 1) ^ -(zigZag & 1);
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     public long ReadFixed64(int field) =>
         TakeTag(field, WireType.Fixed64) ? NonZero(BinaryPrimitives.ReadInt64LittleEndian(Take(sizeof(long)).Span)) : 0;
 
+    [MethodImpl(Compilation.HotInReplay)]
     public ReadOnlyMemory<byte> ReadBytes(int field) =>
         TakeTag(field, WireType.LengthDelimited) ? Take(NonZero(TakeVarint())) : default;
 
     /// <summary>Reads a string, or returns null if it is absent.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public string? ReadString(int field)
     {
         var text = ReadBytes(field).Span;
@@ -40,9 +45,11 @@ internal struct FieldReader(ReadOnlyMemory<byte> message)
     }
 
     /// <summary>Reads a nested message, or returns null if it is absent.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public FieldReader? ReadMessage(int field) => TakeTag(field, WireType.LengthDelimited) ? new(Take(TakeVarint())) : null;
 
     /// <summary>Skips a repeated message, and returns the number of its elements.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public int SkipMessages(int field)
     {
         var count = 0;
@@ -102,10 +109,18 @@ internal struct FieldReader(ReadOnlyMemory<byte> message)
         return true;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private long TakeVarint()
     {
-        var bytes = Take(_rest.Span.IndexOfAnyInRange<byte>(0, 0x7F) + 1).Span;
-        Require(bytes is [_] or [.., not 0], "a number is truncated or padded");
+        var rest = _rest.Span;
+        var last = 0;
+        while (last < rest.Length && rest[last] > 0x7F)
+        {
+            last++;
+        }
+
+        var bytes = Take(last + 1).Span;
+        Require(bytes is [_] or [.., not 0], "a number is padded");
         Require(bytes.Length < MaxVarintBytes || bytes[MaxVarintBytes - 1] == 1, "a number has more than 64 bits");
         long value = 0;
         for (var i = 0; i < bytes.Length; i++)
@@ -116,6 +131,7 @@ internal struct FieldReader(ReadOnlyMemory<byte> message)
         return value;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private ReadOnlyMemory<byte> Take(long length)
     {
         Require(length >= 0 && length <= _rest.Length, "a field is truncated");

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
 
@@ -98,6 +99,7 @@ internal sealed class RequestTable
     public RequestWindow Window { get; private set; }
 
     /// <summary>Finds the answer to the first attempt.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public bool TryFind(RequestKey key, out CommandOutcome answer)
     {
         var mask = _newestInBucket.Length - 1;
@@ -122,6 +124,7 @@ internal sealed class RequestTable
     public bool MayBeForgotten(in RequestId id) => id.Since < Window.Forgotten.Value;
 
     /// <summary>Remembers an answer, and forgets the oldest one when there are too many.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public void Remember(RequestEntry entry)
     {
         if (Window.Count == _newestInBucket.Length)
@@ -174,6 +177,7 @@ internal sealed class RequestTable
         return ref _pages[page].Entries[offset];
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private void AddToIndex(long position)
     {
         var mask = _newestInBucket.Length - 1;

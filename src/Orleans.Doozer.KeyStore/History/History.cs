@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -130,6 +131,7 @@ public sealed class History
 
     /// <summary>Adds a revision.</summary>
     /// <returns>Whether the state after it is kept.</returns>
+    [MethodImpl(Compilation.HotInReplay)]
     internal bool Add(HistoryRecord record, StoreView view, bool isContinued)
     {
         _written++;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.KeyStore;
@@ -58,6 +59,7 @@ internal record HistoryRecord(
     /// <summary>Reverts this change. The result is the preceding state, except for its position and versions.</summary>
     public StoreView UndoIn(StoreView after) => Replace(after, File, Previous, new(Revision.Value - 1), edit: 0);
 
+    [MethodImpl(Compilation.HotInReplay)]
     private StoreView Replace(StoreView view, StoredFile old, StoredFile file, Revision revision, uint edit)
     {
         var memory = view.MemoryBytes + MemoryCost.OfFile(Path, file) - MemoryCost.OfFile(Path, old);

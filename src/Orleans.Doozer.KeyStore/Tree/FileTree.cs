@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
@@ -11,6 +13,7 @@ internal static class FileTree
     /// Finds the file or directory at a path. The entry is missing if there is none, or for an empty root.
     /// <paramref name="belowFile"/> is true if an ancestor of the path is a file.
     /// </summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public static TreeEntry Find(NameMap? root, ReadOnlySpan<char> path, out bool belowFile)
     {
         belowFile = false;
@@ -36,6 +39,7 @@ internal static class FileTree
     /// <summary>Removes a file that exists, and the directories that it leaves empty.</summary>
     public static NameMap? Remove(NameMap? root, string path, uint edit) => Remove(root, path, start: 1, edit);
 
+    [MethodImpl(Compilation.HotInReplay)]
     private static NameMap Put(NameMap? directory, string path, int start, StoredFile file, uint edit)
     {
         var slash = path.IndexOf('/', start);

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -50,6 +51,7 @@ public static class MemoryCost
     internal static long OfDirectory(int nameLength) => DirectoryBytes + nameLength;
 
     /// <summary>Returns the memory of the directories above a file that are missing from a tree.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     internal static long OfMissingDirectories(NameMap? root, string path)
     {
         long bytes = 0;

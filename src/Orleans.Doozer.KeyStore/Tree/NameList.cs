@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.KeyStore;
@@ -29,6 +30,7 @@ internal readonly struct NameList
     /// <summary>
     /// Converts a name to bytes. A query may contain characters beyond ASCII, which sort after all stored ones.
     /// </summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public static ReadOnlySpan<byte> Narrow(ReadOnlySpan<char> name, Span<byte> buffer)
     {
         for (var i = 0; i < buffer.Length; i++)
@@ -67,6 +69,7 @@ internal readonly struct NameList
     }
 
     /// <summary>Creates a list from parts of others.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public static NameList Join(params ReadOnlySpan<NameRange> parts)
     {
         var (count, bytes) = (0, 0);
@@ -97,6 +100,7 @@ internal readonly struct NameList
     public NameRange Slice(int start, int length) => new(this, start, start + length);
 
     /// <summary>Returns the index of a name from <paramref name="first"/> on, or the complement of where it would be.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public int Search(ReadOnlySpan<byte> name, int first = 0)
     {
         var offsets = Offsets;
@@ -104,7 +108,7 @@ internal readonly struct NameList
         while (low <= high)
         {
             var middle = (low + high) >>> 1;
-            var order = name.SequenceCompareTo(_bytes.AsSpan((offsets[middle] + FileOffsetBytes)..offsets[middle + 1]));
+            var order = Compare(name, _bytes.AsSpan((offsets[middle] + FileOffsetBytes)..offsets[middle + 1]));
             if (order == 0)
             {
                 return middle;
@@ -114,6 +118,28 @@ internal readonly struct NameList
         }
 
         return ~low;
+    }
+
+    // SequenceCompareTo has the same order, but is not inlined, and is therefore instrumented during a replay.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Compare(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        var length = Math.Min(left.Length, right.Length);
+        var i = 0;
+        while (i <= length - sizeof(long) && MemoryMarshal.Read<long>(left[i..]) == MemoryMarshal.Read<long>(right[i..]))
+        {
+            i += sizeof(long);
+        }
+
+        for (; i < length; i++)
+        {
+            if (left[i] != right[i])
+            {
+                return left[i] - right[i];
+            }
+        }
+
+        return left.Length - right.Length;
     }
 
     private static NameList Allocate(int count, int nameBytes)
@@ -130,6 +156,7 @@ internal readonly struct NameList
         return _bytes.AsSpan(Offsets[index] + FileOffsetBytes, length);
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private void Copy(NameRange part, int index)
     {
         var source = part.List.Offsets[part.Start..(part.End + 1)];

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer.KeyStore;
 
 /// <content>Node updates: replacing an item, and splitting and merging so that all leaves stay at the same depth.</content>
@@ -32,6 +34,7 @@ internal sealed partial class NameMap
     public NameMap Replace(int index, NameMap equal, uint edit) => With(index, equal, countDelta: 0, edit);
 
     /// <summary>Creates a node that owns <paramref name="items"/>, in which null stands for a file in the page.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     private static NameMap Create(NameList names, object?[] items, byte[]? page, int height, uint edit)
     {
         var (hasItem, kept) = (0u, 0);
@@ -70,6 +73,7 @@ internal sealed partial class NameMap
         return items;
     }
 
+    [MethodImpl(Compilation.HotInReplay)]
     private NameMap PutBelow(ReadOnlySpan<byte> name, object item, uint edit, out NameMap? right)
     {
         right = null;
@@ -112,6 +116,7 @@ internal sealed partial class NameMap
     /// <summary>
     /// Returns this node with one item replaced. <paramref name="countDelta"/> is the resulting change in the number of names.
     /// </summary>
+    [MethodImpl(Compilation.HotInReplay)]
     private NameMap With(int index, object item, int countDelta, uint edit)
     {
         var at = ItemIndex(index);
@@ -134,6 +139,7 @@ internal sealed partial class NameMap
     }
 
     /// <summary>Returns this node with an entry or child inserted, split in two if it is full.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     private NameMap Insert(int index, NameRange name, object item, uint edit, out NameMap? right)
     {
         var items = AllItems();
@@ -178,6 +184,7 @@ internal sealed partial class NameMap
     }
 
     /// <summary>Creates a node of this height and with this page, or two nodes if the items exceed the limit.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     private NameMap Split(NameList names, object?[] items, uint edit, out NameMap? right)
     {
         if (items.Length <= MaxWidth)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Orleans.Doozer.KeyStore;
@@ -55,6 +56,7 @@ internal sealed partial class NameMap
     public int Width => _width;
 
     /// <summary>Finds the entry with a name, which may be missing.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
     public static TreeEntry Find(NameMap? map, ReadOnlySpan<char> name)
     {
         if (map is null)
@@ -120,6 +122,7 @@ internal sealed partial class NameMap
     /// <param name="item">A file (<see cref="StoredFile.Item"/>) or a directory (<see cref="NameMap"/>, so a directory is never
     /// empty).</param>
     /// <param name="edit">The edit number.</param>
+    [MethodImpl(Compilation.HotInReplay)]
     public static NameMap Put(NameMap? map, ReadOnlySpan<char> name, object item, uint edit)
     {
         var key = NameList.Narrow(name, stackalloc byte[NameList.BufferLength(name)]);

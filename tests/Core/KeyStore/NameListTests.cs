@@ -11,14 +11,17 @@ public sealed class NameListTests
 
     private static readonly Gen<string> Names = Gen.Char["-ab~"].Array[1, 6].Select(letters => new string(letters));
 
+    // Names are compared eight bytes at a time, so they must differ at every position of such a word.
+    private static readonly Gen<string> Padding = Gen.Int[0, 17].Select(length => new string('a', length));
+
     [Fact]
-    public void Search_ForAnyText_IsOrdinal() => Gen.Select(Queries, Names.List[1, NameMap.MaxWidth])
-        .Seeded().Sample((query, drawn) =>
+    public void Search_ForAnyText_IsOrdinal() => Gen.Select(Queries, Names.List[1, NameMap.MaxWidth], Padding, Padding)
+        .Seeded().Sample((query, drawn, prefix, suffix) =>
     {
-        var names = drawn.Distinct().Order(StringComparer.Ordinal).ToList();
+        var names = drawn.Select(name => prefix + name + suffix).Distinct().Order(StringComparer.Ordinal).ToList();
         var list = ListOf(names);
 
-        foreach (var asked in (string[])[query, names[0], names[^1] + query])
+        foreach (var asked in (string[])[query, prefix + query, prefix + query + suffix, names[0], names[^1] + query])
         {
             Assert.Equal(names.BinarySearch(asked, StringComparer.Ordinal), Search(list, asked));
         }
