@@ -76,6 +76,8 @@ check_gone() {
 wait_until_healthy() {
   wait_for check_ready
   command_status --wait --timeout "${timeout}s"
+  # A volume has returned if an interrupted 'discard' has left its mark.
+  annotate pvc -l "$selector" doozer/lost-
 }
 
 is_machine_ready() {
@@ -146,7 +148,6 @@ start_pods() {
   done
   wait_for_routing
   wait_until_healthy
-  annotate pvc -l "$selector" doozer/lost-
   read_progress
   [ "$last_phase" != exchanged ] || annotate "$storage" "doozer/progress=done $last_operation"
 }

@@ -49,7 +49,8 @@ require_startable() {
       return 0
     fi
   done
-  fail "no volume has data among the first three, so those pods would create an empty cluster; use 'recover' or 'restore'"
+  fail "no volume has data among the first three, so those pods would create an empty cluster; use 'recover' or 'restore'." \
+    "If you want an empty cluster, run 'kubectl -n $namespace scale $storage --replicas=3', and then 'start'"
 }
 
 # Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
@@ -104,7 +105,8 @@ exchange_data() {
   advice=" The pods are stopped; repeat the command to continue."
   open_volume "$target"
   on_volume "if [ -e staging/$target ]; then $set_aside; mv staging/$target $directory; fi; rm -rf staging; sync"
-  has_file journal.db || fail "the new data is missing on the volume of $target; use 'discard $target', and begin again"
+  has_file journal.db ||
+    fail "the new data is missing on the volume of $target; use 'discard $target --force', and begin again"
   say "the new data is in place on the volume of $target"
   volumes=$(list_volumes)
   for pod in $volumes; do

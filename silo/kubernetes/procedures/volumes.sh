@@ -83,16 +83,18 @@ require_lost() {
   [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
   claim=$(field '{.status.phase}{.metadata.annotations.doozer/lost}' pvc "data-$pod")
   if [ "$claim" = Bound ] && [ "$phase" != Pending ] && [ -z "$option" ]; then
-    fail "nothing has changed, because $pod is stopped, and its volume may still have data; if it is lost, add --force"
+    fail "nothing has changed, because $pod is stopped, and its volume may still have data; if it is lost," \
+      "use 'discard $pod --force'"
   fi
 }
 
 # All pods stop first, because pods on empty volumes could bootstrap an empty cluster.
 command_discard() {
   local pod volumes option=
-  if [ $# -gt 1 ] && [ "${!#}" = --force ]; then
+  # The option confirms a single pod, so that it cannot cover a mistyped second one.
+  if [ $# -eq 2 ] && [ "$2" = --force ]; then
     option=--force
-    set -- "${@:1:$#-1}"
+    set -- "$1"
   fi
   require_machines -l "$selector"
   require_no_quorum

@@ -41,7 +41,8 @@ internal static class Losses
         await person.InterruptAsync(Recovery[0], $"{cluster.Deployment.Storage} scaled");
         await person.PasteAsync(Recovery[0]);
         await person.PasteAsync(Recovery[0]);
-        await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0]}", "add --force");
+        await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0]}", "may still have data");
+        await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0].TrimEnd()} --force", "may still have data");
         await person.FailAsync($"SURVIVOR=$LOST1\n{Recovery[1]}", "has no data volume");
         await RecoverAsync(cluster, Recovery[1], Recovery[2]);
 
