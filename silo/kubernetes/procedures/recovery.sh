@@ -50,7 +50,7 @@ require_startable() {
     fi
   done
   fail "no volume has data among the first three, so those pods would create an empty cluster; use 'recover' or 'restore'." \
-    "If you want an empty cluster, run 'kubectl -n $namespace scale $storage --replicas=3', and then 'start'"
+    "For an empty cluster, 'discard' each remaining volume, run 'kubectl -n $namespace scale $storage --replicas=3', and 'start'"
 }
 
 # Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
