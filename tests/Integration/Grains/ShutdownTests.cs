@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Doozer.Runtime.Shutdown;
 using Orleans.Doozer.TestingHost;
+using Orleans.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests.Grains;
 
@@ -21,6 +23,30 @@ public sealed class ShutdownTests
         }
 
         Assert.Equal(new Exception?[30], _outcomes);
+    }
+
+    [Fact]
+    public async Task Stop_AllSilosOfOrleansTestClusterTogether_AcknowledgesTheirWrites()
+    {
+        var builder = new InProcessTestClusterBuilder().AddDoozer();
+        builder.Options.ConfigureFileLogging = false;
+        await using var cluster = builder.Build();
+        await cluster.DeployAsync();
+        await cluster.Client.ServiceProvider.GetRequiredService<IDoozer>().SetAsync("/saved", "", Revision.Clobber);
+        var silos = cluster.Silos.ToList();
+        foreach (var silo in silos)
+        {
+            var writer = silo.ServiceProvider.GetRequiredService<IGrainFactory>().GetGrain<IScriptedGrain>(silo.Name);
+            await writer.RunAsync((ScriptedGrain grain) =>
+            {
+                grain.Deactivating = () => WriteAsync(grain);
+                return Task.CompletedTask;
+            });
+        }
+
+        await Task.WhenAll(silos.Select(silo => cluster.StopSiloAsync(silo)));
+
+        Assert.Equal(new Exception?[silos.Count], _outcomes);
     }
 
     [Fact]
