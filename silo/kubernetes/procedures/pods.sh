@@ -76,7 +76,7 @@ check_gone() {
 wait_until_healthy() {
   wait_for check_ready
   command_status --wait --timeout "${timeout}s"
-  # A volume has returned if an interrupted 'discard' has left its mark.
+  # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
   annotate pvc -l "$selector" doozer/lost-
 }
 
