@@ -20,6 +20,10 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
     private const string OperationsPage = "docs/operations/embedded-silos.md";
     private const string RecoveryPage = "docs/operations/embedded-recovery.md";
     private const int CommandSeconds = 240;
+
+    // Orleans closes its connections to a silo 10 s after declaring it dead, and reports no event for that. A successor at the same
+    // address may be using them, so its grain calls can fail at that moment (docs/guarantees.md).
+    private const int OldConnectionSeconds = 11;
     private DrillCluster? _table;
 
     public Fault[] All =>
@@ -34,6 +38,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
         {
             await LoseDisksAsync(run.Cluster.Storage[2..]);
             await FollowAsync(run, RecoveryPage, "Replace one disk");
+            await orders.DuringAsync(() => Hold.For(OldConnectionSeconds)(run));
         }),
         new("two lost disks", async run =>
         {
