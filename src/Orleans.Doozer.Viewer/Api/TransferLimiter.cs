@@ -77,7 +77,8 @@ internal sealed class TransferLimiter(RequestDelegate next)
     {
         var reader = context.Request.BodyReader;
         var client = CreateClient(context, Budget.Requests);
-        var body = new MemoryStream();
+        var body = new ReceivedBody();
+        context.Response.RegisterForDispose(body);
         var isReserved = false;
         for (var isComplete = false; !isComplete;)
         {
@@ -106,13 +107,21 @@ internal sealed class TransferLimiter(RequestDelegate next)
             client.EndWrite();
             return Task.CompletedTask;
         });
+    }
 
-        // An idle connection keeps its last request's features.
-        context.Response.OnCompleted(() =>
+    /// <summary>Frees its buffer when it is disposed, because an idle connection keeps its last request's features.</summary>
+    private sealed class ReceivedBody : MemoryStream
+    {
+        protected override void Dispose(bool disposing)
         {
-            body.SetLength(0);
-            body.Capacity = 0;
-            return Task.CompletedTask;
-        });
+            // A route that reads JSON disposes the body too.
+            if (CanWrite)
+            {
+                SetLength(0);
+                Capacity = 0;
+            }
+
+            base.Dispose(disposing);
+        }
     }
 }
