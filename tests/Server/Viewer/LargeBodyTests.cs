@@ -1,4 +1,7 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Orleans.Doozer.Viewer.Api;
 using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
@@ -17,5 +20,38 @@ public sealed class LargeBodyTests : TenantSiteTest
         Assert.Equal(HttpStatusCode.OK, written.StatusCode);
         Assert.Equal(HttpStatusCode.OK, read.StatusCode);
         Assert.Empty(Log.Of("Microsoft.AspNetCore.Server.Kestrel"));
+    }
+
+    [Fact]
+    public async Task Put_WhoseRouteIgnoresTheBody_FreesTheBufferWhenTheResponseCompletes()
+    {
+        var response = new CompletableResponse();
+        var context = new DefaultHttpContext();
+        context.Features.Set<IHttpResponseFeature>(response);
+        context.Request.Method = HttpMethods.Put;
+        context.Request.Body = new MemoryStream(new byte[20_000]);
+        await new TransferLimiter(_ => Task.CompletedTask).InvokeAsync(context);
+
+        // An idle connection keeps this stream until its next request.
+        var buffered = Assert.IsAssignableFrom<MemoryStream>(context.Request.Body);
+        Assert.Equal(20_000, buffered.Length);
+        await response.CompleteAsync();
+
+        Assert.Empty(buffered.GetBuffer());
+    }
+
+    private sealed class CompletableResponse : HttpResponseFeature
+    {
+        private readonly Stack<Func<Task>> _callbacks = new();
+
+        public override void OnCompleted(Func<object, Task> callback, object state) => _callbacks.Push(() => callback(state));
+
+        public async Task CompleteAsync()
+        {
+            while (_callbacks.TryPop(out var callback))
+            {
+                await callback();
+            }
+        }
     }
 }
