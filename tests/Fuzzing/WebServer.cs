@@ -30,7 +30,7 @@ internal sealed class WebServer : IServer
     {
         _serve = async features =>
         {
-            var response = new Response();
+            var response = new CompletableResponse();
             features.Set<IHttpResponseFeature>(response);
             var context = application.CreateContext(features);
             await application.ProcessRequestAsync(context);
@@ -44,21 +44,5 @@ internal sealed class WebServer : IServer
 
     public void Dispose()
     {
-    }
-
-    /// <summary>Runs the completion callbacks, as Kestrel does. They release the memory that a request has reserved.</summary>
-    private sealed class Response : HttpResponseFeature
-    {
-        private readonly Stack<Func<Task>> _callbacks = [];
-
-        public override void OnCompleted(Func<object, Task> callback, object state) => _callbacks.Push(() => callback(state));
-
-        public async Task CompleteAsync()
-        {
-            while (_callbacks.TryPop(out var callback))
-            {
-                await callback();
-            }
-        }
     }
 }

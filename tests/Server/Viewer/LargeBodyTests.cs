@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Orleans.Doozer.Fuzzing;
 using Orleans.Doozer.Viewer.Api;
 using Orleans.Doozer.Viewer.Tests.Support;
 
@@ -38,20 +39,5 @@ public sealed class LargeBodyTests : TenantSiteTest
         await response.CompleteAsync();
 
         Assert.Empty(buffered.GetBuffer());
-    }
-
-    private sealed class CompletableResponse : HttpResponseFeature
-    {
-        private readonly Stack<Func<Task>> _callbacks = new();
-
-        public override void OnCompleted(Func<object, Task> callback, object state) => _callbacks.Push(() => callback(state));
-
-        public async Task CompleteAsync()
-        {
-            while (_callbacks.TryPop(out var callback))
-            {
-                await callback();
-            }
-        }
     }
 }
