@@ -160,7 +160,8 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     [Fact]
     public async Task GrainState_Written_IsInTheStore()
     {
-        await GrainFactory.GetGrain<IPageGrain>("home").VisitAsync();
+        using var response = await Http.PostAsync(new Uri(cluster.Routing.Urls.Single() + "/pages/home"), null);
+        response.EnsureSuccessStatusCode();
 
         var state = Assert.Single(await Store.WalkAsync("/grain/*/Default/page*/*").ToListAsync());
         Assert.Contains("\"Visits\":1", state.Text, StringComparison.Ordinal);

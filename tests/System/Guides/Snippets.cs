@@ -44,6 +44,8 @@ internal static class Snippets
 
         app.MapPost("/tickets", (IDoozer doozer) => new Counter(doozer, "/shop/tickets").AddAsync(1));
 
+        app.MapPost("/pages/{name}", (string name, IGrainFactory grains) => grains.GetGrain<IPageGrain>(name).VisitAsync());
+
         app.MapPost("/raise", ([FromKeyedServices("prices")] IDoozer prices) => new Counter(prices, "/tea").AddAsync(1));
 
         app.MapPost("/import", async (IDoozer doozer, CancellationToken aborted) =>
