@@ -116,6 +116,15 @@ public sealed class PackageFolder : IAsyncLifetime
         return (build, Path.Combine(_root, name, "bin/Release/net10.0", name));
     }
 
+    /// <summary>Builds a project of this folder, and requires the build to succeed.</summary>
+    /// <returns>The path of the executable.</returns>
+    internal async Task<string> BuildAsync(string name)
+    {
+        var (build, program) = await TryBuildAsync(name);
+        Assert.True(build.ExitCode == 0, $"{name} did not build: {build.Output}");
+        return program;
+    }
+
     /// <summary>Creates a project from an SDK template, adds the client package, and builds it.</summary>
     /// <param name="template">The template's name.</param>
     /// <param name="name">The project's name.</param>
@@ -161,6 +170,9 @@ public sealed class PackageFolder : IAsyncLifetime
         var warnings = output.Split('\n').Where(line => line.Contains("warning", StringComparison.Ordinal));
         return (Path.Combine(_root, "native", Path.GetFileNameWithoutExtension(name)), string.Join('\n', warnings));
     }
+
+    /// <summary>Returns a project's reference to a package that this repository builds or uses.</summary>
+    internal string ReferenceTo(string package) => $"""<PackageReference Include="{package}" Version="{VersionOf(package)}" />""";
 
     /// <summary>Returns the version of a package that this repository builds or uses.</summary>
     internal string VersionOf(string package)

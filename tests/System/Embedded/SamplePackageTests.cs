@@ -17,8 +17,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
             .Append($"""<PackageReference Include="Orleans.Doozer.Embedded" Version="{folder.Version}" />""");
         var code = await File.ReadAllTextAsync($"{samples}/EmbeddedSilo/Program.cs");
         folder.WriteProject("orders", items, code, "Microsoft.NET.Sdk.Web");
-        var (build, program) = await folder.TryBuildAsync("orders");
-        Assert.True(build.ExitCode == 0, $"the application did not build: {build.Output}");
+        var program = await folder.BuildAsync("orders");
         var ports = TestPorts.Take(2, 5_000, 10_000, 15_000, 20_000);
 
         Assert.Equal("1", await StartOrderAndKillAsync(program, ports[0], ports[1]));
@@ -40,8 +39,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
             $"""<PackageReference Include="Microsoft.Orleans.Reminders.Redis" Version="{orleans}" />""",
         ];
         folder.WriteProject("carts", items, await File.ReadAllTextAsync($"{sample}/Program.cs"), "Microsoft.NET.Sdk.Web");
-        var (build, program) = await folder.TryBuildAsync("carts");
-        Assert.True(build.ExitCode == 0, $"the application did not build: {build.Output}");
+        var program = await folder.BuildAsync("carts");
         var ports = TestPorts.Take(3, 5_000, 10_000, 15_000, 20_000);
 
         Assert.Empty(await StartOrderAndKillAsync(

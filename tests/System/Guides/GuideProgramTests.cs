@@ -1,0 +1,76 @@
+using Orleans.Doozer.SystemTests.Documentation;
+
+namespace Orleans.Doozer.SystemTests.Guides;
+
+/// <summary>Builds the first example of each guide as it is printed, in a new project with only the packages that it names.</summary>
+/// <remarks>
+/// <see cref="GuideExampleTests"/> checks what the examples do. It merges them into one application, in which a missing
+/// <c>using</c>, class or registration would go unnoticed.
+/// </remarks>
+[Collection(NodeTests.Name)]
+[Trait(Tier.Name, Tier.Scheduled)]
+public sealed class GuideProgramTests(PackageFolder folder) : IClassFixture<PackageFolder>
+{
+    private const string Embedded = "Orleans.Doozer.Embedded";
+
+    // These guides start with an AppHost, with shell commands or with a test.
+    private static readonly string[] OtherGuides = ["aspire", "importing", "secrets", "testing", "versions"];
+
+    public static TheoryData<string> Guides => [.. Directory.GetFiles(Manual.PathOf("docs/guides"), "*.md")
+        .Select(page => Path.GetFileNameWithoutExtension(page)).Except(OtherGuides)];
+
+    [Theory]
+    [MemberData(nameof(Guides))]
+    public async Task FirstExample_PastedIntoANewProject_BuildsAndStartsItsEmbeddedSilo(string guide)
+    {
+        var code = Manual.Blocks(Manual.Read($"docs/guides/{guide}.md"), "csharp").First();
+        var packages = PackagesOf(guide);
+        var sources = SampleFilesOf(guide).Select(file => $"""<Compile Include="{Programs.Root}/client/Samples/{file}" />""");
+        folder.WriteProject(guide, packages.Select(folder.ReferenceTo).Concat(sources), code, "Microsoft.NET.Sdk.Web");
+
+        var program = await folder.BuildAsync(guide);
+
+        // The other programs have fixed ports, or need a server.
+        if (packages.Contains(Embedded))
+        {
+            await StartAndStopAsync(program);
+        }
+    }
+
+    private static string[] PackagesOf(string guide) => guide switch
+    {
+        "client" or "sharing-a-cluster" => ["Orleans.Doozer.Client"],
+        "clustering" => ["Orleans.Doozer.Clustering"],
+        "data-protection" => [Embedded, "Orleans.Doozer.DataProtection"],
+        "individual-calls" => ["Microsoft.Orleans.Server", "Orleans.Doozer.Server", "Orleans.Doozer.Providers"],
+        "migration" => ["Orleans.Doozer.Migration", "Microsoft.Orleans.Clustering.Redis", "Microsoft.Orleans.Reminders.Redis"],
+        "service-discovery" => [Embedded, "Microsoft.Extensions.ServiceDiscovery"],
+        _ => [Embedded],
+    };
+
+    private static string[] SampleFilesOf(string guide) => guide switch
+    {
+        "embedding" => ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"],
+        "migration" => ["Migration/CartGrain.cs"],
+        _ => [],
+    };
+
+    private static async Task StartAndStopAsync(string program)
+    {
+        var ports = TestPorts.Take(2, 5_000, 10_000, 15_000, 20_000);
+        var directory = Path.GetDirectoryName(program)!;
+
+        // `dotnet run` chooses this environment too, in which the host validates the registrations.
+        string[] settings =
+            ["--environment=Development", $"--Orleans:Doozer:Address=127.0.0.1:{ports[0]}", $"--urls=http://127.0.0.1:{ports[1]}"];
+        using var silo = ChildProcess.StartWithLog("silo", Programs.StartInfo(program, settings, directory));
+        var log = Path.Combine(directory, "silo.log");
+        await Wait.UntilAsync(() => silo.HasExited || HasStarted(), "the application has started");
+        Assert.False(silo.HasExited, silo.LogTail());
+
+        await silo.StopAsync().WaitAsync(TestTimes.Hang);
+        Assert.True(silo.Process.ExitCode == 0, silo.LogTail());
+
+        bool HasStarted() => File.Exists(log) && File.ReadAllText(log).Contains("Application started", StringComparison.Ordinal);
+    }
+}
