@@ -106,6 +106,24 @@ internal sealed class ChildProcess : IDisposable
 
     public void Signal(string name) => Process.Signal(name);
 
+    /// <summary>Polls until a condition holds. If the process exits or the wait times out, the error includes its log.</summary>
+    public async Task UntilAsync(Func<bool> holds, string expected, TimeSpan? timeout = null)
+    {
+        try
+        {
+            await Wait.UntilAsync(() => HasExited || holds(), expected, timeout);
+        }
+        catch (TimeoutException error)
+        {
+            throw new TimeoutException($"{error.Message}:\n{LogTail()}", error);
+        }
+
+        if (HasExited)
+        {
+            throw new InvalidOperationException($"{Name} exited with {Process.ExitCode}:\n{LogTail()}");
+        }
+    }
+
     /// <summary>Returns the last lines of the log file for an error message.</summary>
     public string LogTail() => File.Exists(_logFile) ? string.Join('\n', File.ReadLines(_logFile).TakeLast(15)) : "";
 

@@ -42,10 +42,10 @@ public sealed class OrchestratorTests(PackageFolder folder) : IClassFixture<Pack
         environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
 
         using var host = ChildProcess.StartWithLog("apphost", Programs.StartInfo(program, [], directory.Path, null, environment));
-        await Wait.UntilAsync(() => File.Exists(result) || host.HasExited, "the project has counted", TimeSpan.FromMinutes(4));
-
-        Assert.False(host.HasExited, host.LogTail());
+        await host.UntilAsync(
+            () => new FileInfo(result) is { Exists: true, Length: > 0 }, "the project has counted", TimeSpan.FromMinutes(4));
         await host.StopAsync().WaitAsync(TestTimes.Hang);
+
         Assert.Equal("12", await File.ReadAllTextAsync(result));
     }
 

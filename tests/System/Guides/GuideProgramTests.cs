@@ -1,15 +1,16 @@
+using System.Text.RegularExpressions;
 using Orleans.Doozer.SystemTests.Documentation;
 
 namespace Orleans.Doozer.SystemTests.Guides;
 
-/// <summary>Builds the first example of each guide as it is printed, in a new project with only the packages that it names.</summary>
+/// <summary>Builds the application that starts a guide as it is printed, in a new project with the guide's packages.</summary>
 /// <remarks>
-/// <see cref="GuideExampleTests"/> checks what the examples do. It merges them into one application, in which a missing
-/// <c>using</c>, class or registration would go unnoticed.
+/// <see cref="GuideExampleTests"/> checks what the examples do. It merges them into one application, in which one example can
+/// supply what another lacks. Here, each embedded silo runs alone, and must answer its POST routes.
 /// </remarks>
 [Collection(NodeTests.Name)]
 [Trait(Tier.Name, Tier.Scheduled)]
-public sealed class GuideProgramTests(PackageFolder folder) : IClassFixture<PackageFolder>
+public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixture<PackageFolder>
 {
     private const string Embedded = "Orleans.Doozer.Embedded";
 
@@ -21,7 +22,7 @@ public sealed class GuideProgramTests(PackageFolder folder) : IClassFixture<Pack
 
     [Theory]
     [MemberData(nameof(Guides))]
-    public async Task FirstExample_PastedIntoANewProject_BuildsAndStartsItsEmbeddedSilo(string guide)
+    public async Task FirstExample_PastedIntoANewProject_BuildsAndRunsItsEmbeddedSilo(string guide)
     {
         var code = Manual.Blocks(Manual.Read($"docs/guides/{guide}.md"), "csharp").First();
         var packages = PackagesOf(guide);
@@ -33,7 +34,7 @@ public sealed class GuideProgramTests(PackageFolder folder) : IClassFixture<Pack
         // The other programs have fixed ports, or need a server.
         if (packages.Contains(Embedded))
         {
-            await StartAndStopAsync(program);
+            await RunAsync(program, PostRoute().Matches(code).Select(route => route.Groups[1].Value));
         }
     }
 
@@ -55,22 +56,34 @@ public sealed class GuideProgramTests(PackageFolder folder) : IClassFixture<Pack
         _ => [],
     };
 
-    private static async Task StartAndStopAsync(string program)
+    private static async Task RunAsync(string program, IEnumerable<string> routes)
     {
         var ports = TestPorts.Take(2, 5_000, 10_000, 15_000, 20_000);
         var directory = Path.GetDirectoryName(program)!;
+        var url = $"http://127.0.0.1:{ports[1]}";
 
         // `dotnet run` chooses this environment too, in which the host validates the registrations.
-        string[] settings =
-            ["--environment=Development", $"--Orleans:Doozer:Address=127.0.0.1:{ports[0]}", $"--urls=http://127.0.0.1:{ports[1]}"];
+        string[] settings = ["--environment=Development", $"--Orleans:Doozer:Address=127.0.0.1:{ports[0]}", $"--urls={url}"];
         using var silo = ChildProcess.StartWithLog("silo", Programs.StartInfo(program, settings, directory));
         var log = Path.Combine(directory, "silo.log");
-        await Wait.UntilAsync(() => silo.HasExited || HasStarted(), "the application has started");
-        Assert.False(silo.HasExited, silo.LogTail());
+        await silo.UntilAsync(HasStarted, "the application has started");
+
+        using var http = new HttpClient();
+        foreach (var route in routes)
+        {
+            using var response = await http.PostAsync(new Uri(url + RouteParameter().Replace(route, "north")), null);
+            Assert.True(response.IsSuccessStatusCode, $"POST {route} failed: {await response.Content.ReadAsStringAsync()}");
+        }
 
         await silo.StopAsync().WaitAsync(TestTimes.Hang);
         Assert.True(silo.Process.ExitCode == 0, silo.LogTail());
 
         bool HasStarted() => File.Exists(log) && File.ReadAllText(log).Contains("Application started", StringComparison.Ordinal);
     }
+
+    [GeneratedRegex(@"MapPost\(""([^""]+)")]
+    private static partial Regex PostRoute();
+
+    [GeneratedRegex(@"\{\w+\}")]
+    private static partial Regex RouteParameter();
 }
