@@ -123,7 +123,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         Assert.Matches(@"error DOOZER002.*Runtime 10\.3\.1.*Update every Microsoft\.Orleans package to \d", build.Output);
     }
 
-    private string Current(string id) => $"""<PackageReference Include="{id}" Version="{folder.Version}" />""";
+    private string Current(string id) => folder.ReferenceTo(id);
 
     private string Older(string id) => $"""<PackageReference Include="{id}" Version="{folder.OlderVersion}" />""";
 

@@ -82,7 +82,7 @@ public sealed class OrchestratorTests(PackageFolder folder) : IClassFixture<Pack
         var aspire = folder.VersionOf("Aspire.Hosting");
         string[] packages =
         [
-            $"""<PackageReference Include="Orleans.Doozer.Aspire.Hosting" Version="{folder.Version}" />""",
+            folder.ReferenceTo("Orleans.Doozer.Aspire.Hosting"),
             $"""<PackageReference Include="Aspire.Hosting.Testing" Version="{aspire}" />""",
         ];
         var code = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "tests/System/Aspire/AppHost/Program.cs"));

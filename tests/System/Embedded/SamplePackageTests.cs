@@ -1,5 +1,3 @@
-using System.Reflection;
-
 namespace Orleans.Doozer.SystemTests.Embedded;
 
 /// <summary>Builds samples as new applications that reference only one of Doozer's packages.</summary>
@@ -14,55 +12,38 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
     {
         var samples = Path.Combine(Programs.Root, "client/Samples");
         var items = Sources.Select(file => $"""<Compile Include="{samples}/{file}" />""")
-            .Append($"""<PackageReference Include="Orleans.Doozer.Embedded" Version="{folder.Version}" />""");
+            .Append(folder.ReferenceTo("Orleans.Doozer.Embedded"));
         var code = await File.ReadAllTextAsync($"{samples}/EmbeddedSilo/Program.cs");
         folder.WriteProject("orders", items, code, "Microsoft.NET.Sdk.Web");
         var program = await folder.BuildAsync("orders");
-        var ports = TestPorts.Take(2, 5_000, 10_000, 15_000, 20_000);
+        var silo = new DevelopmentSilo(program);
 
-        Assert.Equal("1", await StartOrderAndKillAsync(program, ports[0], ports[1]));
-        Assert.Equal("2", await StartOrderAndKillAsync(program, ports[0], ports[1]));
+        Assert.Equal("1", await StartOrderAndKillAsync(silo, "/orders/north"));
+        Assert.Equal("2", await StartOrderAndKillAsync(silo, "/orders/north"));
     }
 
     [Fact]
     public async Task MigrationSample_SwitchedWhileRedisIsOff_Serves()
     {
         var sample = Path.Combine(Programs.Root, "client/Samples/Migration");
-        var orleans = typeof(Grain).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
-            .InformationalVersion.Split('+', ' ')[0].TrimEnd('.');
         string[] items =
         [
             $"""<Compile Include="{sample}/CartGrain.cs" />""",
-            $"""<PackageReference Include="Orleans.Doozer.Migration" Version="{folder.Version}" />""",
-            $"""<PackageReference Include="Microsoft.Orleans.Server" Version="{orleans}" />""",
-            $"""<PackageReference Include="Microsoft.Orleans.Clustering.Redis" Version="{orleans}" />""",
-            $"""<PackageReference Include="Microsoft.Orleans.Reminders.Redis" Version="{orleans}" />""",
+            folder.ReferenceTo("Orleans.Doozer.Migration"),
+            folder.ReferenceTo("Microsoft.Orleans.Server"),
+            folder.ReferenceTo("Microsoft.Orleans.Clustering.Redis"),
+            folder.ReferenceTo("Microsoft.Orleans.Reminders.Redis"),
         ];
         folder.WriteProject("carts", items, await File.ReadAllTextAsync($"{sample}/Program.cs"), "Microsoft.NET.Sdk.Web");
         var program = await folder.BuildAsync("carts");
-        var ports = TestPorts.Take(3, 5_000, 10_000, 15_000, 20_000);
+        var silo = new DevelopmentSilo(program, "--UseDoozer=true", $"--ConnectionStrings:redis=127.0.0.1:{TestPorts.Take()}");
 
-        Assert.Empty(await StartOrderAndKillAsync(
-            program, ports[0], ports[1], "/carts/ann/tea",
-            "--UseDoozer=true", $"--ConnectionStrings:redis=127.0.0.1:{ports[2]}"));
+        Assert.Empty(await StartOrderAndKillAsync(silo, "/carts/ann/tea"));
     }
 
-    private static async Task<string> StartOrderAndKillAsync(
-        string program, int doozerPort, int httpPort, string path = "/orders/north", params string[] settings)
+    private static async Task<string> StartOrderAndKillAsync(DevelopmentSilo silo, string path)
     {
-        var url = $"http://127.0.0.1:{httpPort}";
-        using var silo = new ChildProcess(Programs.StartInfo(
-            program, [$"--Orleans:Doozer:Address=127.0.0.1:{doozerPort}", $"--urls={url}", .. settings],
-            Path.GetDirectoryName(program)!));
-        var line = "";
-        while (!line.Contains("Application started", StringComparison.Ordinal))
-        {
-            line = await silo.Process.StandardOutput.ReadLineAsync().WaitAsync(TestTimes.Hang)
-                ?? throw new InvalidOperationException($"the silo exited: {await silo.Process.StandardError.ReadToEndAsync()}");
-        }
-
-        using var http = new HttpClient();
-        using var response = await http.PostAsync(new Uri($"{url}{path}"), null);
-        return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        using var process = await silo.StartAsync();
+        return await silo.PostAsync(path);
     }
 }

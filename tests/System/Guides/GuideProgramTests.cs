@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Orleans.Doozer.SystemTests.Documentation;
+using Orleans.Doozer.SystemTests.Embedded;
 
 namespace Orleans.Doozer.SystemTests.Guides;
 
@@ -58,27 +59,16 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
 
     private static async Task RunAsync(string program, IEnumerable<string> routes)
     {
-        var ports = TestPorts.Take(2, 5_000, 10_000, 15_000, 20_000);
-        var directory = Path.GetDirectoryName(program)!;
-        var url = $"http://127.0.0.1:{ports[1]}";
-
         // `dotnet run` chooses this environment too, in which the host validates the registrations.
-        string[] settings = ["--environment=Development", $"--Orleans:Doozer:Address=127.0.0.1:{ports[0]}", $"--urls={url}"];
-        using var silo = ChildProcess.StartWithLog("silo", Programs.StartInfo(program, settings, directory));
-        var log = Path.Combine(directory, "silo.log");
-        await silo.UntilAsync(HasStarted, "the application has started");
-
-        using var http = new HttpClient();
+        var silo = new DevelopmentSilo(program, "--environment=Development");
+        using var process = await silo.StartAsync();
         foreach (var route in routes)
         {
-            using var response = await http.PostAsync(new Uri(url + RouteParameter().Replace(route, "north")), null);
-            Assert.True(response.IsSuccessStatusCode, $"POST {route} failed: {await response.Content.ReadAsStringAsync()}");
+            await silo.PostAsync(RouteParameter().Replace(route, "north"));
         }
 
-        await silo.StopAsync().WaitAsync(TestTimes.Hang);
-        Assert.True(silo.Process.ExitCode == 0, silo.LogTail());
-
-        bool HasStarted() => File.Exists(log) && File.ReadAllText(log).Contains("Application started", StringComparison.Ordinal);
+        await process.StopAsync().WaitAsync(TestTimes.Hang);
+        Assert.True(process.Process.ExitCode == 0, process.LogTail());
     }
 
     [GeneratedRegex(@"MapPost\(""([^""]+)")]
