@@ -35,7 +35,7 @@ public sealed class StateMachine
         long timeMs,
         ulong chainHash,
         RequestTable requests,
-        IReadOnlyList<KeyValuePair<string, StoredFile>> leased)
+        IEnumerable<KeyValuePair<string, StoredFile>> leased)
     {
         // The table is copied, because other state machines may start from the same view.
         _authors = new(view.Authors);

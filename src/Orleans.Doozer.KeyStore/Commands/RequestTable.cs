@@ -79,16 +79,16 @@ internal sealed class RequestTable
         _pages = [_last];
     }
 
-    public RequestTable(int limit, IReadOnlyList<RequestEntry> entries, Slot forgotten)
+    public RequestTable(int limit, IEnumerable<RequestEntry> entries, Slot forgotten)
         : this(limit)
     {
         foreach (var entry in entries)
         {
             Invariant.Require(!TryFind(entry.Key, out _), "a request must occur only once in the request table");
+            Invariant.Require(Window.Count < limit, "a snapshot must not exceed the request table's limit");
             Remember(entry);
         }
 
-        Invariant.Require(Window.Count == entries.Count, "a snapshot must not exceed the request table's limit");
         Window = Window with { Forgotten = forgotten };
     }
 

@@ -49,8 +49,11 @@ public static class SnapshotCodec
         var reader = new ChunkReader(enumerator);
         var header = ReadHeader(reader);
         var configurations = ReadConfigurations(header);
-        var requests = ReadRequests(reader, header);
-        var leased = new List<KeyValuePair<string, StoredFile>>();
+
+        // Neither collection may be one large array. The garbage collector keeps a discarded state's memory for small objects, so
+        // a node that replaces its state can fail to allocate that array while most of its heap is free.
+        var requestPages = ReadRequests(reader, header).Chunk(RequestPage.Length).ToList();
+        var leased = new LinkedList<KeyValuePair<string, StoredFile>>();
         var view = ReadFiles(reader, header, leased, packs: options?.Defragments(header.Files) ?? false);
         if (header.Version == VersionedVersion)
         {
@@ -59,8 +62,8 @@ public static class SnapshotCodec
 
         reader.Finish();
         return new(
-            view, header.TimeMs, leased, header.ChainHash, requests, new(header.ForgottenSlot), header.RequestLimit,
-            configurations);
+            view, header.TimeMs, leased, header.ChainHash, requestPages.SelectMany(page => page), new(header.ForgottenSlot),
+            header.RequestLimit, configurations);
     }
 
     /// <summary>Reads a snapshot's file count and the total size of its paths, values and versions from the header.</summary>
@@ -224,23 +227,19 @@ public static class SnapshotCodec
         return configurations;
     }
 
-    private static List<RequestEntry> ReadRequests(ChunkReader reader, SnapshotHeader header)
+    private static IEnumerable<RequestEntry> ReadRequests(ChunkReader reader, SnapshotHeader header)
     {
-        // Growing the list would briefly take twice its memory. The header is not trusted with more than the usual size.
-        var requests = new List<RequestEntry>((int)Math.Min(header.Requests, new StateMachineOptions().Requests));
         for (var i = 0; i < header.Requests; i++)
         {
             var row = reader.Read(SnapshotRequest.Parser);
             var key = new RequestKey(CommandCodec.FromHalves(row.ClientLow, row.ClientHigh), row.Sequence);
             var outcome = new CommandOutcome((DoozerErrorCode)row.Error, new(row.Revision), Duplicate: false);
-            requests.Add(new(key, new(row.Slot), outcome with { TimeMs = row.TimeMs }));
+            yield return new(key, new(row.Slot), outcome with { TimeMs = row.TimeMs });
         }
-
-        return requests;
     }
 
     private static StoreView ReadFiles(
-        ChunkReader reader, SnapshotHeader header, List<KeyValuePair<string, StoredFile>> leased, bool packs)
+        ChunkReader reader, SnapshotHeader header, ICollection<KeyValuePair<string, StoredFile>> leased, bool packs)
     {
         var known = header.Authors.Select(author => new KnownAuthor(author.Name, new(author.Since)));
         var authors = new AuthorTable(new AuthorNames([.. known], header.LastAuthor));

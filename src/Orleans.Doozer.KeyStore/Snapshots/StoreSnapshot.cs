@@ -10,9 +10,9 @@ public sealed record StoreSnapshot
     internal StoreSnapshot(
         StoreView view,
         long timeMs,
-        IReadOnlyList<KeyValuePair<string, StoredFile>> leased,
+        IEnumerable<KeyValuePair<string, StoredFile>> leased,
         ulong chainHash,
-        IReadOnlyList<RequestEntry> requests,
+        IEnumerable<RequestEntry> requests,
         Slot forgotten,
         int requestLimit,
         IReadOnlyList<ConfigurationChange> configurations)
@@ -46,9 +46,9 @@ public sealed record StoreSnapshot
     public long TimeMs { get; }
 
     /// <summary>Gets the lease files and the files attached to leases.</summary>
-    internal IReadOnlyList<KeyValuePair<string, StoredFile>> Leased { get; }
+    internal IEnumerable<KeyValuePair<string, StoredFile>> Leased { get; }
 
-    internal IReadOnlyList<RequestEntry> Requests { get; }
+    internal IEnumerable<RequestEntry> Requests { get; }
 
     internal Slot Forgotten { get; }
 

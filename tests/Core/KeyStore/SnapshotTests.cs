@@ -31,6 +31,41 @@ public sealed class SnapshotTests
             RequireSame(original, restored);
         });
 
+    // A small heap can fail to allocate one large array although it has room for many small ones.
+    [Theory]
+    [InlineData(100_000, 0)]
+    [InlineData(0, 4)]
+    public void Decode_ManyRequestsOrEphemeralFiles_AllocatesNoLargeArray(int requests, int leases)
+    {
+        const int FilesPerLease = 10_000;
+        var machine = new StateMachine(new());
+        machine.Apply([.. Enumerable.Range(1, requests).Select(i => Nop(Request(i)))]);
+        for (var lease = new LeaseId(1); lease.Value <= leases; lease = new(lease.Value + 1))
+        {
+            var files = Enumerable.Range(1, FilesPerLease)
+                .Select(i => new DoozerWrite(WriteKind.Set, $"/{lease.Value}/{i}") { Lease = lease });
+            machine.Apply([Set(lease.Path, "1000"), .. files.Select(file => new Command(null, new([], [file], [])))]);
+        }
+
+        var chunks = SnapshotCodec.Encode(machine.CaptureAt(machine.Applied), Configurations, chunkBytes: 4096).ToList();
+        long mostBytes = 0;
+
+        var snapshot = SnapshotCodec.Decode(MeasureEachChunk());
+
+        Assert.Equal((requests, leases * (FilesPerLease + 1)), (snapshot.Requests.Count(), snapshot.Leased.Count()));
+        Assert.InRange(mostBytes, 1, 500_000);
+
+        IEnumerable<byte[]> MeasureEachChunk()
+        {
+            foreach (var chunk in chunks)
+            {
+                var before = GC.GetAllocatedBytesForCurrentThread();
+                yield return chunk;
+                mostBytes = Math.Max(mostBytes, GC.GetAllocatedBytesForCurrentThread() - before);
+            }
+        }
+    }
+
     [Fact]
     public void CapturedState_TakenLater_EqualsTheOneTakenAtOnce() =>
         Gen.Select(Programs.Batches, Gen.Int[1, 8]).Seeded().Sample((batches, requests) =>
@@ -65,7 +100,7 @@ public sealed class SnapshotTests
         Assert.Equal((new Slot(2), new Revision(3), machine.ChainHash), (snapshot.Slot, snapshot.Revision, snapshot.ChainHash));
         Assert.Equal(Configurations, snapshot.Configurations);
         Assert.Equal(machine.Current.Show(), snapshot.View.Show());
-        Assert.Equal((2, 1), (snapshot.Requests.Count, snapshot.Forgotten.Value));
+        Assert.Equal((2, 1), (snapshot.Requests.Count(), snapshot.Forgotten.Value));
     }
 
     [Fact]
@@ -82,7 +117,7 @@ public sealed class SnapshotTests
 
         Assert.False(right.ApplyOne(Nop(Request(2))).Duplicate);
         Assert.Equal(3, right.CaptureAt(new(3)).Requests.Count);
-        Assert.Equal(2, SnapshotCodec.Decode(SnapshotCodec.Encode(left.CaptureAt(new(2)), [])).Requests.Count);
+        Assert.Equal(2, SnapshotCodec.Decode(SnapshotCodec.Encode(left.CaptureAt(new(2)), [])).Requests.Count());
     }
 
     [Fact]
