@@ -17,13 +17,14 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
     private async Task<ClusterFrame> BuildAsync(ServingNode serving)
     {
         var seen = await serving.Health.ObserveAsync();
-        var slots = seen.View is null ? [] : ControlFiles.VoterSlots(seen.View);
+        var view = serving.Store.HasJoined ? serving.Store.Current : null;
+        var slots = view is null ? [] : ControlFiles.VoterSlots(view);
         var applied = seen.Replies.Max(reply => reply.Answer?.Applied.Value) ?? 0;
         var own = serving.Store.Status;
         var nodes = seen.Replies.Select(reply =>
         {
             var slot = slots.Where(held => held.Voter == reply.Node).Select(held => held.Path).FirstOrDefault();
-            var known = Describe(seen.View, reply.Node, slot) with { Self = reply.Node == serving.Inspector.Self };
+            var known = Describe(view, reply.Node, slot) with { Self = reply.Node == serving.Inspector.Self };
             var node = reply.Answer is { } status ? Describe(known, status, applied) : known with { Problem = reply.Problem };
             return AddHealth(node, seen);
         });

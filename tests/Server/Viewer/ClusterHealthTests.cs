@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -76,11 +77,37 @@ public sealed class ClusterHealthTests : IDisposable
         Assert.Equal(0, writable);
     }
 
+    [Fact]
+    public async Task Observation_FileIsReplacedAfterward_DoesNotRetainItsValue()
+    {
+        _nodes.Report("nothing");
+        _nodes.Store.Set("/file", "old");
+        var value = await Task.Run(() => MemoryMarshal.TryGetArray(_nodes.Store.Current.Get("/file").Value, out var bytes)
+            ? new WeakReference(bytes.Array)
+            : throw new InvalidOperationException("the value is not in an array"));
+        await _nodes.Health.ObserveAsync();
+
+        for (var i = 0; i < 2 * ThreeNodes.History; i++)
+        {
+            _nodes.Store.Set("/file", "new");
+        }
+
+        Assert.True(SpinWait.SpinUntil(IsFreed, TestTimes.Hang));
+        GC.KeepAlive(_nodes);
+
+        bool IsFreed()
+        {
+            GC.Collect();
+            return !value.IsAlive;
+        }
+    }
+
     private sealed class ThreeNodes : IStoreInspector, IStoreInspectors
     {
+        public const int History = 10;
         private readonly Dictionary<NodeId, NodeStatus> _statuses = [];
 
-        public SingleNodeStore Store { get; } = new();
+        public SingleNodeStore Store { get; } = new(History);
 
         public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -8,14 +8,17 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>The result of asking all nodes for their status.</summary>
-/// <param name="View">This node's copy of the store at that time, or null if it has none.</param>
+/// <remarks>
+/// It is cached until the next one, which a healthy cluster may never need. A view of the store in it would retain every file that
+/// has been replaced since.
+/// </remarks>
 /// <param name="Replies">One reply for each node.</param>
 /// <param name="State">The state that follows from the replies.</param>
 /// <param name="Summary">The health summary of that state.</param>
 /// <param name="Unreachable">Since when each unreachable node has been unreachable.</param>
 /// <param name="Since">When the health status last changed, in Unix milliseconds; null if it never has.</param>
 internal sealed record ClusterObservation(
-    StoreView? View, NodeReply<NodeStatus>[] Replies, ClusterState State, HealthSummary Summary,
+    NodeReply<NodeStatus>[] Replies, ClusterState State, HealthSummary Summary,
     IReadOnlyDictionary<string, NodeOutage> Unreachable, long? Since);
 
 /// <summary>
@@ -171,7 +174,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
             CancellationToken.None);
         var summary = _summary = HealthSummary.Of(state);
         var (unreachable, since) = _outages.Observe(unresponsive, summary.StatusName);
-        return new(view, replies, state, summary, unreachable, since);
+        return new(replies, state, summary, unreachable, since);
     }
 
     /// <summary>Converts a reply. Returns null if the node's address is unknown.</summary>
