@@ -5,6 +5,7 @@ using Orleans.Doozer.SystemTests.Application;
 using Orleans.Doozer.SystemTests.Drills;
 using Orleans.Doozer.SystemTests.Kubernetes;
 using Orleans.Doozer.SystemTests.Released;
+using Orleans.Doozer.SystemTests.Stops;
 
 if (args is [DrillApplication.Command, var plan])
 {
@@ -20,6 +21,7 @@ RootCommand root = new("Drills that start real processes, kill and partition the
 {
     Footprint.CreateCommand(), Baseline.CreateCommand(), ApiCoverage.CreateCommand(),
     BlockedProgram.CreateCommand(), StarvedProgram.CreateCommand(), Instance.CreateCommand(), PracticeCluster.CreateCommand(),
+    StopComparison.CreateCommand(),
 };
 foreach (var row in Catalog.All)
 {

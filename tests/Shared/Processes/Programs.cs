@@ -41,6 +41,9 @@ internal static class Programs
     /// <summary>A silo that embeds the store with the individual calls.</summary>
     public static string Orders { get; } = Find("tests/OrdersSilo", "orders-silo");
 
+    /// <summary>The application whose stops are compared between releases.</summary>
+    public static string StoppingApplication { get; } = Find("tests/StoppingApplication", "stopping-application");
+
     /// <summary>Runs a program to completion.</summary>
     public static async Task<ProgramResult> RunAsync(
         string program, string[] arguments, string input = "", string? uri = null, IReadOnlyDictionary<string, string>? environment = null, int seconds = 60)

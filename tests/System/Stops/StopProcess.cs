@@ -1,0 +1,30 @@
+namespace Orleans.Doozer.SystemTests.Stops;
+
+/// <summary>A process of <c>tests/StoppingApplication</c>, and the events that it prints.</summary>
+internal sealed class StopProcess(string name, string[] command, string directory) : IDisposable
+{
+    private const int Terminate = 15;
+    private readonly ChildProcess _child = ChildProcess.StartWithLog(name, Programs.StartInfo(command[0], command[1..], directory));
+
+    public int ExitCode => _child.Process.ExitCode;
+
+    public List<string> ReadEvents()
+    {
+        var log = Path.Combine(directory, $"{name}.log");
+        if (!File.Exists(log))
+        {
+            return [];
+        }
+
+        return [.. File.ReadLines(log).Where(line => line.StartsWith('@')).Select(line => line[1..])];
+    }
+
+    public Task UntilAsync(string expected) =>
+        _child.UntilAsync(() => ReadEvents().Contains(expected), $"{name} prints '{expected}'", TestTimes.Hang * 2);
+
+    public void BeginStop() => _child.Process.Signal(Terminate);
+
+    public Task WaitForExitAsync() => _child.Process.WaitForExitAsync().WaitAsync(TestTimes.Hang * 2);
+
+    public void Dispose() => _child.Dispose();
+}
