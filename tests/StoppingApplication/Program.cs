@@ -46,6 +46,7 @@ void Register(string service)
         "silo" => builder.UseOrleans(silo => silo.UseEmbeddedDoozer()).Services,
         "orleans-client" => builder.UseOrleansClient(client => client.UseDoozerClustering(settings.Uri).UseDoozer()).Services,
         "plain-client" => builder.Services.AddDoozerClient(settings.Uri),
+        "announcement" => builder.Services.AnnounceDoozerEndpoint("shop", new Uri("http://shop.invalid")),
         "job" => builder.Services.AddScheduledJob<BillingJob>(BillingJob.Name, "0 3 1 1 *"),
         "sender" => builder.Services.AddLeaderElectedService<Sender>("sender"),
         "collector" => builder.Services.AddHostedService<Collector>(),

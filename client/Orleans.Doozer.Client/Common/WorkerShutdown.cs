@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
@@ -13,29 +11,17 @@ namespace Orleans.Doozer;
 internal sealed partial class WorkerShutdown
 {
     private readonly List<BackgroundService> _workers = [];
-    private readonly Stopwatch _sinceStopBegan = new();
+    private readonly ShutdownClock _clock;
     private readonly IServiceProvider _services;
 
     public WorkerShutdown(IServiceProvider services)
     {
         _services = services;
-        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_sinceStopBegan.Start);
+        _clock = new(services);
 
         // This hook is at the stage Active. The application's cancellation callbacks must not run on Orleans' scheduler.
         services.GetService<IServiceLifecycle>()?.Stopping.Register(
             (_, deadline) => Task.Run(() => StopAsync(deadline), CancellationToken.None), terminateOnError: false);
-    }
-
-    /// <summary>Reads the host's shutdown timeout. One that no timer supports counts as infinite.</summary>
-    public static TimeSpan ReadTimeout(IServiceProvider services)
-    {
-        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
-        {
-            return Timeout.InfiniteTimeSpan;
-        }
-
-        return timeout;
     }
 
     /// <summary>Adds a worker while the host creates its services, and returns it.</summary>
@@ -54,9 +40,9 @@ internal sealed partial class WorkerShutdown
     private async Task StopAsync(CancellationToken hostDeadline)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(hostDeadline);
-        deadline.CancelAfter(FindLimit());
+        deadline.CancelAfter(ShutdownClock.FindHookLimit(_clock.Timeout, _clock.Elapsed));
 
-        // Only the silo stops waiting early. A worker keeps the host's deadline, and the host later stops and awaits it too.
+        // Only Orleans stops waiting early. A worker keeps the host's deadline, and the host later stops and awaits it too.
         var stopping = Task.WhenAll(_workers.Where(IsRunning).Select(worker => worker.StopAsync(hostDeadline)));
         await stopping.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_workers.Exists(IsRunning))
@@ -68,18 +54,6 @@ internal sealed partial class WorkerShutdown
             // The workers may have kept the client's lease in use until now. An unrevoked lease expires.
             await client.EndIdleLeaseAsync().WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    }
-
-    /// <summary>Returns the workers' time. A silo keeps half of the host's remaining time for its grains' deactivation.</summary>
-    private TimeSpan FindLimit()
-    {
-        var timeout = ReadTimeout(_services);
-        if (timeout == Timeout.InfiniteTimeSpan || _services.GetService<ILocalSiloDetails>() is null)
-        {
-            return Timeout.InfiniteTimeSpan;
-        }
-
-        return TimeSpan.FromTicks(Math.Max((timeout - _sinceStopBegan.Elapsed).Ticks / 2, 0));
     }
 
     [LoggerMessage(1, LogLevel.Warning,

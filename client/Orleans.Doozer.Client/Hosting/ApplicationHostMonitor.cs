@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace Orleans.Doozer;
 
 /// <summary>Tracks the lifecycle of the host whose Orleans client or silo carries the calls to the store.</summary>
-internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHostedLifecycleService
+internal sealed class ApplicationHostMonitor(IServiceProvider services, StopReporter stopReporter) : IHostedLifecycleService
 {
     private volatile bool _hasStartBegun;
 
@@ -15,6 +15,7 @@ internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHoste
     {
         _hasStartBegun = true;
         cancellationToken.Register(services.GetRequiredService<StoreStartup>().Cancel);
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(stopReporter.Begin);
         return Task.CompletedTask;
     }
 
@@ -22,7 +23,12 @@ internal sealed class ApplicationHostMonitor(IServiceProvider services) : IHoste
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        // An application's callback of ApplicationStopping can block for seconds before Doozer's runs.
+        stopReporter.Begin();
+        return Task.CompletedTask;
+    }
 
     /// <summary>
     /// Revokes the client's lease, if it is unused, before Orleans stops. Services are disposed only after that, when the calls

@@ -61,7 +61,7 @@ public static class DoozerServiceCollectionExtensions
             return services;
         }
 
-        services.AddSingleton<ApplicationHostMonitor>()
+        services.AddSingleton<StopReporter>().AddSingleton<ApplicationHostMonitor>()
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ApplicationHostMonitor>());
 
         // A silo has these services too, but it is part of the cluster and has no connection to wait for.

@@ -16,6 +16,13 @@ internal sealed class CurrentLeadership
 /// <summary>Records a call of <c>AddLeaderElectedService</c>.</summary>
 internal sealed record ElectedService(string Election, Type Type);
 
+/// <summary>A <see cref="LeaderElectedService{T}"/> of any type.</summary>
+internal interface IElectedService
+{
+    /// <summary>Gets the application's class.</summary>
+    Type ServiceType { get; }
+}
+
 /// <summary>Runs a service while this process is the leader, with a new instance for each term.</summary>
 internal sealed partial class LeaderElectedService<
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
@@ -26,7 +33,7 @@ internal sealed partial class LeaderElectedService<
     ILogger<T> logger,
     IHostApplicationLifetime? application = null,
     TimeProvider? time = null)
-    : BackgroundService, IClusterWorker
+    : BackgroundService, IClusterWorker, IElectedService
     where T : class, IHostedService
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -45,10 +52,12 @@ internal sealed partial class LeaderElectedService<
     private readonly RepeatedFailures _failures = new(time ?? TimeProvider.System);
     private readonly TimeProvider _clock = DoozerClock.Of(services);
     private readonly StallMonitor _stalls = new(DoozerClock.Of(services), logger);
-    private readonly TimeSpan _shutdownTimeout = WorkerShutdown.ReadTimeout(services);
+    private readonly TimeSpan _shutdownTimeout = ShutdownClock.ReadTimeout(services);
 #pragma warning disable CA2213 // A service may outlive the host, and the source holds only memory.
     private readonly CancellationTokenSource _hostDeadline = new();
 #pragma warning restore CA2213
+
+    public Type ServiceType => typeof(T);
 
     private string StopProblem => $"this process cannot lead '{election}' again, because {typeof(T).Name} has not stopped; "
         + "make it observe its cancellation tokens and let StopAsync return when its work has ended, or restart the process";
@@ -93,10 +102,7 @@ internal sealed partial class LeaderElectedService<
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (services.GetServices<IHostedService>().Any(service => service is T))
-        {
-            LogRunsAlways(election, typeof(T).Name);
-        }
+        CheckRegistration();
 
         // A stopping application keeps its leadership until this service is stopped, but does not campaign again.
         using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(
@@ -122,6 +128,21 @@ internal sealed partial class LeaderElectedService<
                 await Task.Delay(RetryDelay, time ?? TimeProvider.System, shutdown.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+        }
+    }
+
+    private void CheckRegistration()
+    {
+        var hosted = services.GetServices<IHostedService>().ToList();
+        if (hosted.Exists(service => service is T))
+        {
+            LogRunsAlways(election, typeof(T).Name);
+        }
+
+        if (ServiceOrder.FindOvertaken(hosted, this) is { } other)
+        {
+            var type = (other as IElectedService)?.ServiceType ?? other.GetType();
+            LogStopsEarly(typeof(T).Name, type.Name);
         }
     }
 
@@ -234,6 +255,12 @@ internal sealed partial class LeaderElectedService<
         "{Service} runs in every process, not only in the one that leads '{Election}': it is registered with AddHostedService "
         + "too. Delete that line.")]
     private partial void LogRunsAlways(string election, string service);
+
+    [LoggerMessage(7, LogLevel.Warning,
+        "{Service} will be stopped before {Other} has stopped, so it can miss that service's last work. Both are registered before "
+        + "Orleans, and a leader-elected service stops before Orleans does. To keep the host's order, call UseOrleans or "
+        + "UseOrleansClient first.")]
+    private partial void LogStopsEarly(string service, string other);
 
     [LoggerMessage(3, LogLevel.Error, "The service of '{Election}' failed; another process may become the leader.")]
     private partial void LogFailed(Exception exception, string election);

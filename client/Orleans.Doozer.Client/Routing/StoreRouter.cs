@@ -26,6 +26,12 @@ internal sealed class StoreRouter(IServiceProvider services) : IStoreRouter
 
     public Task UnregisterSilos(List<SiloAddress> siloAddresses) => Task.CompletedTask;
 
+    /// <summary>Lists one store grain on each storage silo that publishes its stores.</summary>
+    public IEnumerable<GrainId> ListStoreGrains() =>
+        from silo in ListStorageSilos()
+        from store in silo.Stores.Take(1)
+        select GrainId.Create(GrainNames.TypeOf(GrainNames.Store, silo.HasPrefix), RelayKeys.Create(store, silo.Node));
+
     private async Task<SiloAddress> LocateAsync(GrainId grain)
     {
         var key = grain.Key.ToString() ?? "";

@@ -11,6 +11,9 @@ internal sealed partial class CallingSilo(SiloAddress self, Func<Task> rereadMem
     /// <summary>The request-context key of the caller's address. Calls between nodes have it in their envelope.</summary>
     public const string ContextKey = "Orleans.Doozer.Silo";
 
+    /// <summary>The request-context key with which a routing silo reports that it is stopping. The value is its address.</summary>
+    public const string StoppingKey = "Orleans.Doozer.Stopping";
+
     private static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);
     private bool _isRereading;
     private bool _hasLogged;

@@ -6,6 +6,7 @@ using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Runtime.Shutdown;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
@@ -16,7 +17,8 @@ namespace Orleans.Doozer.Runtime.Grains;
 [StatelessWorker, Reentrant]
 internal sealed class StoreGrain(
     IStoreNodes? stores = null, NodeLocator? locator = null, IOptions<DoozerOptions>? options = null,
-    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null, ShutdownDrain? drain = null)
+    [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider? time = null, ShutdownDrain? drain = null,
+    StoppingSilos? stopping = null)
     : Grain, IStoreGrain, IStoreWatchGrain
 {
     private IStoreNode? _node;
@@ -56,6 +58,11 @@ internal sealed class StoreGrain(
 
     public Task<RouteReply> Route()
     {
+        if (RequestContext.Get(CallingSilo.StoppingKey) is string silo)
+        {
+            stopping?.Add(silo);
+        }
+
         var route = new RouteReply(Node.Self.Value, [.. locator!.ConfirmedNodes().Select(node => node.Value)], default);
         try
         {

@@ -87,6 +87,9 @@ public static class DoozerSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<NodeLifecycle>());
         services.AddSingleton<ApplicationGrains>();
         services.AddSingleton<IActivationWorkingSetObserver>(provider => provider.GetRequiredService<ApplicationGrains>());
+        services.AddSingleton(provider => new ShutdownClock(provider));
+        services.AddSingleton(
+            provider => new StoppingSilos(provider.GetRequiredService<IClusterMembershipService>(), TimeProvider.System));
         services.AddSingleton<StoreShutdown>();
         services.AddSingleton<IStoreShutdown>(provider => provider.GetRequiredService<StoreShutdown>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StoreShutdown>());

@@ -16,7 +16,43 @@ public sealed class ShutdownRulesTests
     {
         var rules = new ShutdownRules(Node('A'), [[Node('A')]], [new(Node('B'), Enum.Parse<PeerPhase>(phase), true, runsHooks)]);
 
-        Assert.Equal(expected, rules.MustDelayDrain(TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(20)));
+        Assert.Equal(expected, rules.MustDelayDrain(TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(10)));
+    }
+
+    [Theory]
+    [InlineData(6)]
+    [InlineData(30)]
+    [InlineData(3600)]
+    public void Limits_ForAnyTimeout_OutlastTheLatestPeerAndEndBeforeTheHostsDeadline(int seconds)
+    {
+        var timeout = TimeSpan.FromSeconds(seconds);
+        var latestPeer = (timeout / 2) + ShutdownClock.FindHookLimit(timeout, timeout / 2);
+
+        foreach (var elapsed in new[] { TimeSpan.Zero, timeout / 2, latestPeer })
+        {
+            var limits = ShutdownLimits.Of(timeout, elapsed);
+
+            Assert.InRange(elapsed + limits.Grains, latestPeer * 1.1, timeout * 0.95);
+            Assert.InRange(elapsed + limits.Hooks, timeout / 2, elapsed + (limits.Grains * 0.9));
+        }
+    }
+
+    [Fact]
+    public void Limits_HostIsStoppedLongAfterTheApplication_LeaveTimeForThisSilosGrains()
+    {
+        var limits = ShutdownLimits.Of(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
+
+        Assert.Equal(TimeSpan.Zero, limits.Hooks);
+        Assert.True(limits.Grains > ShutdownRules.Grace);
+    }
+
+    [Fact]
+    public void Limits_InfiniteTimeout_AreLongButFinite()
+    {
+        var limits = ShutdownLimits.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1));
+
+        Assert.InRange(limits.Hooks, TimeSpan.FromMinutes(1), limits.Grains);
+        Assert.InRange(limits.Grains, TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
     }
 
     [Theory]

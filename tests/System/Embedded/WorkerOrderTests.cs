@@ -1,12 +1,10 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Orleans.Doozer.SystemTests.Security;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Tests the graceful stop of workers that were registered before <c>UseOrleans</c>.</summary>
+/// <summary>Tests the warnings about workers above <c>UseOrleans</c>. <see cref="Stops.StopTable"/> has their stops.</summary>
 [Collection(NodeTests.Name)]
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class WorkerOrderTests : IAsyncLifetime
@@ -14,56 +12,41 @@ public sealed class WorkerOrderTests : IAsyncLifetime
     private const string Yearly = "0 3 1 1 *";
     private readonly ScratchDirectory _root = new();
     private readonly Progress _progress = new();
-    private HostedSilo[] _silos = [];
+    private HostedSilo? _silo;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        await StopAsync();
+        if (_silo is not null)
+        {
+            await _silo.DisposeAsync();
+        }
+
         _root.Dispose();
     }
 
     [Fact]
-    public async Task Stop_ThreeSilosTogether_LetsTheWorkersFinishFirst()
+    public async Task Start_ServiceBetweenAnElectedOneAndOrleans_WarnsWithBothNames()
     {
-        var ports = HostedSilo.TakePorts(3);
+        await StartAsync(services => services.AddLeaderElectedService<Sender>("a").AddHostedService<Collector>());
 
-        // A waiting candidate leaves its queue in the background, or else with its lease, so each silo leads its own election.
-        var elections = 0;
-        await StartAsync(ports, services => services.AddSingleton(_progress)
-            .AddLeaderElectedService<Leader>($"leader{++elections}")
-            .AnnounceDoozerEndpoint("shop", new Uri("http://shop.invalid"))
-            .AddScheduledJob("bill", Yearly, async (run, _) =>
-            {
-                _progress.Runs.SetResult();
-                await Task.WhenAny(Task.Delay(Timeout.Infinite, LifecycleOf(run).Stopping.Token));
-                await TallyOf(run.Services).AddAsync();
-            }));
-        await Wait.UntilAsync(() => Task.FromResult(_silos.All(silo => silo.Status.Voters.Count == 3)), "all silos vote");
-        await StartJobAsync();
-        await Wait.UntilAsync(() => Task.FromResult(_progress.Leaders.Count == 3), "each silo leads");
+        await Wait.UntilAsync(
+            () => _silo!.Warnings.Any(line => line.StartsWith(nameof(Sender), StringComparison.Ordinal)), "the silo warns");
 
-        await StopAsync();
-
-        await StartAsync(ports, _ => { });
-        var doozer = _silos[0].Doozer;
-        Assert.Empty(await doozer.WalkAsync($"{LeaseId.Directory}/*").ToListAsync());
-        Assert.Equal(2, await TallyOf(_silos[0].Services).ReadAsync());
-        var job = await Programs.RunAsync(Programs.Doozer, ["jobs", "show", "bill"], uri: _silos[0].Uri);
-        Assert.Contains("succeeded", job.Output, StringComparison.Ordinal);
+        Assert.True(_silo!.HasWarned(nameof(Collector)));
     }
 
     [Fact]
     public async Task Stop_JobOutlastsItsShareOfTheTimeout_StopsTheSiloGracefullyAndReportsTheRun()
     {
-        await StartAsync(HostedSilo.TakePorts(1), services => services.AddScheduledJob("bill", Yearly, (run, _) =>
+        await StartAsync(services => services.AddScheduledJob("bill", Yearly, (run, _) =>
         {
             _progress.Runs.SetResult();
             return LifecycleOf(run).Stopped.WaitAsync(CancellationToken.None);
         }));
         await StartJobAsync();
-        var silo = _silos[0];
+        var silo = _silo!;
 
         await StopWithAShortShareAsync(silo);
 
@@ -75,11 +58,10 @@ public sealed class WorkerOrderTests : IAsyncLifetime
     [Fact]
     public async Task Stop_ServiceOutlastsItsShareOfTheTimeout_KeepsTheHostsDeadline()
     {
-        await StartAsync(
-            HostedSilo.TakePorts(1), services => services.AddSingleton(_progress).AddLeaderElectedService<Flusher>("a"));
+        await StartAsync(services => services.AddSingleton(_progress).AddLeaderElectedService<Flusher>("a"));
         await _progress.Leads.Task.WaitAsync(TestTimes.Hang);
 
-        await StopWithAShortShareAsync(_silos[0]);
+        await StopWithAShortShareAsync(_silo!);
 
         Assert.True(_progress.HasFlushed);
     }
@@ -95,25 +77,21 @@ public sealed class WorkerOrderTests : IAsyncLifetime
 
     private static IServiceLifecycle LifecycleOf(ScheduledRun run) => run.Services.GetRequiredService<IServiceLifecycle>();
 
-    private static ITallyGrain TallyOf(IServiceProvider silo) =>
-        silo.GetRequiredService<IGrainFactory>().GetGrain<ITallyGrain>("stops", typeof(CallTallyGrain).FullName);
-
     private async Task StartJobAsync()
     {
         using var waiting = new CancellationTokenSource();
-        var result = _silos[0].Doozer.RunJobAsync("bill", waiting.Token);
+        var result = _silo!.Doozer.RunJobAsync("bill", waiting.Token);
         await _progress.Runs.Task.WaitAsync(TestTimes.Hang);
         await waiting.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => result);
     }
 
-    private Task StartAsync(int[] ports, Action<IServiceCollection> before)
+    private Task StartAsync(Action<IServiceCollection> before)
     {
-        _silos = [.. ports.Select(port => new HostedSilo(port, _root.Below($"{port}"), ports, before: before))];
-        return Task.WhenAll(_silos.Select(silo => silo.StartAsync()));
+        var ports = HostedSilo.TakePorts(1);
+        _silo = new(ports[0], _root.Below("data"), ports, before: before);
+        return _silo.StartAsync();
     }
-
-    private Task StopAsync() => Task.WhenAll(_silos.Select(silo => silo.DisposeAsync().AsTask()));
 
     private sealed class Flusher(Progress progress, IServiceLifecycle silo) : IHostedService
     {
@@ -128,8 +106,6 @@ public sealed class WorkerOrderTests : IAsyncLifetime
 
     private sealed class Progress
     {
-        public ConcurrentBag<Leader> Leaders { get; } = [];
-
         public bool HasFlushed { get; set; }
 
         public TaskCompletionSource Runs { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -137,17 +113,10 @@ public sealed class WorkerOrderTests : IAsyncLifetime
         public TaskCompletionSource Leads { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
-    private sealed class Leader(Progress progress, IServiceProvider silo) : IHostedService
+    private class Collector : BackgroundService
     {
-        private bool _isFirst;
-
-        public Task StartAsync(CancellationToken cancellationToken)
-        {
-            _isFirst = progress.Leads.TrySetResult();
-            progress.Leaders.Add(this);
-            return Task.CompletedTask;
-        }
-
-        public Task StopAsync(CancellationToken cancellationToken) => _isFirst ? TallyOf(silo).AddAsync() : Task.CompletedTask;
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
+
+    private sealed class Sender : Collector;
 }

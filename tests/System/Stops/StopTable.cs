@@ -6,12 +6,12 @@ namespace Orleans.Doozer.SystemTests.Stops;
 internal static class StopTable
 {
     /// <summary>The order of the guides.</summary>
-    private const string Below = "orleans job sender collector";
+    private const string Below = "orleans announcement job sender collector";
 
-    private const string Above = "job sender orleans collector";
+    private const string Above = "announcement job sender orleans collector";
 
     /// <summary>The order of which the start warns: the sender stops before Orleans, and so before its collector.</summary>
-    private const string Between = "job sender collector orleans";
+    private const string Between = "announcement job sender collector orleans";
 
     private const string EarlySender = "an elected service above Orleans stops before the services between them";
 
@@ -50,6 +50,7 @@ internal static class StopTable
         All("routing-above", RoutingSilo, Above) with { Work = 4 },
         All("routing-above-three-voters", RoutingSilo, Above) with { StorageSilos = 3, Work = 8 },
         All("routing-above-overdue", RoutingSilo, Above) with { Work = 18, MayLose = Losses.Runs },
+        All("routing-above-long-timeout", RoutingSilo, Above) with { Timeout = 90, Work = 22 },
         All("routing-above-short-timeout", RoutingSilo, Above) with { Timeout = 10, Work = 7, MayLose = Losses.Runs },
 
         // The latest deactivation that the guarantee covers: half of the timeout, and then half of the rest.

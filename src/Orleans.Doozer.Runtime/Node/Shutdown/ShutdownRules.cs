@@ -8,10 +8,10 @@ internal enum PeerPhase
     /// <summary>The peer has not begun to stop. If it does, it will notice this silo and wait for it.</summary>
     Serving,
 
-    /// <summary>The peer is listed as active, but did not answer.</summary>
+    /// <summary>The peer is listed as active, but did not answer, or is a routing silo that has not reported a stop.</summary>
     Silent,
 
-    /// <summary>The peer has begun to stop, and still votes.</summary>
+    /// <summary>The peer has begun to stop, and still votes if it is a voter.</summary>
     Stopping,
 
     /// <summary>Orleans is deactivating all of the peer's grains, so it no longer votes or answers.</summary>
@@ -38,8 +38,8 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
         voters => voters.Count > 0 && !HasQuorum(voters, NodesIn(PeerPhase.Serving, PeerPhase.Silent)));
 
     /// <summary>Determines whether another silo's stop hooks may call grains here, which the drain would reject.</summary>
-    /// <remarks>A routing silo is silent about its progress, so it gets only the <see cref="Grace"/>.</remarks>
-    public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) => MustDrain && elapsed < limit / 2
+    /// <remarks>A silent peer may have yet to report its stop, so it gets the <see cref="Grace"/>.</remarks>
+    public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) => MustDrain && elapsed < limit
         && peers.Any(peer => peer.RunsStopHooks || (peer is { Phase: PeerPhase.Silent, HasGrains: true } && elapsed < Grace));
 
     /// <summary>Determines whether another silo's grains still need this silo's vote.</summary>

@@ -17,7 +17,8 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 /// <remarks>A silo reports that it is stopping before it queries its peers, so two silos never both rely on each other.</remarks>
 internal sealed partial class StoreShutdown(
     StoreHosts stores, ApplicationGrains application, NodeLocator locator, IClusterMembershipService membership,
-    NodeLifecycle stages, IOptions<DoozerOptions> options, ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
+    StoppingSilos routingSilos, ShutdownClock clock, NodeLifecycle stages, IOptions<DoozerOptions> options,
+    ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
     : ILifecycleParticipant<ISiloLifecycle>, IStoreShutdown
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
@@ -64,15 +65,15 @@ internal sealed partial class StoreShutdown(
 
         var started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var limit = NodeStages.GrainDrainTimeout - stages.HandoverTime;
-        timeout.CancelAfter(limit);
+        var limits = ShutdownLimits.Of(clock.Timeout, clock.Elapsed);
+        timeout.CancelAfter(NodeStages.GrainDrainTimeout - stages.HandoverTime);
         try
         {
-            var rules = await SurveyAsync(timeout.Token);
-            while (rules.MustDelayDrain(_time.GetElapsedTime(started), limit))
+            var rules = await UpdateAsync();
+            while (rules.MustDelayDrain(_time.GetElapsedTime(started), limits.Hooks))
             {
                 await Task.Delay(PollInterval, _time, timeout.Token);
-                rules = await SurveyAsync(timeout.Token);
+                rules = await UpdateAsync();
             }
 
             if (!rules.MustDrain)
@@ -82,7 +83,7 @@ internal sealed partial class StoreShutdown(
 
             // Only the host's token reaches the grains, because those that do not use a store may take longer.
             await application.DrainAsync(cancellationToken).WaitAsync(timeout.Token);
-            while ((await SurveyAsync(timeout.Token)).MustWait(_time.GetElapsedTime(started)))
+            while ((await UpdateAsync()).MustWait(_time.GetElapsedTime(started)))
             {
                 await Task.Delay(PollInterval, _time, timeout.Token);
             }
@@ -90,6 +91,17 @@ internal sealed partial class StoreShutdown(
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             LogTimedOut(logger, _time.GetElapsedTime(started).TotalSeconds);
+        }
+
+        async Task<ShutdownRules> UpdateAsync()
+        {
+            var rules = await SurveyAsync(timeout.Token);
+            if (_overlapsAnotherStop)
+            {
+                timeout.CancelAfter(TimeSpan.FromTicks(Math.Max((limits.Grains - _time.GetElapsedTime(started)).Ticks, 0)));
+            }
+
+            return rules;
         }
     }
 
@@ -116,6 +128,7 @@ internal sealed partial class StoreShutdown(
         var active = locator.ActiveNodes();
         var peers = (await Task.WhenAll(active.Where(node => node != stores.Self).Select(QueryAsync))
             .WaitAsync(cancellationToken)).ToList();
+        List<PeerSilo> others = [];
         foreach (var member in membership.CurrentSnapshot.Members.Values)
         {
             // A routing silo may have any name.
@@ -123,17 +136,28 @@ internal sealed partial class StoreShutdown(
             if (member.Status == SiloStatus.ShuttingDown && locator.Find(member.Name) is null)
             {
                 peers.RemoveAll(peer => peer.Node == node);
-                peers.Add(new(node, PeerPhase.ShuttingDown, LastSeen(node)?.HasGrains ?? true));
+                others.Add(new(node, PeerPhase.ShuttingDown, LastSeen(node)?.HasGrains ?? true));
             }
             else if (member.Status == SiloStatus.Active && !active.Contains(node))
             {
-                peers.Add(new(node, PeerPhase.Silent, HasGrains: true));
+                others.Add(DescribeRoutingSilo(node, member.SiloAddress));
             }
         }
 
-        _peers = [.. peers];
-        _overlapsAnotherStop |= peers.Exists(peer => peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown);
+        _peers = [.. peers, .. others];
+        _overlapsAnotherStop |= _peers.Any(peer => peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown);
         return CreateRules(_peers);
+    }
+
+    private PeerSilo DescribeRoutingSilo(NodeId node, SiloAddress silo)
+    {
+        // A routing silo leaves the cluster right after its hooks, so it runs them for as long as it is active.
+        if (routingSilos.Contains(silo))
+        {
+            return new(node, PeerPhase.Stopping, HasGrains: true, RunsStopHooks: true);
+        }
+
+        return new(node, PeerPhase.Silent, HasGrains: true);
     }
 
     /// <summary>Returns a peer's previous state, if it had already begun to stop.</summary>
@@ -163,7 +187,8 @@ internal sealed partial class StoreShutdown(
 
     [LoggerMessage(1, LogLevel.Warning,
         "This silo stops serving its stores after {Seconds:0} s, although grains on it or on another stopping silo may still be "
-        + "active. Their writes may fail; shorten their calls and OnDeactivateAsync.")]
+        + "active. Their writes may fail; shorten their calls and OnDeactivateAsync, and give all silos the same "
+        + "HostOptions.ShutdownTimeout.")]
     private static partial void LogTimedOut(ILogger logger, double seconds);
 
     [LoggerMessage(2, LogLevel.Warning,

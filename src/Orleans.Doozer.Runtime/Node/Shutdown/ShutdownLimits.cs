@@ -1,0 +1,32 @@
+namespace Orleans.Doozer.Runtime.Shutdown;
+
+/// <summary>How long a storage silo waits for other silos that are stopping too. It assumes that they have its timeout.</summary>
+/// <param name="Hooks">How long this silo's grains stay active for the others' stop hooks.</param>
+/// <param name="Grains">How long this silo votes for the grains of all silos, including that time.</param>
+internal sealed record ShutdownLimits(TimeSpan Hooks, TimeSpan Grains)
+{
+    /// <summary>Replaces an infinite timeout, so that a peer that hangs cannot keep this silo running forever.</summary>
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(6);
+
+    /// <summary>Returns the limits from the host's shutdown timeout, and the part of it that has passed.</summary>
+    public static ShutdownLimits Of(TimeSpan timeout, TimeSpan elapsed)
+    {
+        if (timeout == Timeout.InfiniteTimeSpan)
+        {
+            return Of(LongTimeout, TimeSpan.Zero);
+        }
+
+        // A peer deactivates its grains after at most three quarters of the timeout: its services may take one half, and its
+        // hooks take half of the rest. The last sixth is kept for this silo's own stop.
+        var reserve = timeout / 6;
+        var grains = timeout - elapsed - reserve;
+
+        // A silo that is late itself must still save its own grains. The host's deadline limits that.
+        if (grains < reserve)
+        {
+            grains = reserve;
+        }
+
+        return new(ShutdownClock.FindHookLimit(timeout, elapsed), grains);
+    }
+}
