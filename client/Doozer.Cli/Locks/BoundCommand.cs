@@ -14,9 +14,6 @@ internal static class BoundCommand
     /// <summary>The first argument of the second doozer. The parent's process id and the command follow it.</summary>
     internal const string Argument = "--become";
 
-    /// <summary>The launcher, which searches for a command as a shell does and returns the same exit codes.</summary>
-    internal const string Launcher = "/usr/bin/env";
-
     private const int SetParentDeathSignal = 1;
     private const int Kill = 9;
     private const int BrokenPipe = 13;
@@ -42,10 +39,10 @@ internal static class BoundCommand
         // The runtime ignores this signal, and the command would inherit that.
         _ = SetSignal(BrokenPipe, 0);
         string[] command = arguments[2..];
-        if (command[0].Contains('=') || command[0].StartsWith('-'))
+        if (EnvCommand.IsNeeded(command))
         {
-            // Only the launcher understands leading variables and its own options. A minimal image may lack it.
-            command = [Launcher, .. command];
+            // Other commands do without env, because a minimal image may lack it.
+            command = EnvCommand.Wrap(command);
         }
 
         nint[] argv = [.. command.Select(Marshal.StringToCoTaskMemUTF8), 0];

@@ -112,10 +112,7 @@ internal sealed class LockedCommand : IDisposable
     private static async Task<LockedCommand> StartAsync(
         CliConsole console, IReadOnlyList<string> command, IReadOnlyDictionary<string, string> variables)
     {
-        // The runtime would look for a program beside doozer and in the current directory first.
-        ProcessStartInfo start = OperatingSystem.IsLinux() ? BoundCommand.CreateStartInfo(console.SelfCommandLine, command)
-            : OperatingSystem.IsWindows() ? new(command[0], command.Skip(1))
-            : new(BoundCommand.Launcher, command);
+        ProcessStartInfo start = CreateStartInfo(console, command);
         foreach ((string name, string value) in variables)
         {
             start.Environment[name] = value;
@@ -129,6 +126,22 @@ internal sealed class LockedCommand : IDisposable
         {
             throw new CommandException($"cannot run {command[0]}: {exception.Message}");
         }
+    }
+
+    private static ProcessStartInfo CreateStartInfo(CliConsole console, IReadOnlyList<string> command)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            return BoundCommand.CreateStartInfo(console.SelfCommandLine, command);
+        }
+
+        if (!OperatingSystem.IsWindows())
+        {
+            // The runtime would look for a program beside doozer and in the current directory first.
+            command = EnvCommand.Wrap(command);
+        }
+
+        return new(command[0], command.Skip(1));
     }
 
     /// <summary>Starts the process on a dedicated thread that waits for its exit (<see cref="BoundCommand.CreateStartInfo"/>).</summary>

@@ -139,6 +139,34 @@ public sealed class CommandStopTests : GatewayTest
         Assert.StartsWith(printed, result.Output + result.Error, StringComparison.Ordinal);
     }
 
+    /// <summary>PROGRAM is a link to <c>printenv</c> whose path contains '='. A shell would drop the variable <c>a.b</c>.</summary>
+    [SkippableTheory]
+    [InlineData("PROGRAM DOOZER_URI", "doozer:")]
+    [InlineData("a.b=/blue PROGRAM a.b", "/blue")]
+    [InlineData("PATH=/nowhere PROGRAM PATH", "/nowhere")]
+    [InlineData("-i COLOR=blue PROGRAM", "COLOR=blue")]
+    [InlineData("-iu a/b -- COLOR=blue PROGRAM COLOR", "blue")]
+    [InlineData("-C DIRECTORY ./../day=1/printenv DOOZER_URI", "doozer:")]
+    [InlineData("--chdir DIRECTORY COLOR=blue ./printenv COLOR", "blue")]
+    [InlineData("--chdir=DIRECTORY PROGRAM DOOZER_URI", "doozer:")]
+    [InlineData("COLOR=blue echo a/b=c", "a/b=c")]
+    [InlineData("-Secho a/b=c", "a/b=c")]
+    [InlineData("--split-string=echo a/b=c", "a/b=c")]
+    public async Task Command_HasASlashBeforeAnEqualsSign_RunsTheProgram(string command, string printed)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "the rows use the options of GNU env");
+        using var root = new ScratchDirectory();
+        string directory = Directory.CreateDirectory(root.Below("day=1")).FullName;
+        string program = File.CreateSymbolicLink(Path.Combine(directory, "printenv"), "/usr/bin/printenv").FullName;
+        IEnumerable<string> words = command.Split(' ').Select(word => word
+            .Replace("PROGRAM", program, StringComparison.Ordinal).Replace("DIRECTORY", directory, StringComparison.Ordinal));
+
+        ProgramResult result = await Programs.RunAsync(Programs.Doozer, ["lock", "job", "--", .. words], uri: Uri);
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.StartsWith(printed, Assert.Single(result.Output.TrimEnd().Split('\n')), StringComparison.Ordinal);
+    }
+
     [SkippableFact]
     public async Task Job_StoppedBySigterm_KeepsItsClaimUntilItsDescendantsExit()
     {
