@@ -87,16 +87,16 @@ internal sealed partial class ElectedInstance(IHostedService service, StopLimits
     }
 
     /// <summary>Runs a step. As in a host, a failure skips no later step.</summary>
-    /// <returns>Whether the step threw the cancellation of its own token.</returns>
+    /// <returns>Whether the step was canceled after the deadline. Any token counts, because it may be a linked one.</returns>
     private async Task<bool> TryStepAsync(Func<Task?> step, CancellationToken deadline)
     {
         try
         {
             await (step() ?? Task.CompletedTask).ConfigureAwait(false);
         }
-        catch (OperationCanceledException exception) when (deadline.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            return exception.CancellationToken == deadline;
+            return true;
         }
         catch (Exception exception)
         {

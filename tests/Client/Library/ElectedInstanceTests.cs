@@ -25,11 +25,12 @@ public sealed class ElectedInstanceTests : IDisposable
         ["waits only for its token"] = new(StopStep.Deadline, Campaigns.Never, WaitForTokenAsync),
         ["aborts and returns"] = new(StopStep.Deadline, Campaigns.AfterTheDisposal, (service, _) => service.Work),
         ["aborts and is canceled"] = new(StopStep.Deadline, Campaigns.AfterTheDisposal, AbortAsync),
-        ["closes a queue and aborts"] =
-            new(StopStep.Deadline, Campaigns.AfterTheDisposal, AbortAsync) { FailsWhenRepeated = true },
+        ["closes a queue and aborts"] = new(StopStep.Deadline, Campaigns.Never, AbortAsync) { FailsWhenRepeated = true },
         ["closes a queue and returns"] =
             new(StopStep.None, Campaigns.AfterTheDisposal, WhenAnyAsync) { FailsWhenRepeated = true },
         ["closes a queue and stops waiting"] = new(StopStep.None, Campaigns.Never, WaitAsync) { FailsWhenRepeated = true },
+        ["closes a queue and waits with a linked token"] =
+            new(StopStep.None, Campaigns.Never, WaitLinkedAsync) { FailsWhenRepeated = true },
         ["ends its work in StoppedAsync"] = new(StopStep.Stopped, Campaigns.AfterTheDisposal, WaitAsync),
         ["ends its work in Dispose"] = new(StopStep.Dispose, Campaigns.AfterTheDisposal, WaitAsync),
         ["ends its work with a dependency"] = new(StopStep.DisposeDependencies, Campaigns.AfterTheDisposal, WaitAsync),
@@ -104,6 +105,12 @@ public sealed class ElectedInstanceTests : IDisposable
     }
 
     private static Task WaitAsync(ShapedService service, CancellationToken token) => ((Task)service.Work).WaitAsync(token);
+
+    private static async Task WaitLinkedAsync(ShapedService service, CancellationToken token)
+    {
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(token);
+        await WaitAsync(service, linked.Token);
+    }
 
     private static async Task WhenAnyAsync(ShapedService service, CancellationToken token) =>
         await Task.WhenAny(service.Work, Task.Delay(Timeout.Infinite, token));
