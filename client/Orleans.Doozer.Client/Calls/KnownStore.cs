@@ -13,6 +13,7 @@ internal sealed class KnownStore(TimeProvider time)
     // the position would save an infrequent write 1.5 ms, but leave its outcome unknown if its first reply is lost.
     public static readonly TimeSpan MaxPositionAge = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan UpgradeCheckInterval = TimeSpan.FromSeconds(5);
+    private static readonly AsyncLocal<bool> IsPeeking = new();
     private readonly Lock _lock = new();
     private Task<long>? _positionRequest;
     private Features? _features;
@@ -40,6 +41,16 @@ internal sealed class KnownStore(TimeProvider time)
         ? (known.MaxValueBytes, time.GetElapsedTime(known.At) < UpgradeCheckInterval)
         : null;
 
+    /// <summary>
+    /// Runs a diagnostic read that does not bind an idle client to its store, even through an application's wrapper. A client
+    /// rejects a new store that lacks a recorded revision, which is only right once the application has used the old one.
+    /// </summary>
+    public static async Task<T> PeekAsync<T>(Func<Task<T>> read)
+    {
+        IsPeeking.Value = true;
+        return await read().ConfigureAwait(false);
+    }
+
     /// <summary>Records the features that a route reports.</summary>
     public void Update(RouteReply route) =>
         Volatile.Write(ref _features, new(route.Status.Cluster, route.SupportsAdd, route.MaxValueBytes, time.GetTimestamp()));
@@ -47,6 +58,11 @@ internal sealed class KnownStore(TimeProvider time)
     /// <summary>Records the cluster, revision and position of a reply.</summary>
     public void Update(ReadStatus status)
     {
+        if (Revision == default && IsPeeking.Value)
+        {
+            return;
+        }
+
         if (status.Cluster is { } cluster && cluster != Cluster)
         {
             // A different cluster has its own revisions and positions.

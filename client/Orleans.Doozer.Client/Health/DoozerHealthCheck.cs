@@ -24,7 +24,8 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> getClient, TimeSpan timeou
         deadline.CancelAfter(timeout);
         try
         {
-            var revision = await doozer.RevisionAsync(cancellationToken: deadline.Token).ConfigureAwait(false);
+            var revision = await KnownStore.PeekAsync(() => doozer.RevisionAsync(cancellationToken: deadline.Token))
+                .ConfigureAwait(false);
             var found = await Task.WhenAll(workers.Select(AskAsync)).ConfigureAwait(false);
             string[] problems = [.. found.Append((doozer as ILockStore)?.Stalls.Describe()).OfType<string>().Distinct()];
             return problems.Length > 0

@@ -60,7 +60,7 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
         var serviceId = silo.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         var path = new StateFiles(serviceId, storage.Name).Of(CopyMarker.Grain, CopyMarker.Name);
         var doozer = storage.Store.GetClient(silo);
-        var file = await doozer.GetAsync(path, default, token).ConfigureAwait(false);
+        var file = await KnownStore.PeekAsync(() => doozer.GetAsync(path, default, token)).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(path, file.Value.Span))
         {
             return null;

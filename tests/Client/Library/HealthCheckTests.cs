@@ -28,6 +28,26 @@ public sealed class HealthCheckTests
         Assert.Contains("Add services.AddDoozerClient(", description, StringComparison.Ordinal);
     }
 
+    /// <summary>The latest revision decides whether the client accepts a replacement of its cluster.</summary>
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 9)]
+    public async Task AddDoozer_ReadsARevision_RecordsItOnlyInAClientThatWasUsed(bool wasUsed, long recorded)
+    {
+        var store = FakeStore.Create().Store;
+        store.OnPosition = () => Task.FromResult(new ReadStatus(DoozerErrorCode.None, null, new(9), 11));
+        await using var client = store.CreateClient(new VirtualTime());
+        _services.AddSingleton<IDoozer>(client).AddHealthChecks().AddDoozer(timeout: TestTimes.Hang);
+        if (wasUsed)
+        {
+            await client.GetAsync("/a");
+        }
+
+        Assert.Equal(HealthStatus.Healthy, (await CheckAsync()).Status);
+
+        Assert.Equal(recorded, client.Connection.GetLatestRevision().Value);
+    }
+
     /// <summary>No job is late yet.</summary>
     [Fact]
     public async Task AddDoozerJobs_ClusterIsUnreachable_IsDegraded()
