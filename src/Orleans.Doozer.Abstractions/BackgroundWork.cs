@@ -19,6 +19,21 @@ internal static class BackgroundWork
     /// <summary>Removes the mark for the rest of the calling <c>async</c> method, which runs the application's code.</summary>
     public static void Leave() => Mark.Value = null;
 
+    /// <summary>Runs the application's code without the mark. A change token's listeners run in the flow that signals it.</summary>
+    public static void RunUnmarked(Action callback)
+    {
+        var mark = Mark.Value;
+        Leave();
+        try
+        {
+            callback();
+        }
+        finally
+        {
+            Mark.Value = mark;
+        }
+    }
+
     /// <summary>Runs marked work on this thread in an <see cref="EmptyContext"/>.</summary>
     public static T Run<T>(Func<T> work) => EmptyContext.Run(() =>
     {

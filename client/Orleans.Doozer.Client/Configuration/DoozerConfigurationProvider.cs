@@ -392,7 +392,7 @@ internal sealed class DoozerConfigurationProvider(
     {
         try
         {
-            OnReload();
+            BackgroundWork.RunUnmarked(OnReload);
         }
         catch (Exception exception)
         {

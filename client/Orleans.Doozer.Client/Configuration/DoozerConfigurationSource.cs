@@ -88,7 +88,7 @@ public sealed class DoozerConfigurationSource : IConfigurationSource
         }
         else
         {
-            Report(message);
+            BackgroundWork.RunUnmarked(() => Report(message));
         }
     }
 

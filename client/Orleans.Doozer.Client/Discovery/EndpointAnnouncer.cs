@@ -41,7 +41,7 @@ internal sealed partial class EndpointAnnouncer(
             _health = new(services, announcement.Options, time ?? TimeProvider.System);
         }
 
-        return BackgroundWork.Run(() => base.StartAsync(cancellationToken));
+        return base.StartAsync(cancellationToken);
     }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -93,7 +93,7 @@ internal sealed partial class EndpointAnnouncer(
         try
         {
             var announcing = _health is null
-                ? _registration.KeepAsync(addresses, ending.Token)
+                ? KeepAsync(addresses, ending.Token)
                 : FollowHealthAsync(_health, addresses, ending.Token);
             await Task.WhenAll(announcing, WarnAsync(listening, addresses, ending.Token)).ConfigureAwait(false);
         }
@@ -102,6 +102,10 @@ internal sealed partial class EndpointAnnouncer(
             // The application is stopping, and the addresses are withdrawn.
         }
     }
+
+    // Only the registration is background work. The health checks are the application's, and keep the context of its start.
+    private Task KeepAsync(IReadOnlyList<Uri> addresses, CancellationToken stop) =>
+        BackgroundWork.Run(() => _registration.KeepAsync(addresses, stop));
 
     private async Task WarnAsync(IReadOnlyList<string> listening, IReadOnlyList<Uri> addresses, CancellationToken stop)
     {
@@ -148,7 +152,7 @@ internal sealed partial class EndpointAnnouncer(
     private async Task<string> ServeWhileHealthyAsync(InstanceHealth health, IReadOnlyList<Uri> addresses, CancellationToken stop)
     {
         using var withdrawal = new CancellationTokenSource();
-        var keeping = _registration.KeepAsync(addresses, withdrawal.Token);
+        var keeping = KeepAsync(addresses, withdrawal.Token);
         try
         {
             string? failure = null;

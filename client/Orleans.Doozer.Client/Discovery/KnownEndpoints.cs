@@ -164,7 +164,7 @@ internal sealed partial class KnownEndpoints(
         using var watch = _stalls.Watch(
             "the addresses of services are not updated, because a change listener does not return; do not block in listeners",
             StallMonitor.CallbackLimit);
-        changed.Cancel();
+        BackgroundWork.RunUnmarked(changed.Cancel);
     }
 
     [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all are stopped or unhealthy.")]

@@ -192,6 +192,7 @@ internal sealed class JobClaim : IAsyncDisposable
             try
             {
                 await _doozer.WaitUntilAsync(_statePath, IsCanceledAsync, stop).ConfigureAwait(false);
+                BackgroundWork.Leave();
                 await _canceled.CancelAsync().ConfigureAwait(false);
                 return;
             }

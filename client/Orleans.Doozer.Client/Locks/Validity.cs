@@ -115,11 +115,12 @@ internal sealed class Validity
     private void Cancel()
     {
         using var watch = _stalls?.Watch(CallbackProblem, StallMonitor.CallbackLimit);
-        _lost.Cancel();
+        BackgroundWork.RunUnmarked(_lost.Cancel);
     }
 
     private async Task CancelAsync()
     {
+        BackgroundWork.Leave();
         var callbacks = _lost.CancelAsync();
         if (!callbacks.IsCompletedSuccessfully)
         {

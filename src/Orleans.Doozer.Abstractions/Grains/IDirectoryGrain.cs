@@ -85,6 +85,13 @@ public sealed record SubscribeRequest([property: Id(0)] Guid Id, [property: Id(1
     [Id(4)]
     public bool IncludeFiles { get; init; }
 
+    /// <summary>
+    /// Gets whether heartbeats start no trace. Their unsampled parent would hide the spans of an application's observer, so only
+    /// <see cref="DirectorySubscriber"/> sets this.
+    /// </summary>
+    [Id(5)]
+    internal bool HidesHeartbeats { get; init; }
+
     internal static TimeSpan Clamp(TimeSpan heartbeat) =>
         new(Math.Clamp(heartbeat.Ticks, TimeSpan.TicksPerSecond / 10, TimeSpan.TicksPerMinute));
 }

@@ -45,9 +45,8 @@ internal sealed class UntracedCallFilter : IOutgoingGrainCallFilter
             return HidesRequests;
         }
 
-        // An observer is the application's code, whose spans an unsampled parent would hide. Only its heartbeats are hidden.
-        return context.InterfaceMethod.DeclaringType != typeof(IDirectoryObserver)
-            || context.Request.GetArgument(0) is DirectoryChanges { Events: [], Files: null, Status.Error: DoozerErrorCode.None };
+        // An observer may be the application's code, whose spans an unsampled parent would hide.
+        return context.InterfaceMethod.DeclaringType != typeof(IDirectoryObserver) || BackgroundWork.IsCurrent;
     }
 
     private static async Task InvokeUnsampledAsync(IOutgoingGrainCallContext context)

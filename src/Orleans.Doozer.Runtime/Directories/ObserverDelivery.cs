@@ -203,6 +203,11 @@ internal sealed class ObserverDelivery(
     /// <summary>Sends a batch, and returns whether the subscription continues.</summary>
     private async Task<bool> TrySendAsync(DirectoryChanges batch)
     {
+        if (request.HidesHeartbeats && batch is { Events: [], Files: null, Status.Error: DoozerErrorCode.None })
+        {
+            BackgroundWork.Enter();
+        }
+
         for (var attempt = 1; attempt <= Attempts && !_isClosed; attempt++)
         {
             try

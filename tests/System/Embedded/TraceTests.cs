@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry;
 using OpenTelemetry.Trace;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.SystemTests.Security;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
@@ -35,6 +36,26 @@ public sealed class TraceTests : IAsyncLifetime
     [Trait(Tier.Name, Tier.Scheduled)]
     public Task Silos_IdleForAMinute_ExportOnlyTheApplicationsTraces() => RunAsync(TimeSpan.FromMinutes(1));
 
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Observer_ReceivesAHeartbeat_KeepsItsSpans()
+    {
+        using var tracing = StartTracing();
+        _silos = [new(HostedSilo.TakePorts(1)[0], _root.Below("silo"), [], silo => silo.AddActivityPropagation())];
+        await _silos[0].StartAsync();
+        var grains = _silos[0].Services.GetRequiredService<IGrainFactory>();
+        var observer = new Observer();
+        var request = new SubscribeRequest(Guid.NewGuid(), (await _silos[0].Doozer.RevisionAsync()).Next)
+        {
+            Heartbeat = TimeSpan.FromMilliseconds(100),
+        };
+
+        await grains.GetGrain<IDirectoryGrain>("/idle").Subscribe(request, grains.CreateObjectReference<IDirectoryObserver>(observer));
+
+        Assert.True(await observer.IsSampled.Task.WaitAsync(TestTimes.Hang), "the observer's span was not sampled");
+        GC.KeepAlive(observer);
+    }
+
     private static bool IsOfDoozer(Activity span) => span.Source.Name == Client
         || span.DisplayName.StartsWith("IDirectoryObserver/", StringComparison.Ordinal)
         || span.Tags.Any(tag => tag.Key.Contains("target", StringComparison.Ordinal)
@@ -56,10 +77,12 @@ public sealed class TraceTests : IAsyncLifetime
             await doozer.StatAsync("/price", cancellationToken: stopping);
         });
 
+    private TracerProvider StartTracing() => Sdk.CreateTracerProviderBuilder().AddSource("Microsoft.Orleans.*", Client, Shop.Name)
+        .AddProcessor(new SimpleActivityExportProcessor(new Exporter(_spans))).Build();
+
     private async Task RunAsync(TimeSpan idle)
     {
-        using var tracing = Sdk.CreateTracerProviderBuilder().AddSource("Microsoft.Orleans.*", Client, Shop.Name)
-            .AddProcessor(new SimpleActivityExportProcessor(new Exporter(_spans))).Build();
+        using var tracing = StartTracing();
         var ports = HostedSilo.TakePorts(3);
         _silos = [.. ports.Select(port => new HostedSilo(port, _root.Below($"{port}"), ports, Configure))];
         await Task.WhenAll(_silos.Select(silo => silo.StartAsync()));
@@ -112,6 +135,18 @@ public sealed class TraceTests : IAsyncLifetime
     private sealed class Leader(IDoozer doozer) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => WorkAsync("leader", doozer);
+    }
+
+    private sealed class Observer : IDirectoryObserver
+    {
+        public TaskCompletionSource<bool> IsSampled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task OnChanges(DirectoryChanges changes)
+        {
+            using var span = Shop.StartActivity("observe");
+            IsSampled.TrySetResult(span is { Recorded: true });
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class Exporter(ConcurrentQueue<Activity> spans) : BaseExporter<Activity>
