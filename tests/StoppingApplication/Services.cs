@@ -13,6 +13,12 @@ internal sealed class BillingJob(Settings settings) : IScheduledJob
     /// <summary>Requests a run, and returns when it has begun.</summary>
     public static async Task StartAsync(IDoozer doozer)
     {
+        // RunJobAsync of 3e069af6 does not wait for the job's registration.
+        while (await doozer.GetAsync($"/job/{Name}/state") is null)
+        {
+            await Task.Delay(20);
+        }
+
         using var waiting = new CancellationTokenSource();
         var result = doozer.RunJobAsync(Name, waiting.Token);
         await await Task.WhenAny(Running.Task, result);
