@@ -155,7 +155,7 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
                 Pattern = Pattern,
                 Heartbeat = Heartbeat,
                 IncludeFiles = _needsStart,
-                HidesHeartbeats = true,
+                TracesHeartbeats = false,
             };
             var files = new List<DoozerEntry>();
             var isOpen = await TryAsync(() => SubscribeAsync(directory, request, reference)).ConfigureAwait(false)

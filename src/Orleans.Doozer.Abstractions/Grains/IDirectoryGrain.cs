@@ -86,11 +86,11 @@ public sealed record SubscribeRequest([property: Id(0)] Guid Id, [property: Id(1
     public bool IncludeFiles { get; init; }
 
     /// <summary>
-    /// Gets whether heartbeats start no trace. Their unsampled parent would hide the spans of an application's observer, so only
-    /// <see cref="DirectorySubscriber"/> sets this.
+    /// Gets whether heartbeats may start a trace. An unsampled parent would hide the spans of an application's observer, so only
+    /// <see cref="DirectorySubscriber"/> clears this. An older client's request lacks it, and keeps its untraced heartbeats.
     /// </summary>
     [Id(5)]
-    internal bool HidesHeartbeats { get; init; }
+    internal bool TracesHeartbeats { get; init; } = true;
 
     internal static TimeSpan Clamp(TimeSpan heartbeat) =>
         new(Math.Clamp(heartbeat.Ticks, TimeSpan.TicksPerSecond / 10, TimeSpan.TicksPerMinute));

@@ -203,7 +203,7 @@ internal sealed class ObserverDelivery(
     /// <summary>Sends a batch, and returns whether the subscription continues.</summary>
     private async Task<bool> TrySendAsync(DirectoryChanges batch)
     {
-        if (request.HidesHeartbeats && batch is { Events: [], Files: null, Status.Error: DoozerErrorCode.None })
+        if (!request.TracesHeartbeats && batch is { Events: [], Files: null, Status.Error: DoozerErrorCode.None })
         {
             BackgroundWork.Enter();
         }
