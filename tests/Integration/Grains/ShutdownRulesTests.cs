@@ -20,6 +20,27 @@ public sealed class ShutdownRulesTests
     }
 
     [Theory]
+    [InlineData(false, 1, "delay wait")]
+    [InlineData(false, 2, "")]
+    [InlineData(true, 1, "delay accept wait")]
+    [InlineData(true, 2, "accept wait")]
+    [InlineData(true, 15, "wait")]
+    public void Rules_RoutingSiloReportsItsStop_KeepTheVoteButNotTheGrains(bool reportsStop, int seconds, string expected)
+    {
+        PeerSilo routing = new(default, PeerPhase.Silent, HasGrains: true) { ReportsStop = reportsStop };
+        var rules = new ShutdownRules(Node('A'), [[Node('A')]], [routing]);
+        var elapsed = TimeSpan.FromSeconds(seconds);
+        var limit = TimeSpan.FromSeconds(15);
+        (bool Holds, string Name)[] steps =
+        [
+            (rules.MustDelayDrain(elapsed, limit), "delay"), (rules.MustAcceptCalls(elapsed, limit), "accept"),
+            (rules.MustWait(elapsed), "wait"),
+        ];
+
+        Assert.Equal(expected, string.Join(' ', steps.Where(step => step.Holds).Select(step => step.Name)));
+    }
+
+    [Theory]
     [InlineData(6)]
     [InlineData(30)]
     [InlineData(3600)]
@@ -38,7 +59,7 @@ public sealed class ShutdownRulesTests
     }
 
     [Fact]
-    public void Limits_HostIsStoppedLongAfterTheApplication_LeaveTimeForThisSilosGrains()
+    public void Limits_HostIsStoppedLongAfterTheApplication_LeaveTimeForThePeersGrains()
     {
         var limits = ShutdownLimits.Of(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
 

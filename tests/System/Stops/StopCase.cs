@@ -38,10 +38,10 @@ internal sealed record StopCase(string Name, WorkerHost Host, string Order)
     /// <summary>Gets the seconds that the job and the sender need to finish.</summary>
     public double Work { get; init; }
 
-    /// <summary>Gets the seconds that the collector needs to stop.</summary>
+    /// <summary>Gets the seconds that the collector needs to stop. Every other silo has a collector too.</summary>
     public double Collecting { get; init; }
 
-    /// <summary>Gets the seconds that each grain of the workers' silo works before it saves its state.</summary>
+    /// <summary>Gets the seconds that each grain works before it saves its state.</summary>
     public double Deactivation { get; init; }
 
     /// <summary>Gets whether the sender continues until the collector closes its queue.</summary>
@@ -53,15 +53,18 @@ internal sealed record StopCase(string Name, WorkerHost Host, string Order)
     /// <summary>Gets the <c>ShutdownTimeout</c> of the other silos, if it differs.</summary>
     public double? OthersTimeout { get; init; }
 
+    /// <summary>Gets the seconds after which a supervisor kills the processes that have not exited.</summary>
+    public double? KillAfter { get; init; }
+
     /// <summary>Gets whether the workers' process runs the last release.</summary>
     public bool HostIsReleased { get; init; }
 
     /// <summary>Gets whether the other silos run the last release.</summary>
     public bool OthersAreReleased { get; init; }
 
-    /// <summary>Gets what the stop may lose. It must still lose no more than a release, unless that is <see cref="Accepted"/>.</summary>
+    /// <summary>Gets what the stop may lose. It must lose no more than a release, unless that is <see cref="Accepted"/>.</summary>
     public Losses MayLose { get; init; }
 
-    /// <summary>Gets why the row may lose more than a release.</summary>
-    public string? Accepted { get; init; }
+    /// <summary>Gets of which of those losses the row may have more than a release, and why.</summary>
+    public (Losses Losses, string Reason) Accepted { get; init; }
 }

@@ -90,7 +90,7 @@ internal static class StopComparison
             }
             catch (Exception exception) when (exception is TimeoutException or InvalidOperationException or DoozerException)
             {
-                return new([$"has no result on {build.Name}: {exception.Message}"], []);
+                return new([$"has no result on {build.Name}: {exception.Message.Split('\n')[0]}"], []);
             }
         }
 

@@ -4,7 +4,13 @@ namespace Orleans.Doozer.SystemTests.Stops;
 internal sealed class StopProcess(string name, string[] command, string directory) : IDisposable
 {
     private const int Terminate = 15;
-    private readonly ChildProcess _child = ChildProcess.StartWithLog(name, Programs.StartInfo(command[0], command[1..], directory));
+
+    // The processes are too short-lived to gain from optimized code. The delay before it is compiled is in hexadecimal.
+    private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_TC_CallCountingDelayMs"] = "FFFFF" };
+    private readonly ChildProcess _child =
+        ChildProcess.StartWithLog(name, Programs.StartInfo(command[0], command[1..], directory, environment: Variables));
+
+    public string Name => name;
 
     public int ExitCode => _child.Process.ExitCode;
 
@@ -23,6 +29,8 @@ internal sealed class StopProcess(string name, string[] command, string director
         _child.UntilAsync(() => ReadEvents().Contains(expected), $"{name} prints '{expected}'", TestTimes.Hang * 2);
 
     public void BeginStop() => _child.Process.Signal(Terminate);
+
+    public void Kill() => _child.Kill();
 
     public Task WaitForExitAsync() => _child.Process.WaitForExitAsync().WaitAsync(TestTimes.Hang * 2);
 

@@ -12,7 +12,7 @@ namespace Orleans.Doozer.SystemTests.Stops;
 internal sealed class StopRun(StopCase row, string program, string released, string directory) : IDisposable
 {
     // A start keeps the processors busy, so concurrent rows take turns. Their stops mostly wait.
-    private static readonly SemaphoreSlim Starting = new(1);
+    private static readonly SemaphoreSlim Starting = new(2);
 
     // The last port belongs to a routing silo.
     private readonly int[] _ports = HostedSilo.TakePorts(row.StorageSilos + 1);
@@ -45,7 +45,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
             Leases = await doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync(),
             Order = string.Join(", ", events.Where(name => name is "collector" or "sender" or "grains").Distinct()),
             Grains = StopCase.GrainsPerSilo * stopped.Count(process => process != host || HostIsSilo),
-            SavedStates = await doozer.WalkAsync("/grain/**/count").CountAsync(),
+            SavedStates = await doozer.WalkAsync("/grain/**/count").CountAsync(file => stopped.Exists(
+                process => file.Path.Contains($"{process.Name}-", StringComparison.Ordinal))),
             SentItems = events.Count(name => name == "sent"),
             RepeatedRuns = await CountRepeatedRunsAsync(doozer),
             ExitCodes = [.. stopped.Select(process => process.ExitCode)],
@@ -66,18 +67,6 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         {
             Starting.Release();
         }
-    }
-
-    private static async Task<TimeSpan> StopAsync(List<StopProcess> stopped)
-    {
-        var clock = Stopwatch.StartNew();
-        stopped[0].BeginStop();
-
-        // On a busy machine, a process can notice its signal so late that the stops would no longer count as simultaneous.
-        await Wait.UntilAsync(() => stopped[0].ReadEvents().Contains("stopping"), "the workers' process stops");
-        stopped[1..].ForEach(process => process.BeginStop());
-        await Task.WhenAll(stopped.Select(process => process.WaitForExitAsync()));
-        return clock.Elapsed;
     }
 
     private static async Task<int> CountRepeatedRunsAsync(DoozerClient doozer)
@@ -129,6 +118,25 @@ internal sealed class StopRun(StopCase row, string program, string released, str
             "all storage silos vote");
     }
 
+    private async Task<TimeSpan> StopAsync(List<StopProcess> stopped)
+    {
+        var clock = Stopwatch.StartNew();
+        stopped[0].BeginStop();
+
+        // On a busy machine, a process can notice its signal so late that the stops would no longer count as simultaneous.
+        await Wait.UntilAsync(() => stopped[0].ReadEvents().Contains("stopping"), "the workers' process stops");
+        stopped[1..].ForEach(process => process.BeginStop());
+        var exits = Task.WhenAll(stopped.Select(process => process.WaitForExitAsync()));
+        if (row.KillAfter is { } seconds)
+        {
+            await exits.WaitAsync(TimeSpan.FromSeconds(seconds)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopped.ForEach(process => process.Kill());
+        }
+
+        await exits;
+        return clock.Elapsed;
+    }
+
     private async Task RestartStorageAsync()
     {
         await TestPorts.UntilFreeAsync(_ports.SelectMany(HostedSilo.PortsOf));
@@ -142,7 +150,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
 
     private void StartStorageSilo(string name, int silo, int grains) => Start(
         name, row.OthersAreReleased,
-        [.. DescribeSilo(silo), "--services=silo", $"--grains={grains}", $"--timeout={Format(row.OthersTimeout ?? row.Timeout)}"]);
+        [.. DescribeSilo(silo), "--services=silo collector", $"--grains={grains}",
+            $"--timeout={Format(row.OthersTimeout ?? row.Timeout)}"]);
 
     private void StartHost(int silo)
     {
@@ -156,8 +165,7 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         [
             $"--services={row.Order.Replace("orleans", orleans, StringComparison.Ordinal)}", $"--uri={Uri}",
             $"--grains={StopCase.GrainsPerSilo}", $"--items={StopCase.Items}", $"--timeout={Format(row.Timeout)}",
-            $"--work={Format(row.Work)}", $"--collecting={Format(row.Collecting)}", $"--deactivation={Format(row.Deactivation)}",
-            $"--senderDrains={row.SenderDrains}",
+            $"--work={Format(row.Work)}", $"--senderDrains={row.SenderDrains}",
         ];
         if (HostIsSilo)
         {
@@ -180,6 +188,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
     private void Start(string name, bool isReleased, List<string> options)
     {
         var file = isReleased ? released : program;
-        _processes.Add(new(name, [file, $"--name={name}", .. options], directory));
+        string[] common =
+            [$"--name={name}", $"--collecting={Format(row.Collecting)}", $"--deactivation={Format(row.Deactivation)}"];
+        _processes.Add(new(name, [file, .. common, .. options], directory));
     }
 }

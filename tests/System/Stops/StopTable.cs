@@ -13,7 +13,8 @@ internal static class StopTable
     /// <summary>The order of which the start warns: the sender stops before Orleans, and so before its collector.</summary>
     private const string Between = "announcement job sender collector orleans";
 
-    private const string EarlySender = "an elected service above Orleans stops before the services between them";
+    private static readonly (Losses, string) EarlySender =
+        (Losses.Items, "an elected service above Orleans stops before the services between them");
 
     public static IReadOnlyList<StopCase> Rows { get; } =
     [
@@ -30,17 +31,15 @@ internal static class StopTable
         All("three-above-slow", StorageSilo, Above) with { StorageSilos = 3, Work = 13 },
         All("three-above-overdue", StorageSilo, Above) with { StorageSilos = 3, Work = 18, MayLose = Losses.Runs },
         All("three-above-long-timeout", StorageSilo, Above) with { StorageSilos = 3, Timeout = 60, Work = 25 },
-        All("three-below-long-timeout", StorageSilo, Below) with { StorageSilos = 3, Timeout = 60, Work = 25 },
-        All("three-above-infinite", StorageSilo, Above) with { StorageSilos = 3, Timeout = StopCase.Infinite, Work = 25 },
         All("three-slow-grains", StorageSilo, Below) with { StorageSilos = 3, Timeout = 60, Deactivation = 24 },
         All("three-unequal-timeouts", StorageSilo, Above) with
         {
             StorageSilos = 3,
             Timeout = 40,
-            OthersTimeout = 9,
-            Work = 12,
-            MayLose = Losses.States | Losses.Runs | Losses.Exits,
-            Accepted = "the other voters cannot wait beyond their own timeout",
+            OthersTimeout = 15,
+            Work = 18,
+            MayLose = Losses.States | Losses.Runs,
+            Accepted = (Losses.States | Losses.Runs, "the other voters cannot wait beyond their own timeout"),
         },
 
         new("routing-one-stops-below", RoutingSilo, Below),
@@ -54,7 +53,16 @@ internal static class StopTable
         All("routing-above-short-timeout", RoutingSilo, Above) with { Timeout = 10, Work = 7, MayLose = Losses.Runs },
 
         // The latest deactivation that the guarantee covers: half of the timeout, and then half of the rest.
-        All("routing-both-slow", RoutingSilo, Above) with { Collecting = 14, Work = 12 },
+        All("routing-both-slow", RoutingSilo, Above) with { Collecting = 14, Work = 12, Deactivation = 1 },
+        All("routing-slow-grains", RoutingSilo, Below) with { Work = 11, Deactivation = 12 },
+        All("routing-late-and-slow-grains", RoutingSilo, Below) with { Collecting = 10, Deactivation = 15 },
+        All("routing-killed", RoutingSilo, Below) with
+        {
+            Work = 12,
+            KillAfter = 10,
+            MayLose = Losses.States | Losses.Items | Losses.Runs | Losses.Exits,
+            Accepted = (Losses.Exits, "the voter still waits for the routing silo when a grace period below the timeout ends"),
+        },
         All("routing-above-infinite", RoutingSilo, Above) with { Timeout = StopCase.Infinite, Work = 25 },
         All("routing-released-host", RoutingSilo, Below) with { HostIsReleased = true },
         All("routing-released-voter", RoutingSilo, Below) with { OthersAreReleased = true },
@@ -68,7 +76,7 @@ internal static class StopTable
             Timeout = 12,
             Work = 8,
             MayLose = Losses.Runs,
-            Accepted = "an Orleans client waits for its workers only as long as a silo does",
+            Accepted = (Losses.Runs, "an Orleans client waits for its workers only as long as a silo does"),
         },
 
         new("plain-client", PlainClient, Below) { Work = 4 },

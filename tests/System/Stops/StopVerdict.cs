@@ -16,13 +16,14 @@ internal sealed record StopVerdict(IReadOnlyList<string> Failures, IReadOnlyList
         foreach (var (name, released) in releases)
         {
             var worse = outcome.FindLossesBeyond(released) & row.MayLose;
-            if (worse != Losses.None && row.Accepted is null)
+            var unaccepted = worse & ~row.Accepted.Losses;
+            if (unaccepted != Losses.None)
             {
-                failures.Add($"loses more {worse} than {name}");
+                failures.Add($"loses more {unaccepted} than {name}");
             }
             else if (worse != Losses.None)
             {
-                notes.Add($"loses more {worse} than {name}, because {row.Accepted}");
+                notes.Add($"loses more {worse} than {name}, because {row.Accepted.Reason}");
             }
 
             if (outcome.Order != released.Order)

@@ -36,7 +36,7 @@ public sealed class StopVerdictTests
         (string, StopOutcome)[] releases = [("old", Clean), ("last", repeated)];
 
         Assert.Equal(["loses more Runs than old"], StopVerdict.Of(row, repeated, releases).Failures);
-        var accepted = StopVerdict.Of(row with { Accepted = "it must" }, repeated, releases);
+        var accepted = StopVerdict.Of(row with { Accepted = (Losses.Runs, "it must") }, repeated, releases);
         Assert.Empty(accepted.Failures);
         Assert.Single(accepted.Notes);
     }

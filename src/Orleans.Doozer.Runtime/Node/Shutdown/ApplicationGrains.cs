@@ -46,8 +46,9 @@ internal sealed class ApplicationGrains : IActivationWorkingSetObserver
         _isDrained = true;
     }
 
-    // Orleans uses the same limit at shutdown. It keeps the grains' writes from overloading the store.
-    private Task DeactivateAllAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
+    /// <summary>Deactivates the current activations. A later call activates its grain again.</summary>
+    /// <remarks>Orleans uses the same limit at shutdown. It keeps the grains' writes from overloading the store.</remarks>
+    public Task DeactivateAllAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
         _activations.Keys,
         new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount * 512, CancellationToken = cancellationToken },
         (context, _) =>

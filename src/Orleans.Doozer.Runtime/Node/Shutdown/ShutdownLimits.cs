@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.Runtime.Shutdown;
 
 /// <summary>How long a storage silo waits for other silos that are stopping too. It assumes that they have its timeout.</summary>
-/// <param name="Hooks">How long this silo's grains stay active for the others' stop hooks.</param>
-/// <param name="Grains">How long this silo votes for the grains of all silos, including that time.</param>
+/// <param name="Hooks">How long this silo accepts the grain calls of the others' services and stop hooks.</param>
+/// <param name="Grains">How long this silo votes for the others' grains, including that time.</param>
 internal sealed record ShutdownLimits(TimeSpan Hooks, TimeSpan Grains)
 {
     /// <summary>Replaces an infinite timeout, so that a peer that hangs cannot keep this silo running forever.</summary>
@@ -17,11 +17,11 @@ internal sealed record ShutdownLimits(TimeSpan Hooks, TimeSpan Grains)
         }
 
         // A peer deactivates its grains after at most three quarters of the timeout: its services may take one half, and its
-        // hooks take half of the rest. The last sixth is kept for this silo's own stop.
-        var reserve = timeout / 6;
+        // hooks take half of the rest. The last tenth is kept for this silo's own stop.
+        var reserve = timeout / 10;
         var grains = timeout - elapsed - reserve;
 
-        // A silo that is late itself must still save its own grains. The host's deadline limits that.
+        // The host's own timer starts later if the application delays its call of StopAsync, so the time may not be up yet.
         if (grains < reserve)
         {
             grains = reserve;

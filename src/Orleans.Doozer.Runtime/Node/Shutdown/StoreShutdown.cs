@@ -26,11 +26,14 @@ internal sealed partial class StoreShutdown(
     // Like the host's shutdown timeout, the waits use real time. A test's fake clock would never advance during disposal.
     private readonly TimeProvider _time = TimeProvider.System;
     private PeerSilo[]? _peers;
+    private long _started;
     private bool _overlapsAnotherStop;
     private volatile bool _isStopping;
     private volatile string? _reason;
 
     public string? Reason => _reason;
+
+    private TimeSpan Elapsed => _time.GetElapsedTime(_started);
 
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -63,45 +66,63 @@ internal sealed partial class StoreShutdown(
             return;
         }
 
-        var started = _time.GetTimestamp();
+        _started = _time.GetTimestamp();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var limits = ShutdownLimits.Of(clock.Timeout, clock.Elapsed);
-        timeout.CancelAfter(NodeStages.GrainDrainTimeout - stages.HandoverTime);
         try
         {
-            var rules = await UpdateAsync();
-            while (rules.MustDelayDrain(_time.GetElapsedTime(started), limits.Hooks))
-            {
-                await Task.Delay(PollInterval, _time, timeout.Token);
-                rules = await UpdateAsync();
-            }
-
-            if (!rules.MustDrain)
-            {
-                return;
-            }
-
-            // Only the host's token reaches the grains, because those that do not use a store may take longer.
-            await application.DrainAsync(cancellationToken).WaitAsync(timeout.Token);
-            while ((await UpdateAsync()).MustWait(_time.GetElapsedTime(started)))
-            {
-                await Task.Delay(PollInterval, _time, timeout.Token);
-            }
+            await DrainAsync(timeout, cancellationToken);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            LogTimedOut(logger, _time.GetElapsedTime(started).TotalSeconds);
+            LogTimedOut(logger, Elapsed.TotalSeconds);
+        }
+    }
+
+    // Only the host's token reaches the grains, because those that do not use a store may take longer.
+    private async Task DrainAsync(CancellationTokenSource timeout, CancellationToken hostDeadline)
+    {
+        var limits = ShutdownLimits.Of(clock.Timeout, clock.Elapsed);
+        var ownLimit = NodeStages.GrainDrainTimeout - stages.HandoverTime;
+        timeout.CancelAfter(ownLimit);
+        var longestDelay = TimeSpan.FromTicks(Math.Min(ownLimit.Ticks / 2, limits.Hooks.Ticks));
+        var rules = await WaitWhileAsync(now => now.MustDelayDrain(Elapsed, longestDelay));
+        if (!rules.MustDrain)
+        {
+            return;
         }
 
-        async Task<ShutdownRules> UpdateAsync()
+        if (rules.MustAcceptCalls(Elapsed, limits.Hooks))
         {
-            var rules = await SurveyAsync(timeout.Token);
-            if (_overlapsAnotherStop)
-            {
-                timeout.CancelAfter(TimeSpan.FromTicks(Math.Max((limits.Grains - _time.GetElapsedTime(started)).Ticks, 0)));
-            }
+            // The grains save their state now, in case they are slow or a supervisor kills this silo during the wait.
+            await application.DeactivateAllAsync(hostDeadline).WaitAsync(timeout.Token);
+            await WaitWhileAsync(now => now.MustAcceptCalls(Elapsed, limits.Hooks));
+        }
 
-            return rules;
+        await application.DrainAsync(hostDeadline).WaitAsync(timeout.Token);
+        rules = await WaitWhileAsync(now => now.MustWait(Elapsed) && Elapsed < limits.Grains);
+        if (rules.MustWait(Elapsed))
+        {
+            LogTimedOut(logger, Elapsed.TotalSeconds);
+        }
+
+        async Task<ShutdownRules> WaitWhileAsync(Func<ShutdownRules, bool> mustWait)
+        {
+            while (true)
+            {
+                var now = await SurveyAsync(timeout.Token);
+                var extension = limits.Grains - Elapsed;
+                if (_overlapsAnotherStop && limits.Grains > ownLimit && extension > TimeSpan.Zero)
+                {
+                    timeout.CancelAfter(extension);
+                }
+
+                if (!mustWait(now))
+                {
+                    return now;
+                }
+
+                await Task.Delay(PollInterval, _time, timeout.Token);
+            }
         }
     }
 
@@ -140,24 +161,14 @@ internal sealed partial class StoreShutdown(
             }
             else if (member.Status == SiloStatus.Active && !active.Contains(node))
             {
-                others.Add(DescribeRoutingSilo(node, member.SiloAddress));
+                var reportsStop = routingSilos.Contains(member.SiloAddress);
+                others.Add(new(node, PeerPhase.Silent, HasGrains: true) { ReportsStop = reportsStop });
             }
         }
 
         _peers = [.. peers, .. others];
-        _overlapsAnotherStop |= _peers.Any(peer => peer.Phase is PeerPhase.Stopping or PeerPhase.ShuttingDown);
+        _overlapsAnotherStop |= _peers.Any(peer => peer.IsStopping);
         return CreateRules(_peers);
-    }
-
-    private PeerSilo DescribeRoutingSilo(NodeId node, SiloAddress silo)
-    {
-        // A routing silo leaves the cluster right after its hooks, so it runs them for as long as it is active.
-        if (routingSilos.Contains(silo))
-        {
-            return new(node, PeerPhase.Stopping, HasGrains: true, RunsStopHooks: true);
-        }
-
-        return new(node, PeerPhase.Silent, HasGrains: true);
     }
 
     /// <summary>Returns a peer's previous state, if it had already begun to stop.</summary>
