@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Migration.Tests;
 
@@ -44,6 +45,36 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
         await Redis.CopyTo(encrypting).FinishAsync().SucceedsAsync();
 
         Assert.DoesNotContain("\"ann\"", await ReadDoozerAsync("ann"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(20, 30)]
+    [InlineData(0, 7)]
+    public async Task Reminder_RescheduledAfterTheRehearsal_GetsItsNewStartAndPeriod(int delayDays, int periodDays)
+    {
+        var start = DateTime.UtcNow.Date.AddDays(2);
+        var first = (start, TimeSpan.FromDays(30));
+        var second = (start.AddDays(delayDays), TimeSpan.FromDays(periodDays));
+        await FillRedisAsync("ann");
+        using var source = Shop.CreateBuilder(ServiceId, Redis.ClusterId, Redis.AddProviders).Build();
+        using var target = Shop.CreateBuilder(ServiceId, Doozer.ClusterId, Doozer.AddProviders).Build();
+        var table = source.Services.GetRequiredService<IReminderTable>();
+        await table.StartAsync();
+        await ScheduleAsync("changed", first);
+        await ScheduleAsync("unchanged", first);
+        await Redis.CopyTo(Doozer).RehearseAsync().SucceedsAsync();
+        await ScheduleAsync("changed", second);
+
+        var last = await Redis.CopyTo(Doozer).FinishAsync().SucceedsAsync();
+
+        var copied = await target.Services.GetRequiredService<IReminderTable>().ReadRows(0, 0).WaitAsync(TestTimes.Hang);
+        Assert.Equal(
+            [second, first],
+            copied.Reminders.OrderBy(each => each.ReminderName).Select(each => (each.StartAt.ToUniversalTime(), each.Period)));
+        Assert.Equal(new CopyCounts(Written: 1, Unchanged: 1, Removed: 0), last.Reminders);
+
+        Task ScheduleAsync(string name, (DateTime Start, TimeSpan Period) schedule) => table.UpsertRow(
+            new() { GrainId = GrainId.Parse("listener/1"), ReminderName = name, StartAt = schedule.Start, Period = schedule.Period });
     }
 
     [Fact]
