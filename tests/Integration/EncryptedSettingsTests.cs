@@ -76,6 +76,19 @@ public sealed class EncryptedSettingsTests(OverTcp shared) : IClassFixture<OverT
     }
 
     [Fact]
+    public async Task LastCopy_AnotherSettingChanges_KeepsTheCiphertext()
+    {
+        await WriteAsync(Password, Known);
+        using var settings = Build(Known, Copy);
+
+        await shared.Client.CreateAsync($"{_directory}/Color", "purple");
+
+        await shared.Cluster.UntilAsync(
+            () => File.Exists(Copy) && File.ReadAllText(Copy).Contains("purple", StringComparison.Ordinal), "the copy was not saved");
+        Assert.DoesNotContain(Password, await File.ReadAllTextAsync(Copy), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Binder_RejectsAnEncryptedSetting_IsReportedWithoutTheValue()
     {
         await WriteAsync("5", Known);
@@ -93,6 +106,25 @@ public sealed class EncryptedSettingsTests(OverTcp shared) : IClassFixture<OverT
         var logged = Assert.Single(log.Of(typeof(LastValidOptions).FullName!));
         Assert.Contains("at 'Db'", logged, StringComparison.Ordinal);
         Assert.DoesNotContain(Password, string.Concat(_reports.Append(logged)), StringComparison.Ordinal);
+    }
+
+    /// <summary>A listener of one source may read the settings of all.</summary>
+    [Fact]
+    public async Task Listener_OfAnotherSourceQuotesAnEncryptedSetting_IsReportedWithoutTheValue()
+    {
+        await WriteAsync(Password, Known);
+        var plain = SharedCluster.NewDirectory();
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder()
+            .AddDoozer(shared.Client, _directory, source => source.EncryptionKeys = EncryptionKeys.Parse(Known))
+            .AddDoozer(shared.Client, plain, source => source.Report = _reports.Enqueue)
+            .Build();
+        _reports.Clear();
+        using var listener = ChangeToken.OnChange(settings.GetReloadToken, () => throw new FormatException(settings["Db"]));
+
+        await shared.Client.CreateAsync($"{plain}/Color", "purple");
+
+        await shared.Store.WaitForSettingAsync(settings, "Color", "purple");
+        Assert.DoesNotContain(Password, Assert.Single(_reports), StringComparison.Ordinal);
     }
 
     private async Task WriteAsync(string text, string key)
