@@ -57,6 +57,24 @@ public sealed class FollowerTests : IAsyncLifetime
         Assert.NotNull(_store.Host.Failure);
     }
 
+    /// <summary>The repetition writes nothing, but its answer vouches for the first write.</summary>
+    [Fact]
+    public async Task Accept_RepeatedBeforeItIsDurable_IsAnsweredOnlyAfterTheSync()
+    {
+        var accept = new Accept(new(new(1), new(1, Leader), BatchCodec.Encode([Write])), Slot.Zero);
+        _journal.IsSyncing = true;
+        var first = _store.Host.ReceiveAsync(Leader, accept);
+        await Wait.UntilAsync(() => _journal.Waiting.Count == 1, "the vote waits for the disk");
+
+        var second = _store.Host.ReceiveAsync(Leader, accept);
+
+        await Wait.UntilAsync(() => _journal.Waiting.Count == 2 || second.IsCompleted, "the node handles the repetition");
+        var wasAnswered = second.IsCompleted;
+        _journal.FinishSync();
+        Assert.False(wasAnswered);
+        Assert.All(await Task.WhenAll(first, second).WaitAsync(TestTimes.Hang), reply => Assert.IsType<Accepted>(reply));
+    }
+
     [Fact]
     public async Task ForwardedWrite_LostAndThenRejected_HasAnUnknownOutcome()
     {
@@ -130,8 +148,32 @@ public sealed class FollowerTests : IAsyncLifetime
     {
         public JournalException? Error { get; set; }
 
-        public override void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed) =>
-            base.Append(store, writes, _ => completed?.Invoke(Error));
+        public bool IsSyncing { get; set; }
+
+        public ConcurrentQueue<Action<JournalException?>> Waiting { get; } = [];
+
+        public void FinishSync()
+        {
+            IsSyncing = false;
+            while (Waiting.TryDequeue(out var completed))
+            {
+                completed(Error);
+            }
+        }
+
+        public override void Append(string store, IReadOnlyList<JournalWrite> writes, Action<JournalException?>? completed)
+        {
+            base.Append(store, writes, null);
+            if (completed is not null)
+            {
+                Waiting.Enqueue(completed);
+            }
+
+            if (!IsSyncing)
+            {
+                FinishSync();
+            }
+        }
     }
 
     /// <summary>Answers each proposal with the next status. Null stands for a lost call.</summary>

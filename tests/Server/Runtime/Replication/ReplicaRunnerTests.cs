@@ -41,13 +41,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
     [Fact]
     public async Task ProposeAsync_OwnVoteBecomesDurable_DoesNotStepOnTheJournalThread()
     {
-        await using var host = Start(_identity.Self);
-        host.RequiredRunner.StartClock();
-        while (host.Leader is { Node.IsNone: true } leader)
-        {
-            await Task.Delay(Timeout.Infinite, leader.Changed)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        }
+        await using var host = await StartLeaderAsync();
 
         for (var i = 0; i < 20; i++)
         {
@@ -56,6 +50,27 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
 
         Assert.NotEmpty(_steps.Threads);
         Assert.DoesNotContain("doozer-journal", _steps.Threads);
+    }
+
+    /// <summary>A reader's majority may share only the leader with the majority that decided a write.</summary>
+    [Fact]
+    public async Task HighestAcceptedQuery_AfterAnAcknowledgedWrite_CoversItsSlotOnTheLeader()
+    {
+        await using var host = await StartLeaderAsync();
+        var written = Assert.Single((await host.ProposeAsync(new([Command])).WaitAsync(TestTimes.Hang)).Results);
+
+        var reply = await host.ReceiveAsync(Other, new HighestAcceptedQuery(1)).WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(CommandStatus.Applied, written.Status);
+        Assert.InRange(Assert.IsType<HighestAccepted>(reply).Slot.Value, written.Slot.Value, long.MaxValue);
+    }
+
+    private async Task<StoreHost> StartLeaderAsync()
+    {
+        var host = Start(_identity.Self);
+        host.RequiredRunner.StartClock();
+        await Wait.UntilAsync(() => !host.Leader.Node.IsNone, "the node leads");
+        return host;
     }
 
     private StoreHost Start(params NodeId[] voters)
