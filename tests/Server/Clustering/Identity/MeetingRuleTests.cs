@@ -6,53 +6,114 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 /// <summary>Tests what a node does when it meets another cluster.</summary>
 /// <remarks>
 /// A node is described by words. The first is its cluster's ID, in which "r7" is a restore of epoch 7 over the node list. The
-/// others name what differs from a serving member of three nodes with a quorum. Commas separate peers.
+/// others name what differs from a serving member of three nodes with a quorum. Commas separate peers. A node that is
+/// "alone" is a lone cluster, or a provisional one if it was restored. A starting provisional node reports no quorum, so its peers
+/// see it as "minority". The rules are in docs/cluster-identity.md.
 /// </remarks>
 public sealed class MeetingRuleTests
 {
     private static readonly string[] List = ["a:1", "b:1", "c:1"];
+    private static readonly string[] OwnWords = ["alone", "minority", "unlisted", "starting", "old", "duplicate"];
+    private static readonly string[] PeerWords = ["alone", "minority", "voter", "probes", "overdue", "stalemate"];
 
     [Theory]
     [InlineData("x", "x", "Continue None")]
     [InlineData("x duplicate", "x", "Refuse Duplicate")]
+    public void Decide_PeerIsOfTheSameCluster_RefusesOnlyOnACopyOfItsData(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x duplicate", "x~5", "Fence Recovered")]
     [InlineData("x~5 starting", "x", "Continue None")]
+    public void Decide_OneClusterWasRecoveredFromTheOther_FencesOnlyTheEarlierOne(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x alone", "r7 alone", "Fence Restored")]
     [InlineData("x alone", "r7 alone minority", "Continue None")]
     [InlineData("x alone", "r7 minority", "Fence Restored")]
     [InlineData("x alone unlisted", "r7", "Fence Restored")]
-    [InlineData("x alone", "tested", "Continue None")]
+    public void Decide_LoneNodeMeetsARestoreOverItsAddress_IsFencedIfThatIsEstablishedOrServes(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Fact]
+    public void Decide_BackupIsOnlyTestedAtAPeersAddress_Continues() =>
+        AssertDecision("x alone", "tested", "Continue None");
+
+    [Theory]
     [InlineData("x", "r7", "Fence Restored")]
     [InlineData("x", "r7, x", "Continue None")]
     [InlineData("x", "r7 minority, r7, x", "Fence Restored")]
     [InlineData("x minority", "r7 minority", "Continue None")]
+    public void Decide_EstablishedClusterMeetsAnEstablishedRestore_IsFencedIfThatHasAQuorumAndOutranksIt(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x", "r7 alone", "Continue None")]
     [InlineData("x", "r7 alone, r7", "Fence Restored")]
+    public void Decide_EstablishedClusterMeetsAProvisionalRestore_ContinuesUntilANodeReportsThatAsEstablished(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("r7 alone starting", "x", "Fence RestoreAbandoned")]
     [InlineData("r7 alone starting minority", "x", "Wait OtherCluster")]
-    [InlineData("r7 alone starting", "x minority overdue", "Refuse OtherCluster")]
+    public void Decide_ProvisionalRestoreStartsBesideAnEstablishedCluster_IsFencedIfBothHaveAQuorum(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("r7 alone", "r8 alone", "Fence RestoredTwice")]
     [InlineData("r8 alone", "r7 alone", "Continue None")]
+    public void Decide_TwoProvisionalRestoresServe_FencesTheOlderOne(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("r8 alone starting", "r7 alone", "Fence RestoredTwice")]
+    [InlineData("r7 alone", "r8 alone minority", "Continue None")]
+    public void Decide_OneOfTwoProvisionalRestoresIsStarting_FencesThatOne(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("r7 alone starting", "r8 alone minority", "Fence RestoredTwice")]
     [InlineData("r8 alone starting", "r7 alone minority", "Wait OtherCluster")]
-    [InlineData("r7 alone", "r8 alone minority", "Continue None")]
+    public void Decide_TwoProvisionalRestoresAreStarting_FencesTheOlderOne(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x starting", "r7 alone", "Wait RestorePending")]
     [InlineData("x starting", "r7 alone minority", "Continue None")]
+    public void Decide_EstablishedClusterStartsBesideAProvisionalRestore_WaitsWhileThatServes(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x starting", "y alone", "Wait OtherCluster")]
+    [InlineData("r7 starting", "x", "Wait OtherCluster")]
+    [InlineData("r7 alone starting", "x minority overdue", "Refuse OtherCluster")]
+    public void Decide_StartsBesideAClusterThatIsExpectedToYield_WaitsUntilThatIsOverdue(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Theory]
     [InlineData("x starting", "y", "Refuse OtherCluster")]
     [InlineData("x starting unlisted", "y", "Continue None")]
-    [InlineData("r7 starting", "x", "Wait OtherCluster")]
-    [InlineData("r7 starting", "x minority", "Continue None")]
+    public void Decide_StartsBesideAnUnrelatedCluster_RefusesIfThatIsOnItsNodeList(string self, string peers, string expected) =>
+        AssertDecision(self, peers, expected);
+
+    [Fact]
+    public void Decide_EstablishedRestoreStartsBesideTheOldClustersMinority_Continues() =>
+        AssertDecision("r7 starting", "x minority", "Continue None");
+
+    [Theory]
     [InlineData("y", "x probes overdue", "Refuse OtherCluster")]
     [InlineData("y", "x, x probes overdue", "Refuse OtherCluster")]
     [InlineData("x", "y probes overdue", "Continue None")]
     [InlineData("y", "x probes", "Continue None")]
     [InlineData("y", "x overdue", "Continue None")]
     [InlineData("y minority", "x probes overdue minority", "Continue None")]
-    [InlineData("y", "x alone probes overdue stalemate", "Continue None")]
-    public void Decide_ByBothSides_FencesRefusesWaitsOrContinues(string self, string peers, string expected) =>
-        Assert.Equal(expected, Describe(IdentityRules.Decide(Self(self), Peers(peers))));
+    public void Decide_RunsBesideAnotherCluster_RefusesOnlyIfThatHasAQuorumOutranksItAndHasListedItForLong(
+        string self, string peers, string expected) => AssertDecision(self, peers, expected);
+
+    [Fact]
+    public void Decide_StalemateWithAClusterOfLowerStanding_Continues() =>
+        AssertDecision("y", "x alone probes overdue stalemate", "Continue None");
 
     [Theory]
     [InlineData("x minority starting", "y alone probes", true)]
@@ -130,6 +191,9 @@ public sealed class MeetingRuleTests
         expected,
         IdentityRules.IsStalemate(TimeSpan.FromMilliseconds(contestedMs), IdentityRules.GracePeriod(TimeSpan.FromSeconds(1))));
 
+    private static void AssertDecision(string self, string peers, string expected) =>
+        Assert.Equal(expected, Describe(IdentityRules.Decide(Self(self), Peers(peers))));
+
     private static string Describe(IdentityDecision decision) => $"{decision.Outcome} {decision.Reason}";
 
     private static bool Has(string node, string word) => node.Split(' ').Contains(word);
@@ -140,7 +204,7 @@ public sealed class MeetingRuleTests
         return new(ClusterIncarnation.Parse("x"), nodes[0], nodes, nodes);
     }
 
-    private static NodeFacts Self(string node) => new(Cluster(node), "a:1", Has(node, "unlisted") ? [] : List)
+    private static NodeFacts Self(string node) => new(Cluster(node, OwnWords), "a:1", Has(node, "unlisted") ? [] : List)
     {
         IsStarting = Has(node, "starting"),
         Age = Has(node, "old") ? IdentityRules.Probation : TimeSpan.Zero,
@@ -149,7 +213,7 @@ public sealed class MeetingRuleTests
 
     private static PeerFacts[] Peers(string nodes) => [.. nodes.Split(", ", StringSplitOptions.RemoveEmptyEntries).Zip("bcd", Peer)];
 
-    private static PeerFacts Peer(string node, char name) => new($"{name}:1", NodeId.Parse($"{name}"), Cluster(node))
+    private static PeerFacts Peer(string node, char name) => new($"{name}:1", NodeId.Parse($"{name}"), Cluster(node, PeerWords))
     {
         IsVoter = Has(node, "voter"),
         ProbesThisNode = Has(node, "probes"),
@@ -157,13 +221,16 @@ public sealed class MeetingRuleTests
         IsStalemate = Has(node, "stalemate"),
     };
 
-    private static ClusterFacts Cluster(string node)
+    private static ClusterFacts Cluster(string node, string[] knownWords)
     {
-        var id = node.Split(' ')[0] switch
+        var words = node.Split(' ');
+        Assert.All(words[1..], word => Assert.Contains(word, knownWords));
+        var id = words[0] switch
         {
             ['r', var epoch] => ClusterIncarnation.Restore("new", epoch - '0', List),
             "tested" => ClusterIncarnation.Restore("new", 7, ["b:1"]),
-            var text => ClusterIncarnation.Parse(text),
+            "x" or "x~5" or "y" => ClusterIncarnation.Parse(words[0]),
+            _ => throw new ArgumentException($"'{words[0]}' is not a known cluster ID", nameof(node)),
         };
         var isAlone = Has(node, "alone");
         return new(id, isAlone ? 1 : 3, isAlone, HasQuorum: !Has(node, "minority"));
