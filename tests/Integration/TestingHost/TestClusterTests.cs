@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests.Grains;
 using Orleans.Doozer.TestingHost;
 using Orleans.TestingHost;
@@ -88,6 +89,36 @@ public sealed class TestClusterTests(ITestOutputHelper output)
         Assert.Single(await doozer.ListAsync("/ctl/node"));
         Assert.Throws<InvalidOperationException>(cluster.DefaultStore.LoseQuorum);
         Assert.NotEmpty(lines);
+    }
+
+    [Fact]
+    public async Task AddRoutingSiloAsync_ManifestsAreDelayed_TimesOutOrReturnsASiloThatCanCallTheStore()
+    {
+        var delay = Task.CompletedTask;
+        var arrival = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var cluster = await TestCluster.StartAsync(
+            1, options => options.ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(DelayManifestsAsync));
+        delay = arrival.Task;
+        cluster.Options.StartTimeout = TimeSpan.Zero;
+
+        var failure = await Record.ExceptionAsync(() => cluster.AddRoutingSiloAsync());
+        arrival.SetResult();
+        cluster.Options.StartTimeout = TestTimes.Hang;
+        var routing = await cluster.AddRoutingSiloAsync();
+
+        Assert.Contains("manifest", Assert.IsType<TimeoutException>(failure).Message, StringComparison.Ordinal);
+        var root = routing.ServiceProvider.GetRequiredService<IGrainFactory>().GetGrain<IDirectoryGrain>("/ctl");
+        Assert.NotEmpty((await root.Walk(DoozerRead.Linearizable, null)).Entries);
+
+        async Task DelayManifestsAsync(IIncomingGrainCallContext call)
+        {
+            if (call.InterfaceName.Contains("Manifest", StringComparison.Ordinal))
+            {
+                await delay;
+            }
+
+            await call.Invoke();
+        }
     }
 
     [Fact]
