@@ -251,8 +251,12 @@ public sealed class RouteDenialTests : TenantSiteTest
     public async Task Lease_GrantedToAToken_IsRevokedByIt()
     {
         using var granted = JsonDocument.Parse(await ReadAsync("POST /api/lease", "/own", Bearer(Token)));
+        Assert.True(LeaseId.TryParse(granted.RootElement.GetProperty("lease").GetString(), out var lease));
+        Assert.True(Store.Current.Stat(lease.Path).Exists);
 
-        await ReadAsync($"DELETE /api/lease?lease={granted.RootElement.GetProperty("lease")}", "/own", Bearer(Token));
+        await ReadAsync($"DELETE /api/lease?lease={lease}", "/own", Bearer(Token));
+
+        Assert.False(Store.Current.Stat(lease.Path).Exists);
     }
 
     [Theory]

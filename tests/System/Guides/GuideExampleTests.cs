@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
+using System.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
@@ -116,9 +117,13 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     [Fact]
     public async Task DoubleBarrier_EnteredOnOneSilo_WaitsForTheOther()
     {
-        var first = Snippets.UseDoubleBarrierAsync(Store);
-        await Store.WaitAsync("/shop/round/**", new Revision(1)).WaitAsync(TestTimes.Hang);
+        var store = DispatchProxy.Create<IDoozer, ObservedStore>();
+        var observed = (ObservedStore)store;
+        observed.Inner = Store;
+        var first = Snippets.UseDoubleBarrierAsync(store);
+        await Task.WhenAny(first, observed.Waits.Task).WaitAsync(TestTimes.Hang);
         Assert.False(first.IsCompleted);
+        Assert.Single(await Store.ListAsync("/shop/round/member"));
 
         var second = Snippets.UseDoubleBarrierAsync(cluster.Routing.Services.GetRequiredService<IDoozer>());
 
@@ -344,5 +349,23 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         // The election logs in the service's category too.
         IEnumerable<string> ListReports() => cluster.Log.Of(typeof(OrderWatcher).FullName!)
             .Where(line => line.Split(' ')[0] is "Starting" or "Set" or "Delete");
+    }
+
+    /// <summary>Forwards every call, and signals when the caller begins to wait for a change.</summary>
+    public class ObservedStore : DispatchProxy
+    {
+        internal IDoozer Inner { get; set; } = null!;
+
+        internal TaskCompletionSource Waits { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (targetMethod!.Name == nameof(IDoozer.WaitAsync))
+            {
+                Waits.TrySetResult();
+            }
+
+            return targetMethod.Invoke(Inner, args);
+        }
     }
 }

@@ -6,6 +6,9 @@ namespace Orleans.Doozer.Client.Tests.Watching;
 /// <summary>Creates and describes the messages of watches. Changes are written as "/a@10 /b@11".</summary>
 internal static class Script
 {
+    /// <summary>The result of <see cref="Drain"/> for a watch that will deliver no more changes.</summary>
+    public const string Closed = "closed";
+
     public static WatchStreamChanged Accepted { get; } = new(default, []);
 
     public static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
@@ -52,12 +55,17 @@ internal static class Script
         return task.GetAwaiter().GetResult();
     }
 
-    /// <summary>Describes the changes that a reader receives without waiting.</summary>
+    /// <summary>Describes the changes that a reader receives without waiting. It throws the error of a failed read.</summary>
     public static string Drain(Subscription subscription)
     {
         using var stop = new CancellationTokenSource();
         var read = subscription.ReadAsync(stop.Token).AsTask();
-        stop.Cancel();
-        return read.IsCompletedSuccessfully ? Describe(read.Result?.Events ?? []) : "";
+        if (!read.IsCompleted)
+        {
+            stop.Cancel();
+            return "";
+        }
+
+        return ResultOf(read) is { } page ? Describe(page.Events) : Closed;
     }
 }

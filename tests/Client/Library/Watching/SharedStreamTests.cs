@@ -150,7 +150,7 @@ public sealed class SharedStreamTests
         await _stream.AssertNoUpdateAsync();
 
         Assert.Equal(new("A", DoozerErrorCode.TooLate, "scripted error"), old.Refusal);
-        Assert.Equal(("", 1), (Drain(old), old.Next.Value));
+        Assert.Equal((Closed, 1), (Drain(old), old.Next.Value));
         Assert.Equal(("/a@20", false), (Drain(first), first.IsClosed));
     }
 
