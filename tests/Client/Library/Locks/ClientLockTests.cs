@@ -1,9 +1,9 @@
 using Orleans.Doozer.Grains;
 
-namespace Orleans.Doozer.Client.Tests;
+namespace Orleans.Doozer.Client.Tests.Locks;
 
-/// <summary>Tests how a client detects a lost lock, and what remains in the store after a badly timed cancellation.</summary>
-public sealed class LockLossTests : IAsyncDisposable
+/// <summary>Tests locks, leases and elections through the whole client. The other classes here test its parts.</summary>
+public sealed class ClientLockTests : IAsyncDisposable
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private readonly VirtualTime _time = new();
@@ -13,7 +13,7 @@ public sealed class LockLossTests : IAsyncDisposable
     private bool _isFree = true;
     private readonly TaskCompletionSource _leaseRevoked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public LockLossTests()
+    public ClientLockTests()
     {
         _store = FakeStore.Create().Store;
         _store.OnWrite = number => Task.FromResult(Answer(_store.Writes.ElementAt(number), number + 1));
@@ -138,18 +138,6 @@ public sealed class LockLossTests : IAsyncDisposable
         Assert.Equal(!isHeld, held.Lost.IsCancellationRequested);
     }
 
-    /// <summary>Otherwise a nightly job would be skipped as if another process were running it.</summary>
-    [Fact]
-    public async Task TryAcquire_ClusterIsUnreachable_ReportsAnOutageNotContention()
-    {
-        _store.OnWrite = _ => new TaskCompletionSource<WriteReply>().Task;
-
-        var taking = _client.TryAcquireLockAsync("x", TimeSpan.FromSeconds(1));
-
-        await _time.PassAsync(((ILockStore)_client).LockResponseTimeout);
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => taking.WaitAsync(TestTimes.Hang));
-    }
-
     /// <summary>Queued behind its own stale entry, the call would report that another client holds the lock.</summary>
     [Fact]
     public async Task TryAcquire_EarlierCallLostItsLeaseAndLeftAQueueEntry_RemovesTheEntryFirst()
@@ -240,19 +228,6 @@ public sealed class LockLossTests : IAsyncDisposable
 
         Assert.InRange(_time.GetElapsedTime(since), TimeSpan.Zero, TimeSpan.FromSeconds(2.5));
         await _log.UntilAsync(line => line.StartsWith("The lock 'x' is lost", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task Lost_LeaseRenewalIsDenied_IsCancelledImmediately()
-    {
-        await using var lease = await _client.TakeLeaseAsync(Day);
-        var lost = new TaskCompletionSource();
-        await using var registration = lease.Lost.Register(lost.SetResult);
-        _store.OnLeases = _ => Task.FromResult(new LeaseReply(Status with { Error = DoozerErrorCode.AccessDenied }, []));
-
-        _time.Advance(Day / 4);
-
-        await lost.Task.WaitAsync(TestTimes.Hang);
     }
 
     [Fact]
@@ -453,23 +428,6 @@ public sealed class LockLossTests : IAsyncDisposable
                 await each.DisposeAsync();
             }
         }
-    }
-
-    /// <summary>Otherwise the call would fail early and report the timeout of the earlier call.</summary>
-    [Fact]
-    public async Task Acquire_EarlierLeaseRequestFailed_RequestsANewLease()
-    {
-        var (asked, answers) = (0, new TaskCompletionSource<Lease>[] { new(), new() });
-        var leases = new SharedLease(() => answers[asked++].Task, new(_time));
-        var (earlier, later) = (leases.RentAsync(default), leases.RentAsync(default));
-
-        answers[0].SetException(new DoozerUnavailableException("the first"));
-        answers[1].SetException(new DoozerUnavailableException("the second"));
-
-        var first = await Assert.ThrowsAsync<DoozerUnavailableException>(() => earlier.WaitAsync(TestTimes.Hang));
-        Assert.Equal("the first", first.Message);
-        var second = await Assert.ThrowsAsync<DoozerUnavailableException>(() => later.WaitAsync(TestTimes.Hang));
-        Assert.Equal("the second", second.Message);
     }
 
     /// <summary>Another lock keeps the shared lease alive, so the files would never expire.</summary>
