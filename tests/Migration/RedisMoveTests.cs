@@ -73,8 +73,13 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
             copied.Reminders.OrderBy(each => each.ReminderName).Select(each => (each.StartAt.ToUniversalTime(), each.Period)));
         Assert.Equal(new CopyCounts(Written: 1, Unchanged: 1, Removed: 0), last.Reminders);
 
-        Task ScheduleAsync(string name, (DateTime Start, TimeSpan Period) schedule) => table.UpsertRow(
-            new() { GrainId = GrainId.Parse("listener/1"), ReminderName = name, StartAt = schedule.Start, Period = schedule.Period });
+        Task ScheduleAsync(string name, (DateTime Start, TimeSpan Period) schedule) => table.UpsertRow(new()
+        {
+            GrainId = GrainId.Parse("listener/1"),
+            ReminderName = name,
+            StartAt = schedule.Start,
+            Period = schedule.Period,
+        });
     }
 
     [Fact]
