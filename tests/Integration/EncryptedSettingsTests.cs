@@ -84,7 +84,8 @@ public sealed class EncryptedSettingsTests(OverTcp shared) : IClassFixture<OverT
         await shared.Client.CreateAsync($"{_directory}/Color", "purple");
 
         await shared.Cluster.UntilAsync(
-            () => File.Exists(Copy) && File.ReadAllText(Copy).Contains("purple", StringComparison.Ordinal), "the copy was not saved");
+            () => File.Exists(Copy) && File.ReadAllText(Copy).Contains("purple", StringComparison.Ordinal),
+            "the copy was not saved");
         Assert.DoesNotContain(Password, await File.ReadAllTextAsync(Copy), StringComparison.Ordinal);
     }
 
@@ -106,6 +107,24 @@ public sealed class EncryptedSettingsTests(OverTcp shared) : IClassFixture<OverT
         var logged = Assert.Single(log.Of(typeof(LastValidOptions).FullName!));
         Assert.Contains("at 'Db'", logged, StringComparison.Ordinal);
         Assert.DoesNotContain(Password, string.Concat(_reports.Append(logged)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task KeyFile_BecomesInvalid_IsReportedUntilTheSettingsAreDisposed(bool isDisposed, int reports)
+    {
+        await WriteAsync(Password, Known);
+        using var settings = Build(Known);
+        if (isDisposed)
+        {
+            settings.Dispose();
+        }
+
+        await File.WriteAllTextAsync(KeyFile, "not a key");
+        _time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(reports, _reports.Count(report => report.Contains("encryption keys", StringComparison.Ordinal)));
     }
 
     /// <summary>A listener of one source may read the settings of all.</summary>

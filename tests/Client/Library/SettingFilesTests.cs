@@ -25,6 +25,77 @@ public sealed class SettingFilesTests : IDisposable
     public void Value_InTheEncodingOfWindowsPowerShell_IsRead() =>
         Assert.Equal("ö", Read(("/c/a", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("ö\r\n")]))["a"]);
 
+    [Theory]
+    [InlineData("/c", "a:b:c", "/c/a/b/c")]
+    [InlineData("/", "a:b", "/a/b")]
+    [InlineData("/c", "a::b", "/c/a/:b")]
+    [InlineData("/c", ":a:", "/c/:a:")]
+    [InlineData("/c", "My Key:x/y", "/c/My%20Key/x%2Fy")]
+    public void Key_StoredAsAPath_IsReadBack(string directory, string key, string path)
+    {
+        Assert.Equal(path, SettingFormat.PathOf(directory, key));
+        Assert.Equal(key, SettingFormat.KeyOf(directory, path));
+    }
+
+    [Theory]
+    [InlineData("plain", 5)]
+    [InlineData("line\n", 6)]
+    [InlineData("\uFEFFmarked", 12)]
+    public void Text_StoredAsAValue_RepeatsOnlyWhatAReadRemoves(string text, int bytes)
+    {
+        var value = SettingFormat.ValueOf(text);
+
+        Assert.Equal((text, bytes), (SettingFormat.TextOf(value), value.Length));
+    }
+
+    [Theory]
+    [InlineData("{ // a comment\n}", true)]
+    [InlineData("{\"unfinished\"", false)]
+    [InlineData("{6f1c2a3b-0d4e-4f5a-8b6c-7d8e9fa0b1c2}", false)]
+    [InlineData("[\"one\"]", true)]
+    [InlineData("[1]", false)]
+    [InlineData("[1, a]", false)]
+    [InlineData("[::1]", false)]
+    public void Value_ResemblesJson_IsReportedOnlyIfItIsLikelyMeantAsSettings(string text, bool isReported)
+    {
+        Read(("/c/a", Encoding.UTF8.GetBytes(text)));
+
+        Assert.Equal(isReported, _reports.Count > 0);
+    }
+
+    [Theory]
+    [InlineData("/c/A", "/c/a", "secret")]
+    [InlineData("/c/a", "/c/A", "plain")]
+    public void CopyForDisk_EncryptedAndPlainFileAreOneSetting_StoresTheOneInUse(string plain, string encrypted, string expected)
+    {
+        var codec = ValueCodec.Create(EncryptionKeys.Parse(EncryptionKeys.Generate()));
+        var files = new SettingFiles("/c", _reports.Add) { Decoder = new(codec, new()) };
+        var ciphertext = codec.Encrypt(encrypted, "secret"u8.ToArray());
+        var state = DoozerState.Empty.Apply(
+        [
+            new(DoozerEventKind.Set, plain, "plain"u8.ToArray(), new(1), null),
+            new(DoozerEventKind.Set, encrypted, ciphertext, new(2), null),
+        ]);
+
+        Assert.Equal(expected, files.Apply(state)["a"]);
+        Assert.Equal(expected == "plain" ? expected : SettingFormat.TextOf(ciphertext), files.CopyForDisk(state)["a"]);
+    }
+
+    [Fact]
+    public void Apply_OneOfTwoCollidingFilesIsDeleted_UsesTheOtherWithoutAWarning()
+    {
+        var files = new SettingFiles("/c", _reports.Add);
+        var state = DoozerState.Empty.Apply(
+            [new(DoozerEventKind.Set, "/c/A", default, new(1), null), new(DoozerEventKind.Set, "/c/a", default, new(2), null)]);
+        files.Apply(state);
+        _reports.Clear();
+
+        var settings = files.Apply(state.Apply([new(DoozerEventKind.Delete, "/c/a", default, new(3), null)]));
+
+        Assert.Equal(["A"], settings.Keys);
+        Assert.Empty(_reports);
+    }
+
     [Fact]
     public void Apply_RandomChangesToCollidingKeys_EqualsAFullRead()
     {
@@ -132,6 +203,7 @@ public sealed class SettingFilesTests : IDisposable
 
     [Theory]
     [InlineData("A", "A", 11, false)]
+    [InlineData("A", "A", 10, true)]
     [InlineData("A", "A", 9, true)]
     [InlineData("A", "B", 11, true)]
     [InlineData(null, "A", 11, true)]
@@ -153,6 +225,34 @@ public sealed class SettingFilesTests : IDisposable
         await cache.SaveAsync(new() { ["a"] = "1" }, new(null, new(10)));
 
         Assert.NotNull(cache.FindSettingsToKeep(new(null, new(11))));
+    }
+
+    [Fact]
+    public async Task Cache_IsEmptyLikeTheStore_HasNothingToKeep()
+    {
+        var cache = new SettingsCache(_copy, new("/c", []), _reports.Add);
+
+        await cache.SaveAsync([], new("A", new(10)));
+
+        Assert.Null(cache.FindSettingsToKeep(new("B", new(1))));
+    }
+
+    [Fact]
+    public void Cache_DoesNotExist_IsNotReported()
+    {
+        File.Delete(_copy);
+
+        Assert.Null(new SettingsCache(_copy, new("/c", []), _reports.Add).Read());
+        Assert.Empty(_reports);
+    }
+
+    [Fact]
+    public void Cache_IsLockedByAnotherProgram_IsReportedAndTreatedAsMissing()
+    {
+        using var other = File.Open(_copy, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
+
+        Assert.Null(new SettingsCache(_copy, new("/c", []), _reports.Add).Read());
+        Assert.Contains(_copy, Assert.Single(_reports), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,6 +280,8 @@ public sealed class SettingFilesTests : IDisposable
         Directory.CreateDirectory($"{_copy}.{Environment.ProcessId}");
 
         await copy.SaveAsync(new() { ["a"] = "2" });
+        Assert.Single(_reports);
+        await copy.SaveAsync(new() { ["a"] = "3" });
 
         Directory.Delete($"{_copy}.{Environment.ProcessId}");
         Assert.Equal("1", copy.Read()!["A"]);
