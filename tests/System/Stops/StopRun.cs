@@ -11,6 +11,9 @@ namespace Orleans.Doozer.SystemTests.Stops;
 /// <param name="directory">The folder for the data and the logs.</param>
 internal sealed class StopRun(StopCase row, string program, string released, string directory) : IDisposable
 {
+    // The announcement, the job and the sender have one lease each.
+    private const int Workers = 3;
+
     // A start keeps the processors busy, so concurrent rows take turns. Their stops mostly wait.
     private static readonly SemaphoreSlim Starting = new(2);
 
@@ -42,7 +45,7 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         await using var doozer = DoozerClient.Connect(Uri, new() { SinglePort = true, RequestTimeout = TestTimes.Hang });
         return new()
         {
-            Leases = await doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync(),
+            Leases = await CountLeasesAsync(doozer),
             Order = string.Join(", ", events.Where(name => name is "collector" or "sender" or "grains").Distinct()),
             Grains = StopCase.GrainsPerSilo * stopped.Count(process => process != host || HostIsSilo),
             SavedStates = await doozer.WalkAsync("/grain/**/count").CountAsync(file => stopped.Exists(
@@ -68,6 +71,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
             Starting.Release();
         }
     }
+
+    private static ValueTask<int> CountLeasesAsync(DoozerClient doozer) => doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync();
 
     private static async Task<int> CountRepeatedRunsAsync(DoozerClient doozer)
     {
@@ -116,6 +121,9 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         await Wait.UntilAsync(
             async () => await doozer.WalkAsync("/ctl/node/*/writable").CountAsync(file => file.Text == "true") == row.StorageSilos,
             "all storage silos vote");
+
+        // A grant whose reply was lost during the start leaves a lease that the stop cannot know.
+        await Wait.UntilAsync(async () => await CountLeasesAsync(doozer) <= Workers, "the unused leases have expired");
     }
 
     private async Task<TimeSpan> StopAsync(List<StopProcess> stopped)
