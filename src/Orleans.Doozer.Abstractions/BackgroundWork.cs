@@ -19,7 +19,7 @@ internal static class BackgroundWork
     /// <summary>Removes the mark for the rest of the calling <c>async</c> method, which runs the application's code.</summary>
     public static void Leave() => Mark.Value = null;
 
-    /// <summary>Runs the application's code without the mark. A change token's listeners run in the flow that signals it.</summary>
+    /// <summary>Runs the application's code without the mark, such as the listeners that a change token calls.</summary>
     public static void RunUnmarked(Action callback)
     {
         var mark = Mark.Value;

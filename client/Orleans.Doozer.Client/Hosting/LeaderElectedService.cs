@@ -257,8 +257,8 @@ internal sealed partial class LeaderElectedService<
     private partial void LogRunsAlways(string election, string service);
 
     [LoggerMessage(7, LogLevel.Warning,
-        "{Service} will be stopped before {Other} has stopped, so it can miss that service's last work. Both are registered before "
-        + "Orleans, and a leader-elected service stops before Orleans does. To keep the host's order, call UseOrleans or "
+        "{Service} will be stopped before {Other} has stopped, so it can miss that service's last work. Both are registered "
+        + "before Orleans, and a leader-elected service stops before Orleans does. To keep the host's order, call UseOrleans or "
         + "UseOrleansClient first.")]
     private partial void LogStopsEarly(string service, string other);
 

@@ -19,7 +19,8 @@ internal static class ServiceOrder
     }
 
     // The hosted service of a silo is not public, so only its assembly identifies it.
-    private static bool IsOrleans(IHostedService service) => service is IClusterClient || AssemblyOf(service) == "Orleans.Runtime";
+    private static bool IsOrleans(IHostedService service) =>
+        service is IClusterClient || AssemblyOf(service) == "Orleans.Runtime";
 
     private static bool RunsApplicationCode(IHostedService service)
     {

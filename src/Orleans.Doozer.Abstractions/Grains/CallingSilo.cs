@@ -11,7 +11,7 @@ internal sealed partial class CallingSilo(SiloAddress self, Func<Task> rereadMem
     /// <summary>The request-context key of the caller's address. Calls between nodes have it in their envelope.</summary>
     public const string ContextKey = "Orleans.Doozer.Silo";
 
-    /// <summary>The request-context key with which a routing silo reports that it is stopping. The value is its address.</summary>
+    /// <summary>The request-context key under which a routing silo sends its address while it is stopping.</summary>
     public const string StoppingKey = "Orleans.Doozer.Stopping";
 
     private static readonly TimeSpan RereadInterval = TimeSpan.FromSeconds(1);

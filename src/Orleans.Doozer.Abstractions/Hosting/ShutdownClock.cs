@@ -26,7 +26,7 @@ internal sealed class ShutdownClock
     public static TimeSpan ReadTimeout(IServiceProvider services) =>
         Normalize(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
 
-    /// <summary>Returns the time for stop hooks. The other half of the remaining time is kept for what stops after them.</summary>
+    /// <summary>Returns the time for stop hooks. Half of the remaining time is kept for what stops after them.</summary>
     public static TimeSpan FindHookLimit(TimeSpan timeout, TimeSpan elapsed)
     {
         if (timeout == System.Threading.Timeout.InfiniteTimeSpan)

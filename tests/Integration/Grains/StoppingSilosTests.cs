@@ -44,7 +44,7 @@ public sealed class StoppingSilosTests
     private sealed class Members : IClusterMembershipService
     {
         public ClusterMembershipSnapshot CurrentSnapshot { get; } = new(
-            new[] { First, Second }.ToImmutableDictionary(silo => silo, silo => new ClusterMember(silo, SiloStatus.Active, "silo")),
+            new[] { First, Second }.ToImmutableDictionary(silo => silo, silo => new ClusterMember(silo, SiloStatus.Active, "")),
             new(1));
 
         public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates => throw new NotSupportedException();

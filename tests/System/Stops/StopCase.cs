@@ -62,7 +62,7 @@ internal sealed record StopCase(string Name, WorkerHost Host, string Order)
     /// <summary>Gets whether the other silos run the last release.</summary>
     public bool OthersAreReleased { get; init; }
 
-    /// <summary>Gets what the stop may lose. It must lose no more than a release, unless that is <see cref="Accepted"/>.</summary>
+    /// <summary>Gets what the stop may lose. It may lose more than a release only if that is <see cref="Accepted"/>.</summary>
     public Losses MayLose { get; init; }
 
     /// <summary>Gets of which of those losses the row may have more than a release, and why.</summary>

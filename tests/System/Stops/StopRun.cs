@@ -72,7 +72,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         }
     }
 
-    private static ValueTask<int> CountLeasesAsync(DoozerClient doozer) => doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync();
+    private static ValueTask<int> CountLeasesAsync(DoozerClient doozer) =>
+        doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync();
 
     private static async Task<int> CountRepeatedRunsAsync(DoozerClient doozer)
     {
@@ -119,7 +120,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         await _processes[^1].UntilAsync("leads");
         await using var doozer = DoozerClient.Connect(Uri, new() { SinglePort = true, RequestTimeout = TestTimes.Hang });
         await Wait.UntilAsync(
-            async () => await doozer.WalkAsync("/ctl/node/*/writable").CountAsync(file => file.Text == "true") == row.StorageSilos,
+            async () => await doozer.WalkAsync("/ctl/node/*/writable")
+                .CountAsync(file => file.Text == "true") == row.StorageSilos,
             "all storage silos vote");
 
         // A grant whose reply was lost during the start leaves a lease that the stop cannot know.

@@ -21,7 +21,8 @@ public sealed class StopVerdictTests
     [InlineData(20, 9, 0, 0, "loses Items")]
     [InlineData(20, 10, 1, 0, "loses Runs")]
     [InlineData(20, 10, 0, 134, "loses Exits")]
-    public void Verdict_LossThatTheRowDoesNotAllow_FailsEvenIfAReleaseHasIt(int states, int items, int runs, int exit, string failure)
+    public void Verdict_LossThatTheRowDoesNotAllow_FailsEvenIfAReleaseHasIt(
+        int states, int items, int runs, int exit, string failure)
     {
         var outcome = Clean with { SavedStates = states, SentItems = items, RepeatedRuns = runs, ExitCodes = [0, exit] };
 

@@ -48,7 +48,7 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
     public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) => MustDrain && elapsed < limit
         && peers.Any(peer => peer.RunsStopHooks || (peer is { Phase: PeerPhase.Silent, HasGrains: true } && elapsed < Grace));
 
-    /// <summary>Determines whether another silo's services or hooks may activate grains here, which the drain would reject.</summary>
+    /// <summary>Determines whether another silo's services or hooks may call grains here, which the drain would reject.</summary>
     public bool MustAcceptCalls(TimeSpan elapsed, TimeSpan limit) =>
         elapsed < limit && peers.Any(peer => peer.RunsStopHooks || peer.ReportsStop);
 

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 /// </summary>
 internal sealed class StoppingSilos(IClusterMembershipService membership, TimeProvider time)
 {
-    /// <summary>How long a report counts. A silo repeats it much more often, so only one that has crashed lets it expire.</summary>
+    /// <summary>How long a report counts. A silo repeats it much more often, so it expires only after a crash.</summary>
     public static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<SiloAddress, long> _reportedAt = [];
