@@ -35,8 +35,15 @@ if (services.Contains("job"))
     await BillingJob.StartAsync(host.Services.GetRequiredService<IDoozer>());
 }
 
-host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => Events.Print("stopping"));
+var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+stopping.Register(() => Events.Print("stopping"));
 Events.Print("started");
+if (settings.Delay > TimeSpan.Zero)
+{
+    await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    await Task.Delay(settings.Delay);
+}
+
 await host.WaitForShutdownAsync();
 
 void Register(string service)

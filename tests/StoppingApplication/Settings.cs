@@ -21,6 +21,9 @@ internal sealed class Settings
     /// <summary>Gets or sets the host's shutdown timeout.</summary>
     public TimeSpan Timeout { get; set; }
 
+    /// <summary>Gets or sets how long the program works after the signal, before it stops its host.</summary>
+    public TimeSpan Delay { get; set; }
+
     /// <summary>Gets or sets how long the job and the sender need to finish their batches.</summary>
     public TimeSpan Work { get; set; }
 

@@ -5,26 +5,29 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
-/// <summary>Measures how much of the host's shutdown timeout has passed. Like that timeout, it uses real time.</summary>
-internal sealed class ShutdownClock
+/// <summary>
+/// Measures how much of the host's shutdown timeout has passed, in real time like that timeout. As a hosted service, it starts
+/// with the host's own timer, which can be long before or after a callback of <c>ApplicationStopping</c>.
+/// </summary>
+internal sealed class ShutdownClock(IServiceProvider services) : IHostedLifecycleService
 {
     private readonly Stopwatch _sinceStopBegan = new();
-    private readonly IOptions<HostOptions> _host;
 
-    /// <summary>Creates a clock that starts when the application begins to stop, so it must be created before that.</summary>
-    public ShutdownClock(IServiceProvider services)
-    {
-        _host = services.GetRequiredService<IOptions<HostOptions>>();
-        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_sinceStopBegan.Start);
-    }
-
-    public TimeSpan Timeout => Normalize(_host.Value.ShutdownTimeout);
+    public TimeSpan Timeout => ReadTimeout(services);
 
     public TimeSpan Elapsed => _sinceStopBegan.Elapsed;
 
     /// <summary>Reads the host's shutdown timeout. One that no timer supports counts as infinite.</summary>
-    public static TimeSpan ReadTimeout(IServiceProvider services) =>
-        Normalize(services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout);
+    public static TimeSpan ReadTimeout(IServiceProvider services)
+    {
+        var timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
+        {
+            return System.Threading.Timeout.InfiniteTimeSpan;
+        }
+
+        return timeout;
+    }
 
     /// <summary>Returns the time for stop hooks. Half of the remaining time is kept for what stops after them.</summary>
     public static TimeSpan FindHookLimit(TimeSpan timeout, TimeSpan elapsed)
@@ -37,13 +40,21 @@ internal sealed class ShutdownClock
         return TimeSpan.FromTicks(Math.Max((timeout - elapsed).Ticks / 2, 0));
     }
 
-    private static TimeSpan Normalize(TimeSpan timeout)
-    {
-        if (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue)
-        {
-            return System.Threading.Timeout.InfiniteTimeSpan;
-        }
+    public void Start() => _sinceStopBegan.Start();
 
-        return timeout;
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        Start();
+        return Task.CompletedTask;
     }
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }

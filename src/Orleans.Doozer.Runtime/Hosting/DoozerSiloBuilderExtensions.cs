@@ -36,6 +36,7 @@ public static class DoozerSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(configure);
         UntracedCallFilter.AddTo(builder.Services);
         builder.Services.AddSingleton<IConfigurationValidator, GrainClassCheck>();
+        builder.Services.AddHostedService(provider => provider.GetRequiredService<ShutdownClock>());
         return builder.AddStoreNode(configure);
     }
 

@@ -59,15 +59,6 @@ public sealed class ShutdownRulesTests
     }
 
     [Fact]
-    public void Limits_HostIsStoppedLongAfterTheApplication_LeaveTimeForThePeersGrains()
-    {
-        var limits = ShutdownLimits.Of(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(1));
-
-        Assert.Equal(TimeSpan.Zero, limits.Hooks);
-        Assert.True(limits.Grains > ShutdownRules.Grace);
-    }
-
-    [Fact]
     public void Limits_InfiniteTimeout_AreLongButFinite()
     {
         var limits = ShutdownLimits.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1));

@@ -100,6 +100,20 @@ public sealed class ShutdownTests
         await Assert.ThrowsAnyAsync<OrleansException>(() => AddWriterAsync(cluster, 0));
     }
 
+    [Fact]
+    public async Task EarlyDeactivation_GrainsActivatedMeanwhileAndAfterward_SaveTheirStateOrStayActive()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        await cluster.InGrainAsync(grain => grain.Deactivating = () => AddWriterAsync(cluster, 0));
+        var grains = cluster.GetService<ApplicationGrains>(0);
+
+        await grains.DeactivateAsync(CancellationToken.None);
+
+        Assert.Null(Assert.Single(_outcomes));
+        await AddWriterAsync(cluster, 0);
+        Assert.True(grains.AreActive);
+    }
+
     private Task<ScriptedGrain> AddWriterAsync(DoozerTestCluster cluster, int node) =>
         cluster.InGrainAsync(grain => grain.Deactivating = () => WriteAsync(grain), node);
 

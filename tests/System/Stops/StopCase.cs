@@ -35,6 +35,9 @@ internal sealed record StopCase(string Name, WorkerHost Host, string Order)
     /// <summary>Gets whether all processes stop together. Otherwise only the workers' process stops.</summary>
     public bool AllStop { get; init; }
 
+    /// <summary>Gets the seconds between the signal and each program's call of <c>StopAsync</c>.</summary>
+    public double Delay { get; init; }
+
     /// <summary>Gets the seconds that the job and the sender need to finish.</summary>
     public double Work { get; init; }
 

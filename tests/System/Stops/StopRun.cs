@@ -199,7 +199,10 @@ internal sealed class StopRun(StopCase row, string program, string released, str
     {
         var file = isReleased ? released : program;
         string[] common =
-            [$"--name={name}", $"--collecting={Format(row.Collecting)}", $"--deactivation={Format(row.Deactivation)}"];
+        [
+            $"--name={name}", $"--delay={Format(row.Delay)}", $"--collecting={Format(row.Collecting)}",
+            $"--deactivation={Format(row.Deactivation)}",
+        ];
         _processes.Add(new(name, [file, .. common, .. options], directory));
     }
 }

@@ -56,6 +56,7 @@ internal static class StopTable
         All("routing-both-slow", RoutingSilo, Above) with { Collecting = 14, Work = 12, Deactivation = 1 },
         All("routing-slow-grains", RoutingSilo, Below) with { Work = 11, Deactivation = 12 },
         All("routing-late-and-slow-grains", RoutingSilo, Below) with { Collecting = 10, Deactivation = 15 },
+        All("routing-late-stop", RoutingSilo, Below) with { Timeout = 12, Delay = 11, Work = 5 },
         All("routing-killed", RoutingSilo, Below) with
         {
             Work = 12,

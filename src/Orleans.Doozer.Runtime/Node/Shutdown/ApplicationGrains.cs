@@ -46,9 +46,16 @@ internal sealed class ApplicationGrains : IActivationWorkingSetObserver
         _isDrained = true;
     }
 
-    /// <summary>Deactivates the current activations. A later call activates its grain again.</summary>
-    /// <remarks>Orleans uses the same limit at shutdown. It keeps the grains' writes from overloading the store.</remarks>
-    public Task DeactivateAllAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
+    /// <summary>Deactivates all activations, but lets a later call activate its grain again.</summary>
+    public async Task DeactivateAsync(CancellationToken cancellationToken)
+    {
+        // The second pass covers the grains that OnDeactivateAsync has called during the first.
+        await DeactivateAllAsync(cancellationToken);
+        await DeactivateAllAsync(cancellationToken);
+    }
+
+    // Orleans uses the same limit at shutdown. It keeps the grains' writes from overloading the store.
+    private Task DeactivateAllAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
         _activations.Keys,
         new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount * 512, CancellationToken = cancellationToken },
         (context, _) =>

@@ -18,15 +18,6 @@ internal sealed record ShutdownLimits(TimeSpan Hooks, TimeSpan Grains)
 
         // A peer deactivates its grains after at most three quarters of the timeout: its services may take one half, and its
         // hooks take half of the rest. The last tenth is kept for this silo's own stop.
-        var reserve = timeout / 10;
-        var grains = timeout - elapsed - reserve;
-
-        // The host's own timer starts later if the application delays its call of StopAsync, so the time may not be up yet.
-        if (grains < reserve)
-        {
-            grains = reserve;
-        }
-
-        return new(ShutdownClock.FindHookLimit(timeout, elapsed), grains);
+        return new(ShutdownClock.FindHookLimit(timeout, elapsed), timeout - elapsed - (timeout / 10));
     }
 }

@@ -94,7 +94,7 @@ internal sealed partial class StoreShutdown(
         if (rules.MustAcceptCalls(Elapsed, limits.Hooks))
         {
             // The grains save their state now, in case they are slow or a supervisor kills this silo during the wait.
-            await application.DeactivateAllAsync(hostDeadline).WaitAsync(timeout.Token);
+            await application.DeactivateAsync(hostDeadline).WaitAsync(timeout.Token);
             await WaitWhileAsync(now => now.MustAcceptCalls(Elapsed, limits.Hooks));
         }
 
