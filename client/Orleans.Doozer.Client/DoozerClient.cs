@@ -408,6 +408,9 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    TimeProvider ILockStore.Time => _time;
+
+    /// <inheritdoc/>
     ReleaseTimeout ILockStore.ReleaseTimeout => _releaseTimeout;
 
     /// <inheritdoc/>

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Orleans.Doozer.Integration.Tests;
 
 [Trait(Tier.Name, Tier.Ci)]
@@ -56,6 +58,97 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
 
         Assert.Equal(DoozerEventKind.Delete, (await _second.WaitAsync(_name + "/member/*", entry.Revision.Next)).Kind);
         await Task.WhenAll(entering, new DoubleBarrier(_second, _name, 2).EnterAsync(next)).WaitAsync(TestTimes.Hang);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task DoubleBarrier_EnteredAgainAfterACancellation_ResumesItsEntry(bool isWritten)
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var from = await _second.RevisionAsync();
+        var written = _second.WaitAsync(_name + "/member/*", from.Next);
+        await EnterAndCancelAsync(lease, isWritten ? written : Task.CompletedTask);
+        await EnterAndCancelAsync(lease, Task.CompletedTask);
+
+        var resumed = new DoubleBarrier(_first, _name, 2).EnterAsync(lease);
+        var concurrent = new DoubleBarrier(_first, _name, 2).EnterAsync(lease);
+
+        await Task.WhenAll(resumed, concurrent).WaitAsync(TestTimes.Hang);
+        Assert.Contains((await written).Revision, await Task.WhenAll(resumed, concurrent));
+        Assert.Equal(2, (await _second.ListAsync(_name + "/member")).Count);
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_GroupHasPassedSinceTheCancellation_LetsTheProcessJoinThatRound()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        await using var other = await _second.TakeLeaseAsync(TestCluster.LongLease);
+        var barrier = new DoubleBarrier(_first, _name, 2);
+        await EnterAndCancelAsync(lease, Task.CompletedTask);
+        var passed = await barrier.EnterAsync(other).WaitAsync(TestTimes.Hang);
+
+        var resumed = await barrier.EnterAsync(lease).WaitAsync(TestTimes.Hang);
+
+        await Task.WhenAll(barrier.LeaveAsync(passed), barrier.LeaveAsync(resumed)).WaitAsync(TestTimes.Hang);
+        Assert.False((await _second.StatAsync(_name + "/member")).Exists);
+    }
+
+    [Fact]
+    public async Task DoubleBarrier_CanceledEntryWasDeleted_EntersAgain()
+    {
+        await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
+        var written = _second.WaitAsync(_name + "/member/*", (await _second.RevisionAsync()).Next);
+        await EnterAndCancelAsync(lease, written);
+        var deleted = await _first.DeleteAsync((await written).Path, Revision.Clobber);
+        var barrier = new DoubleBarrier(_first, _name, 2);
+
+        var places = await Task.WhenAll(barrier.EnterAsync(lease), barrier.EnterAsync(lease)).WaitAsync(TestTimes.Hang);
+
+        Assert.All(places, place => Assert.True(place > deleted));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task Queue_ConsumersPollWithShortTimeouts_DeliversEachItemOnce()
+    {
+        const int Items = 10_000;
+        var taken = new ConcurrentQueue<int>();
+        var producing = ProduceAsync();
+
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(PollAsync)).WaitAsync(10 * TestTimes.Hang);
+
+        await producing;
+        Assert.Equal(Enumerable.Range(0, Items), taken.Order());
+
+        async Task ProduceAsync()
+        {
+            foreach (var item in Enumerable.Range(0, Items))
+            {
+                await new Backlog(_first, _name).AddAsync(BitConverter.GetBytes(item));
+            }
+        }
+
+        async Task PollAsync(int seed)
+        {
+            var random = new Random(seed);
+            var backlog = new Backlog(shared.NewClient(), _name);
+            while (true)
+            {
+                using var timeout = new CancellationTokenSource(random.Next(1, 101));
+                try
+                {
+                    taken.Enqueue(BitConverter.ToInt32((await backlog.TakeAsync(timeout.Token)).Span));
+                }
+                catch (OperationCanceledException)
+                {
+                    if (producing.IsCompleted && !(await _first.StatAsync(_name)).Exists)
+                    {
+                        return;
+                    }
+                }
+            }
+        }
     }
 
     [Fact]
@@ -243,6 +336,16 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
         await barrier.LeaveAsync(places[1]).WaitAsync(TestTimes.Hang);
 
         Assert.True(await barrier.EnterAsync(lease).WaitAsync(TestTimes.Hang) > places.Max());
+    }
+
+    /// <summary>Enters a barrier for two, and cancels that call once a task has completed.</summary>
+    private async Task EnterAndCancelAsync(IDoozerLease lease, Task after)
+    {
+        using var timeout = new CancellationTokenSource();
+        var entering = new DoubleBarrier(_first, _name, 2).EnterAsync(lease, timeout.Token);
+        await after.WaitAsync(TestTimes.Hang);
+        await timeout.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => entering.WaitAsync(TestTimes.Hang));
     }
 }
 

@@ -11,6 +11,9 @@ internal interface ILockStore : IDoozer
     /// </summary>
     TimeSpan LockResponseTimeout => TimeSpan.FromSeconds(3);
 
+    /// <summary>Gets the client's clock.</summary>
+    TimeProvider Time => TimeProvider.System;
+
     /// <summary>Gets the client's timeout for releasing locks and leases.</summary>
     ReleaseTimeout ReleaseTimeout { get; }
 
@@ -36,4 +39,7 @@ internal interface ILockStore : IDoozer
     /// <summary>Returns the store's release timeout, or a new one for an application's own wrapper of a client.</summary>
     static ReleaseTimeout ReleaseTimeoutOf(IDoozer doozer, TimeProvider time) =>
         (doozer as ILockStore)?.ReleaseTimeout ?? new(time);
+
+    /// <summary>Returns the store's clock, or the system's for an application's own wrapper of a client.</summary>
+    static TimeProvider TimeOf(IDoozer doozer) => (doozer as ILockStore)?.Time ?? TimeProvider.System;
 }

@@ -7,11 +7,17 @@ namespace Orleans.Doozer;
 /// <param name="directory">The queue's directory, which must contain nothing else.</param>
 public sealed class Backlog(IDoozer doozer, string directory)
 {
+    private static readonly TimeSpan DeletionGrace = TimeSpan.FromSeconds(2);
+
     /// <summary>Enqueues an item.</summary>
     public Task AddAsync(ReadOnlyMemory<byte> item, CancellationToken cancellationToken = default) =>
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
 
     /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. If the call is already deleting an item, it waits up to 2 s more, and returns that item. Only a deletion
+    /// that fails or takes longer can lose the item.
+    /// </param>
     public async Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default)
     {
         while (true)
@@ -38,16 +44,32 @@ public sealed class Backlog(IDoozer doozer, string directory)
         var items = doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken);
         await foreach (var item in items.ConfigureAwait(false))
         {
-            // The conditional delete succeeds for only one consumer.
-            var deleted = await doozer.If(item.Path).IsAt(item.Revision)
-                .Delete(item.Path)
-                .CommitAsync(cancellationToken).ConfigureAwait(false);
-            if (deleted.Succeeded)
+            if (await TryDeleteAsync(item, cancellationToken).ConfigureAwait(false))
             {
                 return item;
             }
         }
 
         return null;
+    }
+
+    private async Task<bool> TryDeleteAsync(DoozerEntry item, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, ILockStore.TimeOf(doozer));
+        using var canceling = cancellationToken.Register(() => overdue.CancelAfter(DeletionGrace));
+        try
+        {
+            // The conditional delete succeeds for only one consumer.
+            var deleted = await doozer.If(item.Path).IsAt(item.Revision)
+                .Delete(item.Path)
+                .CommitAsync(overdue.Token).ConfigureAwait(false);
+            return deleted.Succeeded;
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace Orleans.Doozer;
 
@@ -15,6 +16,10 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     // These are kept for each client, because a caller may create another barrier object for its next attempt.
     private static readonly ConditionalWeakTable<IDoozer, ConcurrentDictionary<LeaseId, bool>> LostLeasesByClient = [];
 
+    // The entries of calls that did not pass, by the barrier's directory. They end with their lease, here and in the store.
+    private static readonly ConditionalWeakTable<IDoozerLease, ConcurrentDictionary<string, ConcurrentQueue<Entry>>>
+        AbandonedByLease = [];
+
     private ConcurrentDictionary<LeaseId, bool> LostLeases => LostLeasesByClient.GetValue(doozer, static _ => new());
 
     private string Members => directory + "/member";
@@ -23,7 +28,10 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
 
     /// <summary>Waits until all processes have entered.</summary>
     /// <param name="lease">This process's lease, from <see cref="IDoozer.TakeLeaseAsync"/>.</param>
-    /// <param name="cancellationToken">Cancels the wait. The process's entry remains until the lease expires.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait. The process's entry remains, and the next call with the same lease resumes it. Until then, the entry
+    /// counts for the group, so dispose the lease to withdraw it. Concurrent calls count separately.
+    /// </param>
     /// <returns>The entry to pass to <see cref="LeaveAsync"/>.</returns>
     /// <exception cref="DoozerException">
     /// The lease has ended (<see cref="DoozerErrorCode.LeaseEnded"/>). Enter again with a new one, and with a timeout: if the
@@ -33,14 +41,16 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     {
         ArgumentNullException.ThrowIfNull(lease);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
+        var abandoned = AbandonedByLease.GetValue(lease, static _ => new()).GetOrAdd(directory, static _ => new());
+        var entry = abandoned.TryDequeue(out var earlier) ? earlier : new();
         try
         {
             await RevokeLostLeasesAsync(wait.Token).ConfigureAwait(false);
-            var entered = await doozer.Transaction().Append(Members, default, lease.Id)
-                .CommitAsync(wait.Token).ConfigureAwait(false);
-            await doozer.WaitUntilAsync(Ready, () => TryPassAsync(entered.Revision, wait.Token), wait.Token)
-                .ConfigureAwait(false);
-            return entered.Revision;
+            var place = await FindAsync(entry, wait.Token).ConfigureAwait(false)
+                ?? await AppendAsync(entry, lease, wait.Token).ConfigureAwait(false);
+            await doozer.WaitUntilAsync(Ready, () => TryPassAsync(place, wait.Token), wait.Token).ConfigureAwait(false);
+            entry = null;
+            return place;
         }
         catch (OperationCanceledException) when (wait.IsCancellationRequested)
         {
@@ -49,6 +59,11 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         }
         finally
         {
+            if (entry?.Appending is not null)
+            {
+                abandoned.Enqueue(entry);
+            }
+
             if (lease.Lost.IsCancellationRequested)
             {
                 LostLeases[lease.Id] = true;
@@ -63,6 +78,32 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
         await doozer.WaitUntilAsync(Members + "/*", () => HaveAllLeftAsync(cancellationToken), cancellationToken)
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the place of an entry that an earlier call has appended, or null if the store does not have it.</summary>
+    private async Task<Revision?> FindAsync(Entry entry, CancellationToken cancellationToken)
+    {
+        if (entry.Appending is not { } appending)
+        {
+            return null;
+        }
+
+        // A failure does not show whether the entry was written, and a written entry may have been deleted.
+        await appending.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        var own = await doozer.WalkAsync(Members + "/*", cancellationToken: cancellationToken)
+            .FirstOrDefaultAsync(member => member.Value.Span.SequenceEqual(entry.Id), cancellationToken).ConfigureAwait(false);
+        return own?.Revision;
+    }
+
+    /// <summary>Appends an entry. The write outlasts a canceled wait, so that the next call can await it.</summary>
+    private async Task<Revision> AppendAsync(Entry entry, IDoozerLease lease, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var appending = doozer.Transaction().Append(Members, entry.Id, lease.Id).CommitAsync(lease.Lost);
+        appending.Abandon();
+        entry.Appending = appending;
+        return (await appending.WaitAsync(cancellationToken).ConfigureAwait(false)).Revision;
     }
 
     /// <summary>Deletes the entries that an outage has left in the store, so that this process does not count twice.</summary>
@@ -121,5 +162,15 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         var oldest = await doozer.WalkAsync(Members + "/*", cancellationToken: cancellationToken)
             .FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
         return oldest is null || oldest.Revision > opening;
+    }
+
+    /// <summary>One arrival at the barrier, which may take several calls.</summary>
+    private sealed class Entry
+    {
+        /// <summary>Gets the value of the entry's file.</summary>
+        public byte[] Id { get; } = Encoding.UTF8.GetBytes($"{Guid.NewGuid():N}");
+
+        /// <summary>Gets or sets the latest write of that file, or null before the first.</summary>
+        public Task? Appending { get; set; }
     }
 }

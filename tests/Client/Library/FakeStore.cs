@@ -73,6 +73,9 @@ public class FakeStore : DispatchProxy
     /// <summary>Handles a list request.</summary>
     public Func<PathRequest, ListReply> OnList { get; set; } = _ => throw new TimeoutException("no lists");
 
+    /// <summary>Handles a request for a page of a walk.</summary>
+    public Func<WalkRequest, WalkReply> OnWalk { get; set; } = _ => throw new TimeoutException("no walks");
+
     /// <summary>Handles a batch of reads.</summary>
     public Func<PathRequest[], GetReply?[]> OnGetAll { get; set; } = _ => throw new TimeoutException("no reads");
 
@@ -193,6 +196,8 @@ public class FakeGrain : DispatchProxy
                 return Task.FromResult(_store.OnGetAll((PathRequest[])args[0]!));
             case nameof(IStoreGrain.List):
                 return Task.FromResult(_store.OnList((PathRequest)args![0]!));
+            case nameof(IStoreGrain.Walk):
+                return Task.FromResult(_store.OnWalk((WalkRequest)args![0]!));
             case nameof(IWatchGrain.Wait):
                 _store.Polls.Enqueue((_key, (WatchRequest)args![0]!));
                 return _store.OnWait(_store.Polls.Count - 1);

@@ -1,0 +1,76 @@
+using Orleans.Doozer.Grains;
+
+namespace Orleans.Doozer.Client.Tests;
+
+/// <summary>Tests a consumer that is canceled while it deletes the first of two items.</summary>
+public sealed class BacklogTests : IDisposable
+{
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+    private readonly FakeStore _store = FakeStore.Create().Store;
+    private readonly VirtualTime _time = new();
+    private readonly CancellationTokenSource _timeout = new();
+    private readonly TaskCompletionSource<WriteReply> _deletion = new();
+    private readonly DoozerClient _client;
+
+    public BacklogTests()
+    {
+        DoozerEntry[] items = [new("/mail/1", "first"u8.ToArray(), new(1)), new("/mail/2", "second"u8.ToArray(), new(2))];
+        _store.OnWalk = _ => new(_store.OnRoute().Status, items, More: false);
+        _store.OnWrite = _ => _deletion.Task;
+        _client = _store.CreateClient(_time);
+    }
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        _timeout.Dispose();
+    }
+
+    [Fact]
+    public async Task Take_CanceledDuringADeletionThatSucceedsInTime_ReturnsTheItem()
+    {
+        var taking = await TakeAndCancelAsync();
+
+        _time.Advance(Grace - TimeSpan.FromMilliseconds(1));
+        _deletion.SetResult(new(DoozerErrorCode.None, null, new(6), 8));
+
+        Assert.Equal("first"u8.ToArray(), (await taking.WaitAsync(TestTimes.Hang)).ToArray());
+    }
+
+    [Theory]
+    [InlineData(DoozerErrorCode.RevisionMismatch)]
+    [InlineData(DoozerErrorCode.AccessDenied)]
+    public async Task Take_CanceledDuringADeletionThatFails_IsCanceledAndLeavesTheNextItem(DoozerErrorCode error)
+    {
+        var taking = await TakeAndCancelAsync();
+
+        _deletion.SetResult(new(error, null, new(6), 8));
+
+        await AssertCanceledAsync(taking);
+        Assert.DoesNotContain(_store.Writes, write => write.Transaction.Then[0].Path == "/mail/2");
+    }
+
+    [Fact]
+    public async Task Take_CanceledDuringADeletionWithoutAReply_IsCanceledAfterTheGrace()
+    {
+        var taking = await TakeAndCancelAsync();
+
+        _time.Advance(Grace);
+
+        await AssertCanceledAsync(taking);
+    }
+
+    private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()
+    {
+        var taking = new Backlog(_client, "/mail").TakeAsync(_timeout.Token);
+        await _store.UntilAsync(() => !_store.Writes.IsEmpty);
+        await _timeout.CancelAsync();
+        return taking;
+    }
+
+    private async Task AssertCanceledAsync(Task taking)
+    {
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => taking.WaitAsync(TestTimes.Hang));
+        Assert.Equal(_timeout.Token, canceled.CancellationToken);
+    }
+}
