@@ -61,6 +61,7 @@ public static class DoozerServiceCollectionExtensions
             return services;
         }
 
+        GeneratedCode.AddTo(services, typeof(DoozerClient));
         services.AddSingleton<StopReporter>().AddSingleton<ApplicationHostMonitor>()
             .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ApplicationHostMonitor>());
 

@@ -102,6 +102,7 @@ public static class DoozerProviderExtensions
     {
         var store = cluster.AddStore(
             builder.Services, provider => provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store);
+        GeneratedCode.AddTo(builder.Services, typeof(IReminderTable));
         builder.AddReminders().Services
             .RemoveAll<IReminderTable>()
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(

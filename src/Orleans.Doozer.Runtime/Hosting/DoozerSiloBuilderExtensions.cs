@@ -34,6 +34,7 @@ public static class DoozerSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(configure);
+        GeneratedCode.AddTo(builder.Services, typeof(StoreGrain), typeof(Orleans.Doozer.Consensus.Ballot));
         UntracedCallFilter.AddTo(builder.Services);
         builder.Services.AddSingleton<IConfigurationValidator, GrainClassCheck>();
         return builder.AddStoreNode(configure);

@@ -14,6 +14,7 @@ internal static class GatewayConnections
         this IClientBuilder builder, Func<IServiceProvider, GatewayFinder> finder, string clusterName, ClusterIdentity? identity)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        GeneratedCode.AddTo(builder.Services, typeof(DoozerClient));
         builder.Services.Configure<ClusterOptions>(cluster =>
         {
             // Orleans rejects connections between different ids. Unlike Doozer's cluster id, the name is known before joining.
