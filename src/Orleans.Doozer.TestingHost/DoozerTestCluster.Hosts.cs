@@ -46,6 +46,7 @@ public sealed partial class DoozerTestCluster
         {
             options.InMemory = _root is null;
             options.DataDirectory = _root is null ? null : Path.Combine(_root, $"node-{index}");
+            options.IsTemporary = true;
             options.Address = DefaultStore.Ports.AddressOf(index);
             Options.ConfigureNode?.Invoke(index, options);
         });

@@ -136,6 +136,7 @@ internal sealed record StatusDocument(
         Bytes = node.Report?.Bytes,
         Zone = NullIfEmpty(node.Zone),
         Capacity = CapacityDocument.Of(node.Capacity),
+        DataWarning = NullIfEmpty(node.Report?.DataWarning ?? ""),
     };
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
@@ -198,6 +199,9 @@ internal sealed record NodeDocument(
 
     /// <summary>How full the selected store is on this node.</summary>
     public CapacityDocument? Capacity { get; init; }
+
+    /// <summary>Why the node's data directory will not outlive its container or a reboot.</summary>
+    public string? DataWarning { get; init; }
 }
 
 /// <summary>The source-generated serializer, which Native AOT requires.</summary>

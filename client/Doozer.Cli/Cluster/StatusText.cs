@@ -40,8 +40,8 @@ internal static class StatusText
             .Select(nodes => $"{string.Join(", ", nodes.Select(node => state.Short(node.Id)))}: "
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
-        return $"{Heading(state)}{table}{string.Concat(problems)}{CapacityOf(stores)}{warningLine}{Of(locks)}{ListOf(stores)}"
-            + $"{stores.Summary}\n{remedyLine}{notices}";
+        return $"{Heading(state)}{table}{string.Concat(problems)}{DataWarningsOf(state)}{CapacityOf(stores)}{warningLine}"
+            + $"{Of(locks)}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
     }
 
     /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>
@@ -89,6 +89,11 @@ internal static class StatusText
             : uptime.Minutes > 0 ? $"{Number(uptime.Minutes)}m{Number(uptime.Seconds)}s"
             : $"{Number(uptime.Seconds)}s";
     }
+
+    private static string DataWarningsOf(ClusterState state) => string.Concat(state.Nodes
+        .Where(node => node.Report is { DataWarning.Length: > 0 })
+        .GroupBy(node => node.Report!.DataWarning, node => state.Short(node.Id))
+        .Select(nodes => $"{string.Join(", ", nodes)}: {ServerError.Printable(nodes.Key)}\n"));
 
     private static string CapacityOf(StoreStates stores) => string.Concat(stores.All
         .Where(store => store.State?.Capacity is not null)

@@ -160,6 +160,9 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets whether the endpoints may still set <see cref="Address"/>. Any later assignment ends that.</summary>
     internal bool EndpointsChooseAddress { get; set; }
 
+    /// <summary>Gets or sets whether the data directory is not meant to last, as in a test cluster.</summary>
+    internal bool IsTemporary { get; set; }
+
     /// <summary>Gets or sets the silo's <c>ClusterId</c>, which is null until the silo has been created.</summary>
     internal string? OrleansClusterId { get; set; }
 

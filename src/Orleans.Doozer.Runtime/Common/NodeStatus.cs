@@ -247,6 +247,10 @@ public sealed record NodeStatus
     [Id(94)]
     internal string? DisplayName { get; init; }
 
+    /// <summary>Gets why the data directory will not last, or null. Unlike a notice, this does not affect health.</summary>
+    [Id(95)]
+    internal string? DataWarning { get; init; }
+
     /// <summary>Gets whether the store has reached a limit. Older nodes report their memory only as a flag.</summary>
     public bool IsStoreFull => IsMemoryFull || Usage.Fullest.IsFull;
 

@@ -19,6 +19,9 @@ internal static partial class JournalLog
             + "Use a local disk or a block volume")]
     public static partial void OnNetworkVolume(ILogger logger, string path);
 
+    [LoggerMessage(EventId = 2010, Level = LogLevel.Warning, Message = "This node is not durable: {Warning}")]
+    public static partial void OnVolatileStorage(ILogger logger, string warning);
+
     [LoggerMessage(EventId = 2009, Level = LogLevel.Warning, Message = "{Notice}")]
     public static partial void Unverified(ILogger logger, string notice);
 

@@ -30,6 +30,9 @@ public sealed class NodeIdentity : IDisposable
     /// <summary>Gets the data directory, or null for an in-memory node.</summary>
     public DataDirectory? Directory { get; }
 
+    /// <summary>Gets why the data directory will not outlive its container or a reboot, or null.</summary>
+    internal string? DataWarning { get; private init; }
+
     /// <summary>Gets the cluster id, or null until the node has bootstrapped or joined a cluster.</summary>
     public string? ClusterId => Directory is null ? Volatile.Read(ref _memoryCluster) : Directory.ClusterId;
 
@@ -43,7 +46,10 @@ public sealed class NodeIdentity : IDisposable
         }
 
         var directory = DataDirectory.Open(options.DataDirectory!);
-        return new NodeIdentity(directory.Node, directory);
+        return new NodeIdentity(directory.Node, directory)
+        {
+            DataWarning = options.IsTemporary ? null : VolatileDirectory.FindWarning(directory.Path),
+        };
     }
 
     /// <summary>Assigns the node to a cluster permanently, and completes when that is durable. Its journal must be

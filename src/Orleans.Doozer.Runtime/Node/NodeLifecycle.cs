@@ -1,4 +1,5 @@
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Runtime.Paxos;
 using Orleans.Doozer.Runtime.Placement;
 
@@ -41,6 +42,11 @@ internal sealed class NodeLifecycle(
 
     private async Task OpenAsync(CancellationToken cancellationToken)
     {
+        if (services.Identity.DataWarning is { } warning)
+        {
+            JournalLog.OnVolatileStorage(services.Logger, warning);
+        }
+
         _configured = await opener.OpenAllAsync(cancellationToken);
         if (register is not null)
         {

@@ -38,6 +38,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             DisplayName = services.Options.DisplayName,
             ClusterId = services.ClusterId ?? "",
             Journal = services.Options.InMemory ? "memory" : "sqlite",
+            DataWarning = services.Identity.DataWarning,
             HasJoined = machine is not null,
             Leader = leader.Node,
             BallotRound = leader.Ballot.Round,

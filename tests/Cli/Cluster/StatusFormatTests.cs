@@ -26,6 +26,16 @@ public sealed class StatusFormatTests
     }
 
     [Fact]
+    public void Status_OneNodeHasADataWarning_AddsOnlyALineAboveTheSummaryAndOneField()
+    {
+        var plain = StoreStates.Of(States.Of([]));
+        var warned = StoreStates.Of(States.Of([], change: report => report.DataWarning = report.Node == States.Id(2) ? "lost" : ""));
+
+        Assert.Equal(StatusText.Of(plain).Replace(plain.Summary, $"NODE2: lost\n{plain.Summary}", StringComparison.Ordinal), StatusText.Of(warned));
+        Assert.Equal(["\"dataWarning\": \"lost\""], StatusDocument.Of(warned).Split('\n').Except(StatusDocument.Of(plain).Split('\n')).Select(line => line.Trim()));
+    }
+
+    [Fact]
     public void Members_EmptyAndUnrecognizedSlots_AreListed()
     {
         var control = new MemberFiles(
@@ -132,7 +142,8 @@ public sealed class StatusFormatTests
                   "files": 20,
                   "bytes": 3000,
                   "zone": null,
-                  "capacity": null
+                  "capacity": null,
+                  "dataWarning": null
                 },
                 {
                   "id": "NODE2XXXX",
@@ -157,7 +168,8 @@ public sealed class StatusFormatTests
                   "files": null,
                   "bytes": null,
                   "zone": null,
-                  "capacity": null
+                  "capacity": null,
+                  "dataWarning": null
                 }
               ],
               "leases": 1,

@@ -32,7 +32,9 @@ public sealed class StartupCheckTests : IDisposable
 
         await silo.StartAsync();
 
-        Assert.Contains("GrainPrefix was changed after the call", Assert.Single(silo.Warnings), StringComparison.Ordinal);
+        // The temporary directory is in memory or in a container on many machines.
+        var warnings = silo.Warnings.Where(line => !line.Contains("is not durable", StringComparison.Ordinal));
+        Assert.Contains("GrainPrefix was changed after the call", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Fact]

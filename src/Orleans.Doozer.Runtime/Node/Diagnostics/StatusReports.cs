@@ -42,6 +42,7 @@ internal static class StatusReports
             HasTokens = status.HasTokens,
             VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
+            DataWarning = status.DataWarning ?? "",
             DiskDamaged = status.IsDiskDamaged,
             DiskHung = status.IsDiskHung,
             Broken = status.Broken ?? "",
