@@ -16,7 +16,8 @@ internal static class BackupReader
         try
         {
             using var stream = File.OpenRead(file);
-            return BackupArchive.Read(stream, store => SnapshotCodec.Decode(ReadChunks(store)).View);
+            return BackupArchive.Read(
+                stream, store => SnapshotCodec.Decode(stream.CanSeek ? ReadChunks(store) : ReadPipe(store, file)).View);
         }
         catch (Exception exception) when (exception is InvariantViolationException or InvalidDataException)
         {
@@ -38,6 +39,21 @@ internal static class BackupReader
         let files = OfflineDump.FilesOf(store.Value, Glob.Everything).Count()
         select string.Create(
             CultureInfo.InvariantCulture, $"store {store.Key}: {files} files at revision {store.Value.Revision}\n"));
+
+    // An archive's directory is at its end, so only a plain backup can be read in order.
+    private static IEnumerable<byte[]> ReadPipe(Stream pipe, string file)
+    {
+        foreach (var (index, chunk) in ReadChunks(pipe).Index())
+        {
+            if (index == 0 && BackupArchive.HasSignature(chunk))
+            {
+                throw new SettingsException($"'{file}' cannot be read, and nothing has changed: it is a pipe, and an archive from "
+                    + "'doozer backup --all' must be a file. Save it to a file, and give that file's path");
+            }
+
+            yield return chunk;
+        }
+    }
 
     private static IEnumerable<byte[]> ReadChunks(Stream stream)
     {

@@ -9,6 +9,25 @@ public sealed class BackupTests(SharedNode shared) : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
+    [UnixFact("/dev/stdin")]
+    public async Task Verify_BackupInAPipe_AcceptsAPlainOneAndAsksForTheFileOfAnArchive()
+    {
+        var node = (await shared.StartAsync()).Nodes[0];
+
+        var plain = await VerifyAsync("plain");
+        var archive = await VerifyAsync("archive", "--all");
+
+        Assert.Equal((0, 1), (plain.ExitCode, archive.ExitCode));
+        BadInputTests.RequireOneComplaint(archive.Error, "must be a file");
+
+        async Task<ProgramResult> VerifyAsync(string name, params string[] options)
+        {
+            var file = Path.Combine(_root, name);
+            Assert.Equal(0, (await DoozerAsync(node, ["backup", .. options, file])).ExitCode);
+            return await Programs.RunAsync("/bin/sh", ["-c", "cat \"$0\" | \"$1\" verify /dev/stdin", file, Programs.Doozerd]);
+        }
+    }
+
     [UnixFact("SIGTERM")]
     public async Task Backup_DuringWrites_IsRestoredAboveEveryRevisionAndPeersJoin()
     {

@@ -73,6 +73,9 @@ public class RegisterNodeOptions
     /// <summary>Gets or sets how to correct <see cref="Identity"/>, or null if it comes from doozerd's settings.</summary>
     internal string? CredentialsRemedy { get; set; }
 
+    /// <summary>Gets or sets what to do if <see cref="ListenEndpoint"/> cannot be opened, for messages.</summary>
+    internal string ListenRemedy { get; set; } = "Choose another address";
+
     /// <summary>Gets or sets the name under which the operator knows <see cref="Attach"/>, for messages.</summary>
     internal string ListSetting { get; set; } = "the list of UseDoozerClustering";
 

@@ -72,6 +72,9 @@ internal static class BackupArchive
         return stores.Count > 0 ? stores : throw new InvalidDataException("the archive contains no store");
     }
 
+    /// <summary>Determines whether the first bytes of a backup are those of an archive.</summary>
+    public static bool HasSignature(ReadOnlySpan<byte> start) => start.StartsWith(Signature);
+
     private static string StoreOf(string entry)
     {
         string store = entry.EndsWith(Extension, StringComparison.Ordinal) ? entry[..^Extension.Length] : "";
@@ -89,7 +92,7 @@ internal static class BackupArchive
         Span<byte> start = stackalloc byte[Signature.Length];
         int length = backup.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
         backup.Position -= length;
-        return start.SequenceEqual(Signature);
+        return HasSignature(start);
     }
 
     /// <summary>A buffer that keeps <see cref="ZipArchive"/> from seeking back to bytes that have been passed on.</summary>

@@ -33,6 +33,21 @@ public sealed class SingleCallTests : IDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Start_RegistersPortIsBusy_NamesTheSettingThatMovesIt()
+    {
+        var port = HostedSilo.TakePorts(1)[0];
+        await TestPorts.UntilFreeAsync(HostedSilo.PortsOf(port));
+        using var other = new System.Net.Sockets.TcpListener(IPAddress.Loopback, port + Protocol.Wire.NodePorts.RegisterOffset);
+        other.Start();
+        using var silo = CreateBuilder([$"DataDirectory={_root}", $"Address=127.0.0.1:{port}"]).Build();
+
+        var error = await Assert.ThrowsAsync<Clustering.RegisterConfigurationException>(() => silo.StartAsync().WaitAsync(TestTimes.Hang));
+
+        Assert.Contains("Orleans:Doozer:Address", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Membership_RegisteredEarlier_IsAnError()
     {
         var error = Assert.Throws<OrleansConfigurationException>(() => CreateBuilder([], silo => silo.UseLocalhostClustering()));
