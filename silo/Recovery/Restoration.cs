@@ -9,7 +9,8 @@ namespace Doozer.Silo;
 /// <summary>Bootstraps a cluster with the files of a backup.</summary>
 internal static class Restoration
 {
-    private const string LostAndFound = "lost+found";
+    // A file system, an interrupted restore and a silo's default directory have these entries, which hold no data.
+    private static readonly string[] IgnoredEntries = ["lost+found", SuccessorCluster.StagingDirectory, ".gitignore"];
 
     /// <summary>Restores all stores of a backup into an empty data directory.</summary>
     /// <param name="input">The operator's input, or null without a terminal.</param>
@@ -62,7 +63,7 @@ internal static class Restoration
         var entries = Directory.Exists(directory)
             ? Directory.EnumerateFileSystemEntries(directory, "*", new EnumerationOptions { AttributesToSkip = 0 })
             : [];
-        if (entries.Any(entry => Path.GetFileName(entry) is not (LostAndFound or SuccessorCluster.StagingDirectory)))
+        if (entries.Any(entry => !IgnoredEntries.Contains(Path.GetFileName(entry))))
         {
             throw new SettingsException($"a restore needs an empty data directory, but '{directory}' is not empty; "
                 + "to use the existing data, start the node normally; to restore the backup, move that data away first");

@@ -89,13 +89,15 @@ public sealed class PackageFolder : IAsyncLifetime
     /// <summary>Writes a project, which is a console application if it has code and an empty library otherwise.</summary>
     /// <param name="name">The name of the project and of its folder.</param>
     /// <param name="items">The project's references.</param>
-    /// <param name="code">The content of Program.cs.</param>
+    /// <param name="code">The content of its one source file, Program.</param>
     /// <param name="sdk">The project's SDK.</param>
-    internal void WriteProject(string name, IEnumerable<string> items, string? code = null, string sdk = "Microsoft.NET.Sdk")
+    /// <param name="language">The extension of the source file.</param>
+    internal void WriteProject(
+        string name, IEnumerable<string> items, string? code = null, string sdk = "Microsoft.NET.Sdk", string language = "cs")
     {
         var directory = Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
-        File.WriteAllText(Path.Combine(directory, "Program.cs"), code);
-        File.WriteAllText(Path.Combine(directory, $"{name}.csproj"), $"""
+        File.WriteAllText(Path.Combine(directory, $"Program.{language}"), code);
+        File.WriteAllText(Path.Combine(directory, $"{name}.{language}proj"), $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>

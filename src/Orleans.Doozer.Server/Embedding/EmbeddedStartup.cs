@@ -46,12 +46,34 @@ internal static class EmbeddedStartup
         // Only a silo that may replace itself can wait here.
         var stop = plan.ReplacesDamaged ? ListenForStop(silo) : default;
         NodeRun.CheckDirectory(plan);
+        var createsDefault = silo.GetService<SiloPlan>() is { HasDefaultDirectory: true } section
+            && section.DataDirectory == plan.DataDirectory && !Directory.Exists(plan.DataDirectory);
 
         // Orleans reads the silo's name while the host constructs its services, so the starting thread must wait here.
-        return NodeRun.OpenDirectoryAsync(plan, store, ReadPorts, viewer, stop).GetAwaiter().GetResult();
+        var identity = NodeRun.OpenDirectoryAsync(plan, store, ReadPorts, viewer, stop).GetAwaiter().GetResult();
+        if (createsDefault)
+        {
+            HideFromGit(plan);
+        }
+
+        return identity;
 
         NodeSettings ReadPorts() => EmbeddedSettings.Read(
             silo.GetRequiredService<IOptions<DoozerEndpointOptions>>().Value, store, silo.GetService<SiloPlan>()?.Identity);
+    }
+
+    // A clone with a committed journal would serve the same data under the same node ID.
+    private static void HideFromGit(NodePlan plan)
+    {
+        var file = Path.Combine(plan.DataDirectory!, ".gitignore");
+        try
+        {
+            File.WriteAllText(file, "*\n");
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            plan.Warn($"Cannot write '{file}': {exception.Message.TrimEnd('.')}. Exclude that directory from Git yourself.");
+        }
     }
 
     private static CancellationToken ListenForStop(IServiceProvider silo)

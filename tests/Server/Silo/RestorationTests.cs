@@ -55,6 +55,18 @@ public sealed class RestorationTests : IDisposable
     }
 
     [Fact]
+    public async Task Restore_DirectoryHasOnlyASilosGitignore_FillsIt()
+    {
+        var (file, data) = (Path.Combine(_root, "backup"), Directory.CreateDirectory(Path.Combine(_root, "data")).FullName);
+        await File.WriteAllBytesAsync(file, [.. Backup.Encode(new StateMachine(new StateMachineOptions()).Current, Glob.Everything).SelectMany(chunk => chunk)]);
+        await File.WriteAllTextAsync(Path.Combine(data, ".gitignore"), "*\n");
+
+        await RestoreAsync(file, "-d", data);
+
+        Assert.True(JournalFile.Exists(data));
+    }
+
+    [Fact]
     public async Task Restore_NotPossible_ReportsTheRemedy()
     {
         await File.WriteAllTextAsync(Path.Combine(_root, "something"), "");

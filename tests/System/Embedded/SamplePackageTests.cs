@@ -5,6 +5,50 @@ namespace Orleans.Doozer.SystemTests.Embedded;
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<PackageFolder>
 {
+    private const string FSharp = """
+        open System
+        open Microsoft.AspNetCore.Builder
+        open Microsoft.Extensions.DependencyInjection
+        open Microsoft.Extensions.Hosting
+        open Orleans
+        open Orleans.Hosting
+
+        [<assembly: Orleans.ApplicationPart("grains")>]
+        do ()
+
+        [<EntryPoint>]
+        let main args =
+            let builder = WebApplication.CreateBuilder args
+            builder.UseOrleans(fun (silo: ISiloBuilder) -> silo.UseEmbeddedDoozer() |> ignore) |> ignore
+            let app = builder.Build()
+            let order () = app.Services.GetRequiredService<IGrainFactory>().GetGrain<Orders.IShopGrain>("north").OrderAsync()
+            app.MapPost("/orders", Func<_> order) |> ignore
+            app.Run()
+            0
+        """;
+
+    private const string VisualBasic = """
+        Imports Microsoft.AspNetCore.Builder
+        Imports Microsoft.Extensions.DependencyInjection
+        Imports Microsoft.Extensions.Hosting
+        Imports Orleans
+        Imports Orleans.Hosting
+
+        <Assembly: ApplicationPart("grains")>
+
+        Module Program
+            Sub Main(args As String())
+                Dim builder = WebApplication.CreateBuilder(args)
+                builder.UseOrleans(Sub(silo As ISiloBuilder) silo.UseEmbeddedDoozer())
+                Dim app = builder.Build()
+                Dim order As Func(Of Task(Of Long)) =
+                    Function() app.Services.GetRequiredService(Of IGrainFactory)().GetGrain(Of Orders.IShopGrain)("north").OrderAsync()
+                app.MapPost("/orders", order)
+                app.Run()
+            End Sub
+        End Module
+        """;
+
     private static readonly string[] Sources = ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"];
 
     [Fact]
@@ -20,6 +64,51 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
 
         Assert.Equal("1", await StartOrderAndKillAsync(silo, "/orders/north"));
         Assert.Equal("2", await StartOrderAndKillAsync(silo, "/orders/north"));
+    }
+
+    [Theory]
+    [InlineData("fs")]
+    [InlineData("vb")]
+    public async Task Silo_InAnotherLanguage_KeepsItsOrders(string language)
+    {
+        // The grains' project does not reference the store, so Orleans cannot find the store through it.
+        var sources = Sources.Select(file => $"""<Compile Include="{Programs.Root}/client/Samples/{file}" />""");
+        string[] packages = ["Orleans.Doozer.Client", "Microsoft.Orleans.Sdk", "Microsoft.Orleans.Reminders"];
+        folder.WriteProject("grains", sources.Concat(packages.Select(folder.ReferenceTo)));
+        string[] items =
+        [
+            folder.ReferenceTo("Orleans.Doozer.Embedded"),
+            """<ProjectReference Include="../grains/grains.csproj" />""",
+            language == "fs" ? """<Compile Include="Program.fs" />""" : "",
+        ];
+        folder.WriteProject(language, items, language == "fs" ? FSharp : VisualBasic, "Microsoft.NET.Sdk.Web", language);
+        var silo = new DevelopmentSilo(await folder.BuildAsync(language));
+
+        Assert.Equal("1", await StartOrderAndKillAsync(silo, "/orders"));
+        Assert.Equal("2", await StartOrderAndKillAsync(silo, "/orders"));
+    }
+
+    [Fact]
+    public async Task DefaultDirectory_InsideAWebProject_IsNeitherCommittedNorPublished()
+    {
+        const string Code = """
+            var builder = WebApplication.CreateBuilder(args);
+            builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
+            builder.Build().Run();
+            """;
+        folder.WriteProject("plain", [folder.ReferenceTo("Orleans.Doozer.Embedded")], Code, "Microsoft.NET.Sdk.Web");
+        var program = await folder.BuildAsync("plain");
+        var output = Path.GetDirectoryName(program)!;
+        var project = Path.GetFullPath("../../..", output);
+        (await new DevelopmentSilo(program).StartAsync()).Dispose();
+        Directory.Move(Path.Combine(output, "doozer-data"), Path.Combine(project, "doozer-data"));
+
+        await Programs.RunAsync("git", ["init", project]);
+        var untracked = await Programs.RunAsync("git", ["-C", project, "status", "--porcelain"]);
+        var items = await Programs.RunAsync("dotnet", ["msbuild", project, "-getItem:None,Content,Compile"]);
+
+        Assert.All([untracked.Output, items.Output], listed => Assert.Contains("Program.cs", listed, StringComparison.Ordinal));
+        Assert.All([untracked.Output, items.Output], listed => Assert.DoesNotContain("doozer-data", listed, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -20,6 +20,9 @@ internal sealed record SiloPlan(
 
     public bool ReplacesDamaged { get; init; }
 
+    /// <summary>Gets whether no setting names the data directory, which is then usually inside the developer's project.</summary>
+    public bool HasDefaultDirectory { get; private init; }
+
     /// <summary>Gets the warnings that do not affect the startup.</summary>
     public IReadOnlyList<string> Warnings { get; private init; } = [];
 
@@ -98,7 +101,10 @@ internal sealed record SiloPlan(
                         + "DataDirectory to a directory on a persistent disk.");
             }
 
-            return new(self, advertised, [self], directory ?? DevelopmentDirectory, credentials);
+            return new(self, advertised, [self], directory ?? DevelopmentDirectory, credentials)
+            {
+                HasDefaultDirectory = directory is null,
+            };
         }
 
         if (peers.Find(peer => peer.IsLoopback != IPAddress.IsLoopback(advertised)) is { } unreachable)
