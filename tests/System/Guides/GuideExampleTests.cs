@@ -2,9 +2,11 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
 using Orleans.Configuration;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.SystemTests.Documentation;
@@ -101,6 +103,57 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         var item = await Snippets.UseBacklogAsync(Store).WaitAsync(TestTimes.Hang);
 
         Assert.Equal("welcome"u8.ToArray(), item.ToArray());
+    }
+
+    [Fact]
+    public async Task ExpiringFile_CreatedTwice_IsRefusedUntilItHasExpired()
+    {
+        Assert.True(await Snippets.CreateExpiringAsync(Store, "/shop/seen/long", TimeSpan.FromHours(1)));
+        Assert.True(await Snippets.CreateExpiringAsync(Store, "/shop/seen/short", TimeSpan.FromSeconds(1)));
+
+        await Wait.UntilAsync(async () => await CountAsync("/shop/seen/short") == 0, "the file expires");
+
+        Assert.False(await Snippets.CreateExpiringAsync(Store, "/shop/seen/long", TimeSpan.FromHours(1)));
+        Assert.True(await Snippets.CreateExpiringAsync(Store, "/shop/seen/short", TimeSpan.FromSeconds(1)));
+    }
+
+    [Fact]
+    public async Task Instance_NamedInTheDrainSetting_IsWithdrawnUntilTheSettingIsDeleted()
+    {
+        var builder = cluster.CreateBuilder(Snippets.CreateClient, $"--cluster={cluster.Uri}");
+        builder.Configuration.AddDoozer(Store, "/config/billing", source => source.Optional = true);
+        Snippets.AddDraining(builder);
+        await cluster.StartAsync(() => Snippets.BuildClient(builder));
+        await Wait.UntilAsync(async () => await CountAsync("/service/billing/*") == 1, "the instance is announced");
+        var setting = $"/config/billing/Drain/{DoozerPath.Escape(Environment.MachineName)}";
+
+        await Store.CreateAsync(setting, "true");
+        await Wait.UntilAsync(async () => await CountAsync("/service/billing/*") == 0, "the instance is withdrawn");
+
+        await Store.DeleteAsync(setting, Revision.Clobber);
+        await Wait.UntilAsync(async () => await CountAsync("/service/billing/*") == 1, "the instance is announced again");
+    }
+
+    [Fact]
+    public async Task Tag_OnOneOfTwoInstances_ResolvesOnlyThatInstance()
+    {
+        var canary = await StartAsync(isCanary: true);
+        await StartAsync(isCanary: false);
+        await Wait.UntilAsync(async () => await CountAsync("/service/*search/*") == 3, "all announcements are made");
+        var resolver = cluster.Routing.Services.GetRequiredService<ServiceEndpointResolver>();
+
+        await Wait.UntilAsync(
+            async () => (await resolver.GetEndpointsAsync("http://search", default)).Endpoints.Count == 2, "both are resolved");
+        var tagged = await resolver.GetEndpointsAsync("http://_canary.search", default);
+
+        Assert.Equal(new Uri(canary.Urls.Single()).Authority, Assert.Single(tagged.Endpoints).ToString());
+
+        Task<WebApplication> StartAsync(bool isCanary)
+        {
+            var builder = cluster.CreateBuilder(Snippets.CreateClient, $"--cluster={cluster.Uri}", $"--Canary={isCanary}");
+            Snippets.AddTag(builder);
+            return cluster.StartAsync(() => Snippets.BuildClient(builder));
+        }
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -136,6 +137,37 @@ internal static class Snippets
         await backlog.AddAsync("welcome"u8.ToArray());
         var item = await backlog.TakeAsync();    // waits while the queue is empty
         return item;
+    }
+
+    public static async Task<bool> CreateExpiringAsync(IDoozer doozer, string path, TimeSpan ttl)
+    {
+        var lease = LeaseId.Create();
+        var created = await doozer.If(path).IsMissing()
+            .Set(lease.Path, LeaseFile.Format(ttl, owner: "shop"))
+            .Set(path, "seen", lease)
+            .CommitAsync();
+        return created.Succeeded;    // false while the file exists
+    }
+
+    public static void AddDraining(WebApplicationBuilder builder)
+    {
+        var drain = $"Drain:{Environment.MachineName}";
+        builder.Services.AddHealthChecks().AddCheck(
+            "drain", () => builder.Configuration[drain] is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy());
+        builder.Services.AnnounceDoozerEndpoint("billing", options =>
+        {
+            options.WithdrawWhenUnhealthy = true;
+            options.HealthCheckInterval = TimeSpan.FromSeconds(1);
+        });
+    }
+
+    public static void AddTag(WebApplicationBuilder builder)
+    {
+        builder.Services.AnnounceDoozerEndpoint("search");
+        if (builder.Configuration.GetValue<bool>("Canary"))
+        {
+            builder.Services.AnnounceDoozerEndpoint("_canary.search");
+        }
     }
 
     public static async Task UseBarrierAsync(IDoozer doozer)
