@@ -219,7 +219,8 @@ public sealed class RegisterNode : ISiloList, IAsyncDisposable
         catch (SocketException exception)
         {
             throw new RegisterConfigurationException(
-                $"The membership register cannot listen at {Options.ListenEndpoint}: {exception.Message}. {Options.ListenRemedy}.");
+                $"The membership register cannot listen at {Options.ListenEndpoint}: {exception.Message}. "
+                    + $"{Options.ListenRemedy}.");
         }
 
         _peers.Self = new RegisterPeer(Self, Options.AdvertisedAddress ?? _listener.LocalEndpoint.ToString());

@@ -63,8 +63,8 @@ public static class EmbeddedNode
             clustering.Identity = plan.Identity;
             clustering.IsStandalone = isStandalone;
             clustering.ListSetting = settings.PathOf(nameof(settings.Peers));
-            clustering.ListenRemedy = $"This port follows from {settings.PathOf(nameof(settings.Address))}, which is {plan.Self}. "
-                + "Choose another port there, or stop the silo or doozerd that uses it";
+            clustering.ListenRemedy = $"This port follows from {settings.PathOf(nameof(settings.Address))}, which is "
+                + $"{plan.Self}. Choose another port there, or stop the silo or doozerd that uses it";
             clustering.CredentialsRemedy =
                 $"give every silo the same {settings.PathOf(nameof(settings.Secret))} or DOOZER_SECRET";
             clustering.NameOf = register =>
