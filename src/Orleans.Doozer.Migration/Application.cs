@@ -33,6 +33,13 @@ internal sealed class Application : ISiloBuilder
 
     public bool MovesReminders { get; }
 
+    /// <summary>Gets whether Doozer's grain types may get their prefix. A silo with a store could not rejoin.</summary>
+    public bool MayPrefixGrains => !IsGrainPrefixOff && !Services.Any(service => service.ServiceType == typeof(DoozerBackup));
+
+    // Only a silo that switches validates this setting, and it accepts quotes.
+    private bool IsGrainPrefixOff =>
+        bool.TryParse(Configuration[$"{ProviderSwitch.Section}:GrainPrefix"]?.Trim(' ', '"', '\''), out var isOn) && !isOn;
+
     public string RequireUri() => Configuration["DOOZER_URI"] is { Length: > 0 } uri
         ? uri
         : throw Invalid("DOOZER_URI is not set. Set it to the Doozer nodes, such as doozer:?ca=10.0.0.1&ca=10.0.0.2.");

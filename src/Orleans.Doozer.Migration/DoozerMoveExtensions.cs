@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Migration;
 
@@ -8,7 +10,8 @@ public static class DoozerMoveExtensions
 {
     /// <summary>
     /// Runs a pass of the copy if the arguments are <c>copy in|out rehearse|finish [overwrite]</c>. Otherwise, it replaces the
-    /// silo's providers with Doozer's if the setting <c>UseDoozer</c> is true, and changes nothing if it is not.
+    /// silo's providers with Doozer's if the setting <c>UseDoozer</c> is true. In every case, it gives Doozer's grain
+    /// types their prefix, unless the silo calls <c>AddDoozer</c> itself or <c>Orleans:Doozer:GrainPrefix</c> is false.
     /// </summary>
     /// <param name="builder">The application, with all its registrations. Call this method directly before <c>Build</c>.</param>
     /// <param name="args">The program's arguments.</param>
@@ -23,7 +26,7 @@ public static class DoozerMoveExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(args);
-        var application = new Application(builder.Services, builder.Configuration, configure);
+        var application = Prepare(builder.Services, builder.Configuration, configure);
         if (args is not [CopyCommand.Name, ..])
         {
             ProviderSwitch.ApplyIfSet(application);
@@ -44,15 +47,27 @@ public static class DoozerMoveExtensions
         if (args is not [CopyCommand.Name, ..])
         {
             builder.ConfigureServices(
-                (host, services) => ProviderSwitch.ApplyIfSet(new(services, host.Configuration, configure)));
+                (host, services) => ProviderSwitch.ApplyIfSet(Prepare(services, host.Configuration, configure)));
             return false;
         }
 
         // A web application's builder runs the callback at once. Others run it when they build the host, which is never started.
         Application? application = null;
-        builder.ConfigureServices((host, services) => application = new(services, host.Configuration, configure));
+        builder.ConfigureServices((host, services) => application = Prepare(services, host.Configuration, configure));
         using var unstarted = application is null ? builder.Build() : null;
         Environment.ExitCode = await CopyCommand.RunAsync(application!, args, cancellationToken);
         return true;
+    }
+
+    // This package brings Doozer's grain classes into the program, where they would collide with a class such as StoreGrain.
+    private static Application Prepare(IServiceCollection services, IConfiguration configuration, Action<MoveOptions>? configure)
+    {
+        var application = new Application(services, configuration, configure);
+        if (application.MayPrefixGrains)
+        {
+            application.UseDoozerGrainPrefix();
+        }
+
+        return application;
     }
 }

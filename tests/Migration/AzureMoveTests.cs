@@ -51,6 +51,21 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
     public Task SingleCall_Blobs_KeepsEveryAnswer() => SingleCallTrip.RunAsync(servers.DeployOnBlobs(_serviceId), servers.Doozer);
 
     [Fact]
+    public async Task SingleCall_BlobNamesDoNotShowTheKeys_MovesThemAfterTheirAnswers()
+    {
+        string[] carts = [@"CORP\bob", "eu/../ann"];
+        var app = new MovingShop(servers.DeployOnBlobs(_serviceId), servers.Doozer.ConnectionString);
+        await app.RunOnOldAsync(shop => Task.WhenAll(carts.Select(cart => shop.Cart(cart).SetAsync(cart))));
+
+        await app.SucceedsAsync("in rehearse", "backslash", "'CORP/bob'");
+        app.Configure = move => move.Identify = record => record.WithSeparator("cart", '\\');
+        app.Configure += move => move.ExtraGrains.Add(GrainId.Create("cart", carts[1]));
+        await app.SucceedsAsync("in finish", "1 removed");
+
+        await app.RunOnDoozerAsync(async shop => Assert.Equal(carts, await Task.WhenAll(carts.Select(cart => shop.Cart(cart).GetAsync()))));
+    }
+
+    [Fact]
     public Task SingleCall_Tables_KeepsEveryAnswer() =>
         SingleCallTrip.RunAsync(servers.DeployOnTables(_serviceId), servers.Doozer, hasAmbiguousKeys: true);
 

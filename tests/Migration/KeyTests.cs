@@ -122,7 +122,7 @@ public sealed class KeyTests(RedisFixture servers) : RedisTest(servers)
         await FillRedisAsync("ann");
         var copy = Redis.WithKeys(ListOf(RedisKeyOf("ann"), RedisKeyOf("elsewhere"))).CopyTo(Doozer);
 
-        Assert.Contains((await copy.RehearseAsync()).Warnings, text => text.Contains("elsewhere", StringComparison.Ordinal));
+        await copy.RehearseAsync().FailsAsync(CopyProblemKind.KeyMismatch, "cart/elsewhere");
         await copy.FinishAsync().FailsAsync(CopyProblemKind.KeyMismatch, "cart/elsewhere");
     }
 

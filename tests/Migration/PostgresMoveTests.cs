@@ -166,6 +166,33 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
     }
 
     [Fact]
+    public async Task SingleCall_RowsInAnotherColumnOrWithAnOldHash_AreCopiedOrReportedByTheRehearsal()
+    {
+        string[] carts = ["json", "hashed", "gone"];
+        await Sql.RunAsync(async shop =>
+        {
+            await Task.WhenAll(carts.Select(cart => shop.Cart(cart).SetAsync(cart)));
+            await shop.Cart("gone").ClearAsync();
+        });
+        await UpdateAsync("json", "PayloadJson = convert_from(PayloadBinary, 'UTF8'), PayloadBinary = NULL");
+        await UpdateAsync("hashed", "GrainIdHash = 1");
+
+        await App.FailsAsync("in rehearse", CopyProblemKind.KeyMismatch, "1 record ('hashed')", "Problems: 1.");
+        App.Configure = move => move.LeftBehind.Add("(unreadable)/cart");
+        await App.SucceedsAsync("in finish");
+
+        await App.RunOnDoozerAsync(
+            async shop => Assert.Equal(["json", "", ""], await Task.WhenAll(carts.Select(cart => shop.Cart(cart).GetAsync()))));
+
+        async Task UpdateAsync(string cart, string columns)
+        {
+            await using var update = servers.Database.CreateCommand(
+                $"UPDATE OrleansStorage SET {columns} WHERE ServiceId = '{_serviceId}' AND GrainIdExtensionString = '{cart}'");
+            Assert.Equal(1, await update.ExecuteNonQueryAsync());
+        }
+    }
+
+    [Fact]
     public async Task SingleCall_TwoClassesFitANumber_DoesNotLetASpellingChooseTheType()
     {
         await Sql.RunAsync(shop => shop.Cart("7").SetAsync("tea"));

@@ -124,6 +124,21 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public async Task Pass_StateNamesAProviderThatIsNoGrainStorage_FailsUntilThatNameIsSkipped()
+    {
+        await FillRedisAsync("ann");
+        var app = Move(Redis);
+        app.Configure = move => move.ExtraStates.Add(new("bank", "balance", "TransactionStore"));
+
+        await app.FailsAsync("in rehearse", CopyProblemKind.Configuration, "'TransactionStore'", "SkippedStorages");
+        app.Configure += move => move.SkippedStorages.Add("TransactionStore");
+        await app.SucceedsAsync("in finish");
+
+        await app.RunOnDoozerAsync(async shop => Assert.Equal("ann", await shop.Cart("ann").GetAsync()));
+    }
+
+    [Fact]
     public Task Pass_UnknownProvider_NamesTheRemedy() =>
         Move(Redis.With(silo => silo.Services.AddGrainStorage("own", (_, _) => new ConfigurationTests.OwnStorage())))
             .FailsAsync("in rehearse", CopyProblemKind.Configuration, "OwnStorage", "SkippedStorages");

@@ -39,6 +39,11 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
         var targetSilos = await _targetTable.WaitUntilStoppedAsync().ConfigureAwait(false);
         await _targetTable.RequireClusterIdAsync().ConfigureAwait(false);
         var sourceSilos = await CheckSourceSilosAsync().ConfigureAwait(false);
+        foreach (var warning in scope.Source.Warnings.Union(scope.Target.Warnings).Concat(UnexaminedParts.InSilos(sourceSilos)))
+        {
+            log.Warn(warning);
+        }
+
         await CopyMarker.CheckSourceAsync(scope, log, cancellationToken).ConfigureAwait(false);
         var marker = await CopyMarker.ReadAsync(scope, targetSilos.ConvertAll(silo => silo.Address), cancellationToken)
             .ConfigureAwait(false);

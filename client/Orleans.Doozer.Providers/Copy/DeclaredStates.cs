@@ -20,6 +20,9 @@ internal sealed class DeclaredStates(ProviderHost host, ProviderCopy copy)
 {
     public const string StreamType = "pubsubrendezvous";
 
+    // A stream's key is PROVIDER/NAMESPACE/KEY.
+    public const int StreamSeparators = 2;
+
     private const string StreamState = "PubSubRendezvousGrain";
     private const string CheckpointType = "stream.checkpoint.configured";
     private const string CheckpointState = "chk";

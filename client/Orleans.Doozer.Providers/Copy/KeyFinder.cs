@@ -28,6 +28,11 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
 
         if (side == scope.Source)
         {
+            foreach (var list in lists.Where(list => list.Functions?.Format == RecordNames.AzureBlobs))
+            {
+                await new BlobIdentifier(scope, list, log, cancellationToken).IdentifyAsync(ExtraKeys).ConfigureAwait(false);
+            }
+
             await ReportSharedRowAsync(lists).ConfigureAwait(false);
         }
 
@@ -64,12 +69,9 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
             return list;
         }
 
-        if (functions is { ListRows: { } listRows, RowFormat: { } format })
+        if (functions.RowFormat is not null)
         {
-            var marker = format.Locate(CopyMarker.Grain, CopyMarker.Name);
-            var rows = await listRows(scope.Copy.ServiceId, cancellationToken).ToListAsync(cancellationToken)
-                .ConfigureAwait(false);
-            list.Rows.AddRange(rows.Where(row => row is [var first, ..] && format.Locate(first.Grain, first.State) != marker));
+            list.Rows.AddRange(await list.ListRowsAsync(scope.Copy.ServiceId, cancellationToken).ConfigureAwait(false));
             return list;
         }
 

@@ -29,10 +29,10 @@ internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> s
     /// <summary>Gets or sets the caller's count, which is taken before the list.</summary>
     public long Count { get; set; }
 
-    /// <summary>Gets the possible readings of each row, if the provider does not store whole IDs.</summary>
-    public List<Reading[]> Rows { get; } = [];
+    /// <summary>Gets the rows, if the provider does not store whole IDs.</summary>
+    public List<ListedRow> Rows { get; } = [];
 
-    /// <summary>Gets the records of those rows.</summary>
+    /// <summary>Gets the records that more than one key may read: those of the rows, and of blobs with a slash.</summary>
     public HashSet<RecordId> Records { get; } = [];
 
     public List<StrayRecord> Strays { get; } = [];
@@ -50,8 +50,32 @@ internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> s
         : Keys.Count > 0 || ShortenedFiles.Count > 0 || HasUnknownNames || HasOtherRecords;
 
     /// <summary>Determines whether a key reads one of the listed records.</summary>
-    public bool Reaches(StateKey key) => Keys.Contains(key)
-        || (Functions?.RowFormat is { } format && Storages.Contains(key.Storage) && Records.Contains(format.Locate(key)));
+    public bool Reaches(StateKey key) =>
+        Keys.Contains(key) || (Records.Count > 0 && Storages.Contains(key.Storage) && Records.Contains(Locate(key)));
+
+    /// <summary>Returns the record that a key reads in a list of rows or of names.</summary>
+    public RecordId Locate(StateKey key) => Functions!.RowFormat?.Locate(key) ?? Functions.Format!.Locate(key.Grain, key.Name);
+
+    /// <summary>Lists the rows of a service, without the copy's marker.</summary>
+    public async Task<List<ListedRow>> ListRowsAsync(string serviceId, CancellationToken cancellationToken)
+    {
+        var format = Functions!.RowFormat!;
+        var marker = format.Locate(CopyMarker.Grain, CopyMarker.Name);
+        return await Functions.ListRows!(serviceId, cancellationToken)
+            .Where(row => row.Readings is [var first, ..] && format.Locate(first.Grain, first.State) != marker)
+            .ToListAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Lists the names again, and returns the keys that still have one.</summary>
+    public async Task<List<StateKey>> FindStillNamedAsync(
+        List<StateKey> keys, string serviceId, CancellationToken cancellationToken)
+    {
+        var format = Functions!.Format!;
+        var records = await Functions.ListNames!(cancellationToken).SelectMany(name => format.Parse(serviceId, name) ?? [])
+            .Select(reading => format.Locate(reading.Grain, reading.State))
+            .ToHashSetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        return keys.FindAll(key => records.Contains(Locate(key)));
+    }
 
     public Task<long> CountAsync(CancellationToken cancellationToken) => CopyException.RequireAsync(
         $"count the records of {this}", () => Functions!.CountAsync!(cancellationToken), cancellationToken);

@@ -42,6 +42,7 @@ internal sealed class ProviderHost : IAsyncDisposable
             StringComparer.Ordinal);
         HasReminders = services.Any(service => service.ServiceType == typeof(IReminderTable));
         HasMembership = services.Any(service => service.ServiceType == typeof(IMembershipTable));
+        Warnings = [.. UnexaminedParts.InServices(services)];
         _host = builder.Build();
     }
 
@@ -56,6 +57,9 @@ internal sealed class ProviderHost : IAsyncDisposable
     public bool HasReminders { get; }
 
     public bool HasMembership { get; }
+
+    /// <summary>Gets the warnings about registrations that the copy cannot examine.</summary>
+    public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>Gets a storage that has been opened.</summary>
     public RawStorage this[string storage] => _storages[storage];

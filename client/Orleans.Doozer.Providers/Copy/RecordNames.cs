@@ -15,6 +15,10 @@ internal sealed record RecordNames(string Plural, RecordNameParser Parse)
     /// <summary>Gets the format <c>STATE-TYPE/KEY.json</c>.</summary>
     public static RecordNames AzureBlobs { get; } = new("blob names", (_, name) => ParseBlobName(name));
 
+    /// <summary>Returns the record that a state has. Azure stores a backslash in a blob's name as a slash.</summary>
+    public RecordId Locate(GrainId grain, string state) =>
+        new(this == AzureBlobs ? grain.ToString().Replace('\\', '/') : grain.ToString(), state);
+
     private static IEnumerable<(GrainId, string)>? ParseRedisKey(string serviceId, string name)
     {
         var prefix = $"{serviceId}/state/";

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer;
@@ -11,6 +12,8 @@ internal sealed class ReminderCopier(
     private static readonly TimeSpan PeriodTolerance = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(5);
 
+    // The target's reminders that the source has, although its list has omitted them.
+    private readonly ConcurrentQueue<Key> _unlisted = [];
     private Dictionary<Key, ReminderEntry> _wanted = [];
     private Dictionary<Key, ReminderEntry> _found = [];
 
@@ -51,6 +54,7 @@ internal sealed class ReminderCopier(
         await marker.StoreAsync().ConfigureAwait(false);
         var unwritten = different.ToHashSet();
         await log.ForEachAsync("Copying reminders", different, CopyOneAsync, cancellationToken).ConfigureAwait(false);
+        await ReportUnlistedAsync().ConfigureAwait(false);
         var stored = await ReadAllAsync(target, CopyPass.Target).ConfigureAwait(false);
         foreach (var key in _wanted.Keys.Union(stored.Keys).Except(unwritten).Where(key => !IsEqualIn(stored, key)))
         {
@@ -131,16 +135,32 @@ internal sealed class ReminderCopier(
             return true;
         }
 
-        // During a rehearsal, a grain may have registered it again.
-        if (log.IsLast)
+        _unlisted.Enqueue(key);
+        return false;
+    }
+
+    private async Task ReportUnlistedAsync()
+    {
+        if (_unlisted.IsEmpty)
         {
-            log.Problem(
-                CopyProblemKind.KeyMismatch,
-                $"The source has the {key}, but its provider omits it from the list of all reminders. Repeat the pass. If this "
-                    + "recurs, the provider's query for a range of reminders is faulty.");
+            return;
         }
 
-        return false;
+        // During a rehearsal, a grain may have registered a reminder again, and may have unregistered it since.
+        var listed = log.IsLast ? _wanted : await ReadAllAsync(source, CopyPass.Source).ConfigureAwait(false);
+        await log.ForEachAsync("Reading unlisted reminders", [.. _unlisted.Except(listed.Keys)], ReportAsync, cancellationToken)
+            .ConfigureAwait(false);
+
+        async Task ReportAsync(Key key)
+        {
+            if (log.IsLast || await source.ReadRow(key.Grain, key.Name).ConfigureAwait(false) is not null)
+            {
+                log.Problem(
+                    CopyProblemKind.KeyMismatch,
+                    $"The source has the {key}, but its provider omits it from the list of all reminders. Repeat the pass. If "
+                        + "this recurs, the provider's query for a range of reminders is faulty.");
+            }
+        }
     }
 
     private async Task<Dictionary<Key, ReminderEntry>> ReadAllAsync(IReminderTable table, string role)

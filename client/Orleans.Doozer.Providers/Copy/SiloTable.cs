@@ -13,6 +13,9 @@ namespace Orleans.Doozer;
 /// <param name="MayRun">Whether its row is neither dead nor days old.</param>
 internal sealed record ListedSilo(string Address, string? Host, SiloStatus Status, long Heartbeat, bool MayRun)
 {
+    /// <summary>Gets the name of its program, if the table stores one.</summary>
+    public string? Program { get; init; }
+
     public override string ToString() => $"{Address} on {Host}";
 }
 
@@ -158,7 +161,10 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             from row in rows
             where IsApplication(SiloAddress.FromParsableString(row.Silo), row.RoleName)
             let status = (SiloStatus)row.Status
-            select new ListedSilo(row.Silo, row.HostName, status, row.IAmAliveTicks, MayRun: status != SiloStatus.Dead)];
+            select new ListedSilo(row.Silo, row.HostName, status, row.IAmAliveTicks, MayRun: status != SiloStatus.Dead)
+            {
+                Program = row.RoleName,
+            }];
     }
 
     private async Task<List<ListedSilo>> ReadTableAsync()
@@ -192,7 +198,10 @@ internal sealed class SiloTable(ProviderHost side, PassLog log, CancellationToke
             where IsApplication(row.SiloAddress, role: null)
             let heartbeat = Math.Max(row.StartTime.Ticks, row.IAmAliveTime.Ticks)
             let mayRun = row.Status != SiloStatus.Dead && heartbeat >= abandonedBefore
-            select new ListedSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)];
+            select new ListedSilo(row.SiloAddress.ToParsableString(), row.HostName, row.Status, heartbeat, mayRun)
+            {
+                Program = row.RoleName,
+            }];
     }
 
     private async Task<IMembershipTable> OpenTableAsync(CancellationToken token)

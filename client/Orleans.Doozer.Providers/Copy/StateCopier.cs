@@ -49,9 +49,9 @@ internal sealed class StateCopier(
             await CheckSourceCountAsync(list).ConfigureAwait(false);
         }
         else if (list.Keys.Where(key => _inSource.TryGetValue(key, out var state) && state == SourceState.Absent).ToList()
-            is [var first, ..] missing)
+            is [_, ..] missing)
         {
-            ReportMissing(list, first, missing.Count);
+            await ReportMissingAsync(list, missing).ConfigureAwait(false);
         }
     }
 
@@ -261,11 +261,44 @@ internal sealed class StateCopier(
         $"The {key} was replaced in the target during the pass. If a second pass was running, repeat this one. Otherwise, "
             + $"another state shares its record. {CollisionRemedy}");
 
-    private void ReportMissing(KeyList list, StateKey first, int count)
+    private async Task ReportMissingAsync(KeyList list, List<StateKey> missing)
     {
-        var message = $"The list of {list} names {count} records that its provider does not find, such as the {first}. Unless a "
+        // Rows have been read once already, so a silo has deleted those that are missing now.
+        var lasting = log.IsLast || list.Functions?.Format is null
+            ? []
+            : await FindLastingAsync(list, missing).ConfigureAwait(false);
+        if (lasting.Count > 0)
+        {
+            log.Problem(CopyProblemKind.KeyMismatch, Describe(lasting));
+        }
+        else
+        {
+            log.ProblemIfLast(CopyProblemKind.KeyMismatch, Describe(missing));
+        }
+
+        string Describe(List<StateKey> keys) =>
+            $"The list of {list} names {keys.Count} records that its provider does not find, such as the {keys[0]}. Unless a "
             + "silo has just deleted them, make the list and the provider use the same database.";
-        log.ProblemIfLast(CopyProblemKind.KeyMismatch, message);
+    }
+
+    /// <summary>Returns the missing records that are still listed and still absent, which no running silo explains.</summary>
+    private async Task<List<StateKey>> FindLastingAsync(KeyList list, List<StateKey> missing)
+    {
+        var named = await CopyException.RequireAsync(
+            $"list the keys of {list}",
+            () => list.FindStillNamedAsync(missing, scope.Copy.ServiceId, cancellationToken),
+            cancellationToken).ConfigureAwait(false);
+        var lasting = new ConcurrentQueue<StateKey>();
+        await log.ForEachAsync("Reading missing records again", named, AddIfAbsentAsync, cancellationToken).ConfigureAwait(false);
+        return [.. lasting];
+
+        async Task AddIfAbsentAsync(StateKey key)
+        {
+            if (await ReadSourceAsync(key).ConfigureAwait(false) is { Bytes: null, ETag: null or "" })
+            {
+                lasting.Enqueue(key);
+            }
+        }
     }
 
     private async Task<int> CountRecordsAsync(KeyList list) =>

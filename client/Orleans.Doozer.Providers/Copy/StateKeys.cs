@@ -13,7 +13,7 @@ public sealed class StateKeys
         CountAsync = count;
     }
 
-    private StateKeys(RowFormat format, Func<string, CancellationToken, IAsyncEnumerable<Reading[]>> list)
+    private StateKeys(RowFormat format, Func<string, CancellationToken, IAsyncEnumerable<ListedRow>> list)
     {
         RowFormat = format;
         ListRows = list;
@@ -23,8 +23,8 @@ public sealed class StateKeys
 
     internal RowFormat? RowFormat { get; }
 
-    /// <summary>Gets the function that lists the possible readings of each row of a service.</summary>
-    internal Func<string, CancellationToken, IAsyncEnumerable<Reading[]>>? ListRows { get; }
+    /// <summary>Gets the function that lists the rows of a service.</summary>
+    internal Func<string, CancellationToken, IAsyncEnumerable<ListedRow>>? ListRows { get; }
 
     internal Func<CancellationToken, IAsyncEnumerable<GrainId>>? ListGrains { get; private init; }
 
@@ -63,11 +63,11 @@ public sealed class StateKeys
     }
 
     /// <summary>Derives the states from the rows of Orleans' ADO.NET provider, and reports each ambiguous one.</summary>
-    /// <param name="list">Lists all rows of the service whose <c>PayloadBinary</c> is not null.</param>
+    /// <param name="list">Lists all rows of the service. The provider decides which of them have a state.</param>
     public static StateKeys FromSqlRows(Func<CancellationToken, IAsyncEnumerable<SqlStateRow>> list)
     {
         ArgumentNullException.ThrowIfNull(list);
-        return new(RowFormat.Sql, (_, token) => list(token).Select(SqlFormat.Read));
+        return new(RowFormat.Sql, (_, token) => list(token).Select(row => new ListedRow(SqlFormat.Read(row), !row.IsPayloadNull)));
     }
 
     /// <summary>Derives the states from the rows of Orleans' Azure Table provider, and reports each ambiguous one.</summary>
@@ -77,6 +77,7 @@ public sealed class StateKeys
         ArgumentNullException.ThrowIfNull(list);
         return new(
             RowFormat.AzureTable,
-            (service, token) => list(token).Select(row => AzureTableFormat.Read(service, row.PartitionKey, row.RowKey)));
+            (service, token) => list(token)
+                .Select(row => new ListedRow(AzureTableFormat.Read(service, row.PartitionKey, row.RowKey), HasValue: true)));
     }
 }

@@ -6,10 +6,15 @@ internal sealed class UndeclaredRecords(ProviderCopy copy, PassLog log)
     /// <summary>Stands for a type or a state name that the record does not show.</summary>
     public const string Unknown = "?";
 
+    private const string Unreadable = "(unreadable)/";
+
     private readonly RecordTally<(KeyList List, string Kind)> _records = new();
 
     public static string KindOf(Reading reading) =>
         $"{DeclaredStates.WithoutArguments(reading.Grain.Type.ToString())}/{DeclaredStates.WithoutArguments(reading.State)}";
+
+    /// <summary>Returns the kind of a row that the provider does not find, so that no grain reads it.</summary>
+    public static string UnreadableKindOf(Reading row) => Unreadable + DeclaredStates.WithoutArguments(row.State);
 
     public void Add(KeyList list, string kind, string example) => _records.Add((list, kind), example);
 
@@ -25,6 +30,16 @@ internal sealed class UndeclaredRecords(ProviderCopy copy, PassLog log)
             }
 
             list.HasUnknownNames = true;
+            if (kind.StartsWith(Unreadable, StringComparison.Ordinal))
+            {
+                log.Problem(
+                    CopyProblemKind.KeyMismatch,
+                    $"The table of {list} has {records} that its provider does not find. Check the provider's queries and its "
+                        + "HashPicker. If the rows are obsolete, as after an upgrade from Orleans 3, delete them, or call "
+                        + $"`LeftBehind.Add(\"{kind}\")`, which leaves them where they are.");
+                continue;
+            }
+
             log.Problem(
                 CopyProblemKind.UnknownKey,
                 $"No grain class declares {records} of the kind '{kind}' in {list}. If the class was removed or now uses another "

@@ -33,8 +33,10 @@ internal static class SqlRows
         await using var query = connection.CreateCommand();
         var prefix = options.Invariant == Oracle ? ':' : '@';
         query.CommandTimeout = TimeoutSeconds;
-        query.CommandText = "SELECT GrainTypeString, GrainIdN0, GrainIdN1, GrainIdExtensionString FROM OrleansStorage "
-            + $"WHERE ServiceId = {prefix}ServiceId AND PayloadBinary IS NOT NULL";
+
+        // The provider's queries may read another column, so a row without PayloadBinary is a candidate too.
+        query.CommandText = "SELECT GrainTypeString, GrainIdN0, GrainIdN1, GrainIdExtensionString, "
+            + $"CASE WHEN PayloadBinary IS NULL THEN 1 ELSE 0 END FROM OrleansStorage WHERE ServiceId = {prefix}ServiceId";
         var service = query.CreateParameter();
         service.ParameterName = "ServiceId";
         service.Value = serviceId;
@@ -43,7 +45,10 @@ internal static class SqlRows
         await using var row = await query.ExecuteReaderAsync(cancellationToken);
         while (await row.ReadAsync(cancellationToken))
         {
-            yield return new(row.GetString(0), ToNumber(row[1]), ToNumber(row[2]), row[3] as string);
+            yield return new(row.GetString(0), ToNumber(row[1]), ToNumber(row[2]), row[3] as string)
+            {
+                IsPayloadNull = ToNumber(row[4]) == 1,
+            };
         }
     }
 

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// A record of SQL or Azure Table that fits several grain IDs. Its methods are common answers for
+/// A record of SQL, Azure Table or Azure Blob that fits several grain IDs. Its methods are common answers for
 /// <see cref="ProviderCopy.Identify"/>. Each returns null if it does not apply, so join them with <c>??</c>.
 /// </summary>
 /// <remarks>The copy cannot check an answer against the ID that your application uses. After a wrong one, the real grain has no
@@ -33,6 +33,9 @@ public sealed class AmbiguousRecord
 
     internal bool IsOfSql { get; init; }
 
+    /// <summary>Gets the character that the provider has stored in place of a separator.</summary>
+    internal char StoredSeparator { get; init; } = '_';
+
     internal bool HasOneType => Candidates.All(grain => grain.Type == Candidates[0].Type);
 
     /// <summary>Determines whether a grain declares this state, and reads this record.</summary>
@@ -52,13 +55,30 @@ public sealed class AmbiguousRecord
     public GrainId? AsLowercase(string grainType) =>
         SpellNumber(grainType, char.IsAsciiHexDigit, number => number.ToLowerInvariant());
 
+    /// <summary>Chooses a hexadecimal key in uppercase: a GUID of 32 digits, or a number.</summary>
+    /// <param name="grainType">The grain type, such as <c>cart</c>.</param>
+    /// <param name="digits">The length to which the application pads its keys. By default, they have no leading zeros.</param>
+    public GrainId? AsUppercase(string grainType, int digits = 1) =>
+        SpellNumber(grainType, char.IsAsciiHexDigit, number => number.ToUpperInvariant().PadLeft(digits, '0'));
+
+    /// <summary>Chooses the key that a JSON state contains as a string.</summary>
+    /// <param name="grainType">The grain type, such as <c>cart</c>.</param>
+    /// <param name="path">The name of the property, after those of the objects that contain it.</param>
+    public GrainId? FromState(string grainType, params string[] path)
+    {
+        ArgumentNullException.ThrowIfNull(path);
+        var key = StateTexts.Read(Bytes).Find(text => text.Path.SequenceEqual(path))?.Value;
+        return Spell(grainType, _ => key);
+    }
+
     /// <summary>Chooses the only one of some keys that fits. For many keys, use <see cref="ProviderCopy.ExtraGrains"/>.</summary>
     public GrainId? AsOneOf(string grainType, params IEnumerable<string> keys) =>
         keys.Distinct().Select(key => GrainId.Create(grainType, key)).Where(Fits).ToList() is [var only] ? only : null;
 
-    /// <summary>Chooses the key in which each underscore of an Azure Table row stands for the same character.</summary>
-    public GrainId? WithSeparator(string grainType, char separator) =>
-        Spell(grainType, key => key.Contains('_', StringComparison.Ordinal) ? key.Replace('_', separator) : null);
+    /// <summary>Chooses the key in which each underscore of an Azure Table row, or each slash of a blob's key, stands for the
+    /// same character.</summary>
+    public GrainId? WithSeparator(string grainType, char separator) => Spell(grainType, key =>
+        key.Contains(StoredSeparator, StringComparison.Ordinal) ? key.Replace(StoredSeparator, separator) : null);
 
     /// <summary>Chooses the subscriptions of a stream in Azure Table whose key has none of <c>/ \ # ?</c>.</summary>
     public GrainId? AsStream(string provider, string streamNamespace)

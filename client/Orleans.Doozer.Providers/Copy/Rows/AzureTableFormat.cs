@@ -3,8 +3,6 @@ namespace Orleans.Doozer;
 /// <summary>Orleans' Azure Table provider replaces the characters <c>/ \ # ?</c> with an underscore.</summary>
 internal sealed class AzureTableFormat : RowFormat
 {
-    // A stream's key is PROVIDER/NAMESPACE/KEY.
-    private const int StreamSeparators = 2;
     private const int MaxStreamCandidates = 100;
 
     /// <summary>Returns an ID that reads a row, or none if the row is not a state of the service.</summary>
@@ -26,7 +24,7 @@ internal sealed class AzureTableFormat : RowFormat
     {
         var key = grain.Key.ToString();
         var separators = FindSeparators(Sanitize(key));
-        if (separators.Count <= (IsStream(grain.Type) ? StreamSeparators : 0))
+        if (separators.Count <= (IsStream(grain.Type) ? DeclaredStates.StreamSeparators : 0))
         {
             return null;
         }
@@ -36,9 +34,9 @@ internal sealed class AzureTableFormat : RowFormat
         return GrainId.Create(grain.Type, new string(other));
     }
 
-    public override string SuggestSpelling(GrainId grain) => IsStream(grain.Type)
+    public override string SuggestSpelling(GrainType type, IEnumerable<string> keys) => IsStream(type)
         ? "`Identify = record => record.AsStream(\"PROVIDER\", \"NAMESPACE\")` if the streams' keys have none of / \\ # ?"
-        : $"`Identify = record => record.WithSeparator(\"{grain.Type}\", '_')` if no such key has one of / \\ # ?";
+        : $"`Identify = record => record.WithSeparator(\"{type}\", '_')` if no such key has one of / \\ # ?";
 
     protected override IEnumerable<GrainId> FindGrains(Reading row, StoredType? stored, DeclaredStates declared)
     {

@@ -6,6 +6,9 @@ internal readonly record struct RecordId(string Key, string State);
 /// <summary>Arguments with which a provider reads a record. The grain need not be the one that wrote it.</summary>
 internal readonly record struct Reading(GrainId Grain, string State);
 
+/// <summary>The possible readings of a row, and whether the listing has seen a value in it.</summary>
+internal readonly record struct ListedRow(Reading[] Readings, bool HasValue);
+
 /// <summary>Describes how a provider that does not store the whole grain ID maps states to its rows.</summary>
 internal abstract class RowFormat
 {
@@ -22,8 +25,8 @@ internal abstract class RowFormat
     /// <summary>Returns another spelling of a grain's key that its class accepts and that has the same record, or null.</summary>
     public abstract GrainId? Respell(GrainId grain, DeclaredStates declared);
 
-    /// <summary>Returns the code of a common answer for a key that has several spellings.</summary>
-    public abstract string SuggestSpelling(GrainId grain);
+    /// <summary>Returns the code of the common answers that fit some keys, each of which has several spellings.</summary>
+    public abstract string SuggestSpelling(GrainType type, IEnumerable<string> keys);
 
     /// <summary>Returns the declared states that may have written a record, with one spelling of each key.</summary>
     public List<StateKey> FindCandidates(Reading row, StoredType? stored, DeclaredStates declared)

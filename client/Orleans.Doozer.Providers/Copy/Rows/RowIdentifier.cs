@@ -7,8 +7,8 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
 {
     private readonly RowFormat _format = list.Functions!.RowFormat!;
     private readonly ConcurrentDictionary<string, StoredType> _types = [];
-    private readonly RecordTally<(string Doubt, string Answer)> _ambiguous = new();
-    private readonly RecordTally<string> _missing = new();
+    private readonly RecordTally<(string Doubt, string? Answer)> _ambiguous = new();
+    private readonly Dictionary<string, SpellingAdvice> _spellings = [];
     private readonly Lock _lock = new();
     private ILookup<RecordId, StateKey> _known = null!;
 
@@ -19,50 +19,17 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
     public async Task IdentifyAsync(IEnumerable<StateKey> known)
     {
         _known = known.Where(key => list.Storages.Contains(key.Storage)).Distinct().ToLookup(_format.Locate);
-        var rows = list.Rows.GroupBy(readings => readings[^1]).Select(same => new Row(same.First(), same.Count())).ToList();
-        await log.ForEachAsync($"Identifying the rows of the {list.Side.Role}", rows, ReadAsync, cancellationToken)
-            .ConfigureAwait(false);
+        await new RowReader(scope, list, log, AssignInTurn, cancellationToken).ReadAsync().ConfigureAwait(false);
         Report();
     }
 
-    private async Task ReadAsync(Row row)
+    // The application's function need not be thread-safe.
+    private void AssignInTurn(Reading row, byte[] bytes)
     {
-        var unread = row.Count;
-        foreach (var reading in row.Readings.OrderBy(each => _format.FindCandidates(each, null, scope.Declared).Count == 0))
+        lock (_lock)
         {
-            if (await ReadAsync(reading).ConfigureAwait(false) is { } bytes)
-            {
-                // The application's function need not be thread-safe.
-                lock (_lock)
-                {
-                    Assign(reading, bytes);
-                }
-
-                unread--;
-            }
-
-            if (unread == 0)
-            {
-                return;
-            }
+            Assign(row, bytes);
         }
-
-        _missing.Add(row.Readings[0].State, row.Readings[0].Grain.Key.ToString());
-    }
-
-    // Storages that share a table may hash their keys differently.
-    private async Task<byte[]?> ReadAsync(Reading row)
-    {
-        foreach (var storage in list.Storages)
-        {
-            var key = new StateKey(storage, row.Grain, row.State);
-            if (await list.Side[storage].ReadAsync(key, cancellationToken).ConfigureAwait(false) is { Bytes: { } bytes })
-            {
-                return bytes;
-            }
-        }
-
-        return null;
     }
 
     private void Assign(Reading row, byte[] bytes)
@@ -116,7 +83,14 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
         }
 
         var example = candidates[0].Grain.Key.ToString();
-        _ambiguous.Add(Explain(question), answer is null ? example : $"{example}', which is not Identify's '{answer}");
+        var explanation = Explain(question);
+        if (explanation.Answer is null)
+        {
+            _spellings.TryAdd(explanation.Doubt, new(_format, candidates[0].Grain.Type));
+            _spellings[explanation.Doubt].Add(question);
+        }
+
+        _ambiguous.Add(explanation, answer is null ? example : $"{example}', which is not Identify's '{answer}");
         return null;
 
         // The candidates exclude the classes that the stored type rules out.
@@ -149,7 +123,8 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
         ? $"{stored.Name}/{DeclaredStates.WithoutArguments(row.State)}"
         : UndeclaredRecords.KindOf(row);
 
-    private (string Doubt, string Answer) Explain(AmbiguousRecord record)
+    /// <summary>Returns why a record is ambiguous, and the answer unless that depends on the other records.</summary>
+    private (string Doubt, string? Answer) Explain(AmbiguousRecord record)
     {
         var first = record.Candidates[0];
         var types = string.Join(" or ", record.Candidates.Select(grain => $"'{grain.Type}'").Distinct());
@@ -170,8 +145,7 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
             return (doubt, "ExtraGrains to the real IDs, or Identify to a function that finds the type and the key in the state");
         }
 
-        return ($"{doubt}, and the spelling of these keys is not stored",
-            $"{_format.SuggestSpelling(first)}, or name the real keys with `record.AsOneOf(\"{first.Type}\", \"KEY\", ...)`");
+        return ($"{doubt}, and the spelling of these keys is not stored", null);
     }
 
     private void Report()
@@ -181,22 +155,9 @@ internal sealed class RowIdentifier(CopyScope scope, KeyList list, PassLog log, 
             list.HasUnknownNames = true;
             log.Problem(
                 CopyProblemKind.AmbiguousKey,
-                $"The grain ID is ambiguous for {records} in {list}. {doubt}. Set {answer}. A wrong answer leaves the real grain "
-                    + "empty, so if you cannot tell, add that state's storage to SkippedStorages.");
+                $"The grain ID is ambiguous for {records} in {list}. {doubt}. Set {answer ?? _spellings[doubt].Suggest()}. "
+                    + "A wrong answer leaves the real grain empty, so if you cannot tell, add that state's storage to "
+                    + "SkippedStorages.");
         }
-
-        foreach (var (state, records) in _missing.Describe())
-        {
-            log.ProblemIfLast(
-                CopyProblemKind.KeyMismatch,
-                $"The table of {list} has {records} of the state '{state}' that its provider does not find. Unless a silo has "
-                    + "just cleared them, check the provider's queries and its HashPicker.");
-        }
-    }
-
-    /// <summary>The rows that have the same listed columns.</summary>
-    private sealed record Row(Reading[] Readings, int Count)
-    {
-        public override string ToString() => $"row '{Readings[0].Grain.Key}' of the state '{Readings[0].State}'";
     }
 }

@@ -47,9 +47,16 @@ internal sealed partial class SqlFormat : RowFormat
         return spelling is null ? null : GrainId.Create(grain.Type, spelling);
     }
 
-    public override string SuggestSpelling(GrainId grain) => grain.Key.ToString().All(char.IsAsciiDigit)
-        ? $"`Identify = record => record.AsNumber(\"{grain.Type}\")` if all such keys are numbers without leading zeros"
-        : $"`Identify = record => record.AsLowercase(\"{grain.Type}\")` if all such keys are lowercase and not padded";
+    public override string SuggestSpelling(GrainType type, IEnumerable<string> keys)
+    {
+        if (keys.All(key => key.Split('+')[0].All(char.IsAsciiDigit)))
+        {
+            return $"`Identify = record => record.AsNumber(\"{type}\")` if all such keys are numbers without leading zeros";
+        }
+
+        return $"`Identify = record => record.AsLowercase(\"{type}\")` if all such keys are lowercase and not padded, or "
+            + $"`record.AsUppercase(\"{type}\")` if they are uppercase and not padded";
+    }
 
     protected override IEnumerable<GrainId> FindGrains(Reading row, StoredType? stored, DeclaredStates declared) =>
         declared.FindTypes(row.State).Select(type => GrainId.Create(declared.Construct(type, row.State, stored), row.Grain.Key));
