@@ -16,9 +16,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     // These are kept for each client, because a caller may create another barrier object for its next attempt.
     private static readonly ConditionalWeakTable<IDoozer, ConcurrentDictionary<LeaseId, bool>> LostLeasesByClient = [];
 
-    // The entries of calls that did not pass, by the barrier's directory. They end with their lease, here and in the store.
-    private static readonly ConditionalWeakTable<IDoozerLease, ConcurrentDictionary<string, ConcurrentQueue<Entry>>>
-        AbandonedByLease = [];
+    // The entries of calls that did not pass. They end with their lease, here and in the store.
+    private static readonly ConditionalWeakTable<IDoozerLease, AbandonedEntries> AbandonedByLease = [];
 
     private ConcurrentDictionary<LeaseId, bool> LostLeases => LostLeasesByClient.GetValue(doozer, static _ => new());
 
@@ -41,8 +40,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     {
         ArgumentNullException.ThrowIfNull(lease);
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, cancellationToken);
-        var abandoned = AbandonedByLease.GetValue(lease, static _ => new()).GetOrAdd(directory, static _ => new());
-        var entry = abandoned.TryDequeue(out var earlier) ? earlier : new();
+        var abandoned = AbandonedByLease.GetValue(lease, static _ => new());
+        var entry = abandoned.Take(directory) ?? new(directory);
         try
         {
             await RevokeLostLeasesAsync(wait.Token).ConfigureAwait(false);
@@ -61,7 +60,7 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         {
             if (entry?.Appending is not null)
             {
-                abandoned.Enqueue(entry);
+                abandoned.Add(entry);
             }
 
             if (lease.Lost.IsCancellationRequested)
@@ -165,12 +164,40 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     }
 
     /// <summary>One arrival at the barrier, which may take several calls.</summary>
-    private sealed class Entry
+    private sealed class Entry(string directory)
     {
+        public string Directory => directory;
+
         /// <summary>Gets the value of the entry's file.</summary>
         public byte[] Id { get; } = Encoding.UTF8.GetBytes($"{Guid.NewGuid():N}");
 
         /// <summary>Gets or sets the latest write of that file, or null before the first.</summary>
         public Task? Appending { get; set; }
+    }
+
+    /// <summary>The entries of one lease that no call awaits. It is thread-safe.</summary>
+    private sealed class AbandonedEntries
+    {
+        private readonly Lock _lock = new();
+        private readonly List<Entry> _entries = [];
+
+        public void Add(Entry entry)
+        {
+            lock (_lock)
+            {
+                _entries.Add(entry);
+            }
+        }
+
+        /// <summary>Removes and returns the first entry of a barrier, or null.</summary>
+        public Entry? Take(string directory)
+        {
+            lock (_lock)
+            {
+                var first = _entries.Find(entry => entry.Directory == directory);
+                _entries.RemoveAll(entry => entry == first);
+                return first;
+            }
+        }
     }
 }
