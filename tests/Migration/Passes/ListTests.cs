@@ -27,6 +27,7 @@ public sealed class ListTests : PassTest
         var storage = Convert.ToBase64String(Encoding.UTF8.GetBytes("named"));
         Source.Put($"stream.checkpoint.configured/__orleans_storage_provider__-{storage}-queue", state: "chk", storage: "named");
         Configure = copy => copy.ExtraStates.Add(Shop.Draft);
+        Identify = record => record.WithSeparator("cart", '/');
 
         Assert.Empty((await AssertMovesAsync()).Warnings);
     }
@@ -106,13 +107,11 @@ public sealed class ListTests : PassTest
     }
 
     [Fact]
-    public async Task Pass_ListNamesARecordThatTheProviderLacks_WarnsAndThenFails()
+    public async Task Pass_ListNamesARecordThatTheProviderLacks_FailsInTheRehearsalToo()
     {
         Source.Keys = Names([Ann, "shop/state/cart/elsewhere/cart"], 2);
-        StartSourceSilo();
 
-        AssertWarns(await RehearseAsync().SucceedsAsync(), "cart/elsewhere");
-        Source.Membership.Rows.RemoveAt(1);
+        await RehearseAsync().FailsAsync(KeyMismatch, "cart/elsewhere");
         await FinishAsync().FailsAsync(KeyMismatch, "cart/elsewhere");
     }
 

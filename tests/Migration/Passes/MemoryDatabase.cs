@@ -95,9 +95,9 @@ internal sealed partial class MemoryDatabase(KeyFormat format = KeyFormat.Redis)
     {
         KeyFormat.Redis =>
             StateKeys.FromRedis(_ => List(Records, each => $"{Service}/state/{each.Grain}/{each.State}"), CountAsync),
-        KeyFormat.Blobs => StateKeys.FromAzureBlobs(_ => List(Records, each => $"{each.State}-{each.Grain}.json"), CountAsync),
+        KeyFormat.Blobs => StateKeys.FromAzureBlobs(_ => List(Records, each => ToBlobName(each.Grain, each.State)), CountAsync),
         KeyFormat.Ids => StateKeys.FromGrainIds(_ => List(WithValues(), each => each.Grain), CountAsync),
-        KeyFormat.Sql => StateKeys.FromSqlRows(_ => List(WithValues(), each => ToSqlRow(each.Grain, each.State).Row)),
+        KeyFormat.Sql => StateKeys.FromSqlRows(_ => List(Records, each => ToSqlRow(each.Grain, each.State).Row with { IsPayloadNull = each.Value is null })),
         _ => StateKeys.FromAzureTable(_ => List(WithValues(), each => ToTableRow(each.Grain, each.State))),
     };
 
@@ -132,6 +132,8 @@ internal sealed partial class MemoryDatabase(KeyFormat format = KeyFormat.Redis)
             : (new(name, 0, 0, grain.Key.ToString()), "text");
     }
 
+    private static string ToBlobName(GrainId grain, string state) => $"{state}-{grain}.json".Replace('\\', '/');
+
     private static (string, string) ToTableRow(GrainId grain, string state) =>
         (Forbidden.Replace($"{Service}_{grain}", "_"), Forbidden.Replace(state, "_"));
 
@@ -150,6 +152,7 @@ internal sealed partial class MemoryDatabase(KeyFormat format = KeyFormat.Redis)
     {
         KeyFormat.Sql => ToSqlRow(grain, state),
         KeyFormat.Table => ToTableRow(grain, state),
+        KeyFormat.Blobs => ToBlobName(grain, state),
         _ => (grain, state),
     };
 

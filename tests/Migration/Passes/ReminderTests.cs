@@ -59,14 +59,27 @@ public sealed class ReminderTests : PassTest
     }
 
     [Fact]
-    public async Task Pass_SourceOmitsAReminderFromItsList_KeepsItAndFailsOnlyTheLastPass()
+    public async Task Pass_SourceOmitsAReminderFromItsList_KeepsItAndFailsBothPasses()
     {
         Source.Reminders.Put("hidden");
         await RehearseAsync().SucceedsAsync();
         Source.Reminders.Unlisted = "hidden";
 
-        await RehearseAsync().SucceedsAsync();
+        await RehearseAsync().FailsAsync(KeyMismatch, "'hidden'");
         await FinishAsync().FailsAsync(KeyMismatch, "'hidden'");
+
+        Assert.Equal(2, Target.Reminders.Rows.Count);
+    }
+
+    [Fact]
+    public async Task Rehearsal_GrainRegistersAReminderAgainDuringThePass_KeepsItAndSucceeds()
+    {
+        Source.Reminders.Put("again");
+        await RehearseAsync().SucceedsAsync();
+        Source.Reminders.Unlisted = "again";
+        When("Copying reminders", () => Source.Reminders.Unlisted = null);
+
+        await RehearseAsync().SucceedsAsync();
 
         Assert.Equal(2, Target.Reminders.Rows.Count);
     }

@@ -249,29 +249,6 @@ public sealed class RowTests : PassTest
     }
 
     [Fact]
-    public async Task Pass_ProviderDoesNotFindAListedRow_WarnsAndThenFails()
-    {
-        Use(KeyFormat.Sql);
-        StartSourceSilo();
-        SqlStateRow[] rows = [new("cart", 0, 0, "ann"), new("cart", 0, 0, "elsewhere")];
-        Source.Keys = StateKeys.FromSqlRows(_ => rows.ToAsyncEnumerable());
-
-        AssertWarns(await RehearseAsync().SucceedsAsync(), "'elsewhere'");
-        Source.Membership.Rows.RemoveAt(1);
-        await FinishAsync().FailsAsync(KeyMismatch, "'elsewhere'");
-    }
-
-    [Fact]
-    public async Task Rehearsal_OverAThousandWarnings_ListsAThousand()
-    {
-        Use(KeyFormat.Sql);
-        var rows = Enumerable.Range(0, 1_001).Select(number => new SqlStateRow($"gone{number}", 1, 1, null));
-        Source.Keys = StateKeys.FromSqlRows(_ => rows.Append(new("cart", 0, 0, "ann")).ToAsyncEnumerable());
-
-        Assert.Equal(1_000, (await RehearseAsync().SucceedsAsync()).Warnings.Count);
-    }
-
-    [Fact]
     public async Task Finish_TwoRowsDifferOnlyInTheirHash_CopiesBoth()
     {
         Use(KeyFormat.Sql);
