@@ -60,7 +60,7 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
         await app.SucceedsAsync("in rehearse", "backslash", "'CORP/bob'");
         app.Configure = move => move.Identify = record => record.WithSeparator("cart", '\\');
         app.Configure += move => move.ExtraGrains.Add(GrainId.Create("cart", carts[1]));
-        await app.SucceedsAsync("in finish", "1 removed");
+        await app.SucceedsAsync("in finish", "2 removed");
 
         await app.RunOnDoozerAsync(async shop => Assert.Equal(carts, await Task.WhenAll(carts.Select(cart => shop.Cart(cart).GetAsync()))));
     }

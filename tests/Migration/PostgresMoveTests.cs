@@ -177,7 +177,9 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
         await UpdateAsync("json", "PayloadJson = convert_from(PayloadBinary, 'UTF8'), PayloadBinary = NULL");
         await UpdateAsync("hashed", "GrainIdHash = 1");
 
-        await App.FailsAsync("in rehearse", CopyProblemKind.KeyMismatch, "1 record ('hashed')", "Problems: 1.");
+        // The cleared row is not read.
+        const string Reads = "Identifying the rows of the source: 0 of 2";
+        await App.FailsAsync("in rehearse", CopyProblemKind.KeyMismatch, "1 record ('hashed')", "Problems: 1.", Reads);
         App.Configure = move => move.LeftBehind.Add("(unreadable)/cart");
         await App.SucceedsAsync("in finish");
 

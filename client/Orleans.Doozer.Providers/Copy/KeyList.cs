@@ -13,6 +13,10 @@ internal sealed record StrayRecord(string Name, string Kind, List<StateKey> Owne
 /// <summary>The states that one side lists for some of its storages.</summary>
 internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> storages)
 {
+    /// <summary>How often a rehearsal lists and reads a missing record again. A record that a grain keeps writing and deleting
+    /// is listed and then missing in about 25% of the rounds.</summary>
+    public const int MaxRechecks = 10;
+
     public ProviderHost Side => side;
 
     /// <summary>Gets the caller's functions, or null for Doozer's storages.</summary>
@@ -32,7 +36,7 @@ internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> s
     /// <summary>Gets the rows, if the provider does not store whole IDs.</summary>
     public List<ListedRow> Rows { get; } = [];
 
-    /// <summary>Gets the records that more than one key may read: those of the rows, and of blobs with a slash.</summary>
+    /// <summary>Gets the records that more than one key may read: those of the rows, and of ambiguous blobs.</summary>
     public HashSet<RecordId> Records { get; } = [];
 
     public List<StrayRecord> Strays { get; } = [];

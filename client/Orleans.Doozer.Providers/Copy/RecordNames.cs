@@ -17,7 +17,33 @@ internal sealed record RecordNames(string Plural, RecordNameParser Parse)
 
     /// <summary>Returns the record that a state has. Azure stores a backslash in a blob's name as a slash.</summary>
     public RecordId Locate(GrainId grain, string state) =>
-        new(this == AzureBlobs ? grain.ToString().Replace('\\', '/') : grain.ToString(), state);
+        new(this == AzureBlobs ? RemoveDotSegments(grain.ToString()).Replace('\\', '/') : grain.ToString(), state);
+
+    // A blob's URL is normalized. Its first segment has the state and the type, and its last one ends with ".json".
+    private static string RemoveDotSegments(string grain)
+    {
+        if (!grain.Contains("./", StringComparison.Ordinal))
+        {
+            return grain;
+        }
+
+        var segments = grain.Split('/');
+        var kept = new List<string>();
+        foreach (var segment in segments.SkipLast(1))
+        {
+            if (segment == ".." && kept is [_, .., not ".."])
+            {
+                kept.RemoveAt(kept.Count - 1);
+            }
+            else if (segment != ".")
+            {
+                kept.Add(segment);
+            }
+        }
+
+        kept.Add(segments[^1]);
+        return string.Join('/', kept);
+    }
 
     private static IEnumerable<(GrainId, string)>? ParseRedisKey(string serviceId, string name)
     {

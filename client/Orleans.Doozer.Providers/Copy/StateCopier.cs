@@ -264,9 +264,12 @@ internal sealed class StateCopier(
     private async Task ReportMissingAsync(KeyList list, List<StateKey> missing)
     {
         // Rows have been read once already, so a silo has deleted those that are missing now.
-        var lasting = log.IsLast || list.Functions?.Format is null
-            ? []
-            : await FindLastingAsync(list, missing).ConfigureAwait(false);
+        List<StateKey> lasting = log.IsLast || list.Functions?.Format is null ? [] : missing;
+        for (var round = 0; round < KeyList.MaxRechecks && lasting.Count > 0; round++)
+        {
+            lasting = await FindLastingAsync(list, lasting).ConfigureAwait(false);
+        }
+
         if (lasting.Count > 0)
         {
             log.Problem(CopyProblemKind.KeyMismatch, Describe(lasting));
@@ -281,7 +284,7 @@ internal sealed class StateCopier(
             + "silo has just deleted them, make the list and the provider use the same database.";
     }
 
-    /// <summary>Returns the missing records that are still listed and still absent, which no running silo explains.</summary>
+    /// <summary>Returns the missing records that are still listed and still absent.</summary>
     private async Task<List<StateKey>> FindLastingAsync(KeyList list, List<StateKey> missing)
     {
         var named = await CopyException.RequireAsync(

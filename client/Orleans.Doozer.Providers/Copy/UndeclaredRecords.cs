@@ -34,9 +34,10 @@ internal sealed class UndeclaredRecords(ProviderCopy copy, PassLog log)
             {
                 log.Problem(
                     CopyProblemKind.KeyMismatch,
-                    $"The table of {list} has {records} that its provider does not find. Check the provider's queries and its "
-                        + "HashPicker. If the rows are obsolete, as after an upgrade from Orleans 3, delete them, or call "
-                        + $"`LeftBehind.Add(\"{kind}\")`, which leaves them where they are.");
+                    $"The table of {list} has {records} that its provider does not find. If a running silo keeps writing and "
+                        + "deleting them, repeat the pass. Otherwise, check the provider's queries and its HashPicker. If the "
+                        + $"rows are obsolete, as after an upgrade from Orleans 3, call `LeftBehind.Add(\"{kind}\")`, which "
+                        + "leaves them where they are.");
                 continue;
             }
 

@@ -132,7 +132,8 @@ internal sealed partial class MemoryDatabase(KeyFormat format = KeyFormat.Redis)
             : (new(name, 0, 0, grain.Key.ToString()), "text");
     }
 
-    private static string ToBlobName(GrainId grain, string state) => $"{state}-{grain}.json".Replace('\\', '/');
+    private static string ToBlobName(GrainId grain, string state) =>
+        DotSegment.Replace($"{state}-{grain}.json", "").Replace('\\', '/');
 
     private static (string, string) ToTableRow(GrainId grain, string state) =>
         (Forbidden.Replace($"{Service}_{grain}", "_"), Forbidden.Replace(state, "_"));
@@ -142,6 +143,9 @@ internal sealed partial class MemoryDatabase(KeyFormat format = KeyFormat.Redis)
 
     [GeneratedRegex(@"[/\\#?]")]
     private static partial Regex Forbidden { get; }
+
+    [GeneratedRegex(@"(?<=/)([^/]+/\.)?\./")]
+    private static partial Regex DotSegment { get; }
 
     private IEnumerable<MemoryRecord> WithValues() => Records.Where(record => record.Value is not null);
 

@@ -55,12 +55,29 @@ public sealed class SilentLossTests : PassTest
         AssertWarns(await AssertMovesAsync(), "backslash");
     }
 
-    [Fact]
-    public async Task WayBack_KeyHasABackslash_UpdatesItsBlob()
+    [Theory]
+    [InlineData("cart/eu/../bob")]
+    [InlineData("cart/./bob")]
+    [InlineData("cart/eu/./bob")]
+    public async Task Finish_KnownKeyHasADotSegment_CopiesOnlyTheRealGrain(string grain)
+    {
+        Use(KeyFormat.Blobs);
+        Source.Put(grain);
+        await RehearseAsync().SucceedsAsync();
+
+        Configure = copy => copy.ExtraGrains.Add(GrainId.Parse(grain));
+
+        Assert.Empty((await AssertMovesAsync()).Warnings);
+    }
+
+    [Theory]
+    [InlineData(Bob)]
+    [InlineData("cart/eu/../bob")]
+    public async Task WayBack_BlobsNameDoesNotShowTheKey_UpdatesItsBlob(string grain)
     {
         Use(KeyFormat.Redis, KeyFormat.Blobs);
-        Source.Put(Bob, "newer");
-        Target.Put(Bob);
+        Source.Put(grain, "newer");
+        Target.Put(grain);
         Target.Membership.Add(SiloStatus.Dead);
         Overwrite = true;
 
@@ -68,7 +85,7 @@ public sealed class SilentLossTests : PassTest
     }
 
     [Fact]
-    public async Task Finish_RowsHaveNoBinaryPayload_CopiesThoseThatTheProviderReads()
+    public async Task Finish_RowsHaveNoBinaryPayload_CopiesThoseThatTheProviderReadsAndWarnsOfUnfoundOnes()
     {
         Use(KeyFormat.Sql);
         Source.Put("cart/json");
@@ -76,7 +93,7 @@ public sealed class SilentLossTests : PassTest
         string[] keys = ["json", "cleared", "unreadable"];
         Source.Keys = ListRows([Ann, .. keys.Select(key => Ann with { Extension = key, IsPayloadNull = true })]);
 
-        Assert.Empty((await AssertMovesAsync()).Warnings);
+        AssertWarns(await AssertMovesAsync(), "1 record ('unreadable')", "HashPicker");
     }
 
     [Theory]
@@ -98,7 +115,7 @@ public sealed class SilentLossTests : PassTest
         Use(KeyFormat.Sql);
         Source.Keys = ListRows([Ann, Ann with { Extension = "obsolete" }]);
 
-        await RehearseAsync().FailsAsync(KeyMismatch, "'obsolete'", "LeftBehind.Add(\"(unreadable)/cart\")");
+        await RehearseAsync().FailsAsync(KeyMismatch, "'obsolete'", "running silo", "LeftBehind.Add(\"(unreadable)/cart\")");
         await FinishAsync().FailsAsync(KeyMismatch, "'obsolete'");
         Configure = copy => copy.LeftBehind.Add("(unreadable)/cart");
 
@@ -133,6 +150,29 @@ public sealed class SilentLossTests : PassTest
             }
 
             return Source.Records.Select(record => $"{record.Grain.Key}").ToAsyncEnumerable();
+        }
+    }
+
+    [Theory]
+    [InlineData(KeyFormat.Sql)]
+    [InlineData(KeyFormat.Redis)]
+    public async Task Rehearsal_SiloDeletesARecordAfterSeveralListings_OnlyWarns(KeyFormat format)
+    {
+        Use(format);
+        var lists = 0;
+        Source.Keys = format == KeyFormat.Sql
+            ? StateKeys.FromSqlRows(_ => List().Select(key => Ann with { Extension = key }))
+            : StateKeys.FromRedis(_ => List().Select(key => $"shop/state/cart/{key}/cart"), _ => Task.FromResult(2L));
+
+        var report = await RehearseAsync().SucceedsAsync();
+
+        Assert.Contains(report.Warnings, warning => warning.Contains("bob", StringComparison.Ordinal));
+
+        IAsyncEnumerable<string> List()
+        {
+            lists++;
+            string[] keys = lists <= 8 ? ["ann", "bob"] : ["ann"];
+            return keys.ToAsyncEnumerable();
         }
     }
 

@@ -2,7 +2,7 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Finds the grain of each blob whose key has a slash, because Azure stores a backslash as a slash. Without an answer, the key
-/// keeps its slash, which is usually right.
+/// keeps its slash, which is usually right. A known ID also replaces the key that its blob's name shows.
 /// </summary>
 internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log, CancellationToken cancellationToken)
 {
@@ -13,8 +13,8 @@ internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log,
     /// <param name="known">States whose IDs are certain.</param>
     public async Task IdentifyAsync(IEnumerable<StateKey> known)
     {
-        var doubtful = list.Keys.Where(key => CountSlashes(key.Grain) > SlashesOf(key.Grain.Type)).ToList();
         var named = known.ToLookup(key => (key.Storage, list.Locate(key)));
+        var doubtful = list.Keys.Where(key => CountSlashes(key.Grain) > SlashesOf(key.Grain.Type) || HasOtherId(key)).ToList();
         list.Records.UnionWith(doubtful.Select(list.Locate));
         await log.ForEachAsync("Identifying the blobs of the source", doubtful, IdentifyAsync, cancellationToken)
             .ConfigureAwait(false);
@@ -24,6 +24,8 @@ internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log,
                 + "as a slash. The copy has assumed slashes, so a grain whose key has a backslash will be empty. Set "
                 + $"{Suggest(type)}.");
         }
+
+        bool HasOtherId(StateKey key) => named.Count > 0 && named[(key.Storage, list.Locate(key))].Any(other => other != key);
 
         Task IdentifyAsync(StateKey key) => ChooseAsync(key, [.. named[(key.Storage, list.Locate(key))]]);
     }

@@ -5,28 +5,41 @@ internal sealed class RowReader(
     CopyScope scope, KeyList list, PassLog log, Action<Reading, byte[]> onState, CancellationToken cancellationToken)
 {
     private readonly RowFormat _format = list.Functions!.RowFormat!;
+    private readonly RecordTally<string> _skipped = new();
 
     /// <summary>Passes on each state that the rows have, and adds the rows that no grain can read to the list's strays.</summary>
     public async Task ReadAsync()
     {
         var unfound = await ReadAsync(Group(list.Rows)).ConfigureAwait(false);
-        if (unfound.Count == 0)
-        {
-            return;
-        }
+        var deleted = new List<Row>();
 
         // A running silo may have deleted a row, and may have written it again. The other rows would fail the last pass.
-        var again = await CopyException.RequireAsync(
-            $"list the keys of {list}", () => list.ListRowsAsync(scope.Copy.ServiceId, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
-        var counts = Group(again).ToDictionary(row => row.Columns, row => row.Count);
-        var remains = unfound.ToLookup(row => counts.GetValueOrDefault(row.Columns) >= row.Count);
-        foreach (var row in await ReadAsync([.. remains[true]]).ConfigureAwait(false))
+        var rounds = log.IsLast ? 1 : KeyList.MaxRechecks;
+        for (var round = 0; round < rounds && unfound.Count > 0; round++)
+        {
+            var again = await CopyException.RequireAsync(
+                $"list the keys of {list}", () => list.ListRowsAsync(scope.Copy.ServiceId, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            var counts = Group(again).ToDictionary(row => row.Columns, row => row.Count);
+            var remains = unfound.ToLookup(row => counts.GetValueOrDefault(row.Columns) >= row.Count);
+            deleted.AddRange(remains[false]);
+            unfound = await ReadAsync([.. remains[true]]).ConfigureAwait(false);
+        }
+
+        foreach (var row in unfound)
         {
             list.Strays.Add(new(row.Key, UndeclaredRecords.UnreadableKindOf(row.Columns), []));
         }
 
-        if (remains[false].ToList() is [var first, ..] deleted)
+        // Such a row may be a cleared one, so it does not fail the pass.
+        foreach (var (state, records) in _skipped.Describe())
+        {
+            log.Warn($"The pass skips {records} of the state '{state}' in {list}, which have no PayloadBinary and which the "
+                + "provider does not find. Unless they are cleared or a silo has just deleted them, their states are not copied. "
+                + "Check the provider's queries and its HashPicker.");
+        }
+
+        if (deleted is [var first, ..])
         {
             log.ProblemIfLast(
                 CopyProblemKind.KeyMismatch,
@@ -80,7 +93,16 @@ internal sealed class RowReader(
             }
         }
 
-        row.IsUnfound = row.Found.Count < row.WithValue && row.Found.Count + cleared < row.Count;
+        if (row.Found.Count + cleared >= row.Count)
+        {
+            return;
+        }
+
+        row.IsUnfound = row.Found.Count < row.WithValue;
+        if (!row.IsUnfound)
+        {
+            _skipped.Add(row.Readings[0].State, row.Key);
+        }
     }
 
     /// <summary>The rows that have the same listed columns.</summary>

@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// <param name="Extension">The column <c>GrainIdExtensionString</c>.</param>
 public readonly record struct SqlStateRow(string StateName, long N0, long N1, string? Extension)
 {
-    /// <summary>Gets whether the column <c>PayloadBinary</c> is null. The copy still asks the provider for such a row, but does
-    /// not report it if the provider cannot find it.</summary>
+    /// <summary>Gets whether the column <c>PayloadBinary</c> is null. The copy still asks the provider for such a row, but only
+    /// warns if the provider cannot find it.</summary>
     public bool IsPayloadNull { get; init; }
 }
