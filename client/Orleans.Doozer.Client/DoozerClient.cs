@@ -249,6 +249,18 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public async Task<DoozerPage> ReadPageAsync(
+        string glob, string? after, int limit, DoozerRead read = default, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(glob);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        var reply = await _caller.ReadAsync(
+            new WalkRequest(glob, read, after, limit), read, static (channel, page, token) => channel.Walk(page, token),
+            static page => page.Status, cancellationToken).ConfigureAwait(false);
+        return new(reply.Entries, reply.Status.Revision, reply.More);
+    }
+
+    /// <inheritdoc/>
     public async Task<Revision> RevisionAsync(DoozerRead read = default, CancellationToken cancellationToken = default) =>
         (await ReadStatusAsync(read, cancellationToken).ConfigureAwait(false)).Revision;
 

@@ -46,6 +46,14 @@ public sealed record DoozerEntry(
     public override int GetHashCode() => HashCode.Combine(Path, Value, Revision);
 }
 
+/// <summary>Contains one page of files (<see cref="IDoozer.ReadPageAsync"/>).</summary>
+/// <param name="Entries">The files, in walking order.</param>
+/// <param name="Revision">The store's revision at which the page was read. Later changes start at the next revision.</param>
+/// <param name="HasMore">Whether more files match after the last one.</param>
+[GenerateSerializer, Immutable, Alias("doozer.Page")]
+public sealed record DoozerPage(
+    [property: Id(0)] DoozerEntry[] Entries, [property: Id(1)] Revision Revision, [property: Id(2)] bool HasMore);
+
 /// <summary>Contains the metadata of a path.</summary>
 /// <param name="Revision">The file's revision, <see cref="Revision.Directory"/>, or <see cref="Revision.Missing"/>.</param>
 /// <param name="Length">

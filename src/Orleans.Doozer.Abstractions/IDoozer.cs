@@ -105,6 +105,20 @@ public interface IDoozer
     IAsyncEnumerable<DoozerEntry> WalkAsync(
         string glob, DoozerRead read = default, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Reads one page of the files that match a glob, in the order of <see cref="WalkAsync"/>. Unlike a walk, each page can have
+    /// its own revision, so a caller can follow a directory that grows.
+    /// </summary>
+    /// <param name="glob">The pattern.</param>
+    /// <param name="after">The path after which the page starts, or null to start at the first file. It need not exist.</param>
+    /// <param name="limit">The maximum number of files. A node returns at most 1,000, and ends a page after about 1 MiB.</param>
+    /// <param name="read">The consistency level.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is not positive.</exception>
+    Task<DoozerPage> ReadPageAsync(
+        string glob, string? after, int limit, DoozerRead read = default, CancellationToken cancellationToken = default) =>
+        WalkedPage.ReadAsync(this, glob, after, limit, read, cancellationToken);
+
     /// <summary>Waits for the first change to a matching file at or after <paramref name="from"/>.</summary>
     /// <exception cref="DoozerTooLateException">
     /// <paramref name="from"/> is older than the retained history, or belongs to a different store.

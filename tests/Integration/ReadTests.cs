@@ -68,6 +68,30 @@ public abstract class ReadTests(SharedCluster shared)
         Assert.Equal(names, seen);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Page_AfterAPath_ContinuesInWalkingOrderAtTheCurrentRevision(bool usesDefaultBody)
+    {
+        string[] paths = [.. "a/z a-b b c".Split(' ').Select(name => $"{_directory}/{name}")];
+        var glob = $"{_directory}/**";
+        await Task.WhenAll(paths[..3].Select(path => Client.CreateAsync(path, default)));
+        var first = await ReadAsync(null, 1);
+        await Client.DeleteAsync(paths[0], Revision.Clobber);
+        var last = await Client.CreateAsync(paths[3], default);
+
+        var second = await ReadAsync(paths[0], 3);
+
+        Assert.Equal((paths[0], true), (Assert.Single(first.Entries).Path, first.HasMore));
+        Assert.Equal(paths[1..], second.Entries.Select(entry => entry.Path));
+        Assert.Equal((last, false), (second.Revision, second.HasMore));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => ReadAsync(null, 0));
+
+        Task<DoozerPage> ReadAsync(string? after, int limit) => usesDefaultBody
+            ? WalkedPage.ReadAsync(Client, glob, after, limit, default, default)
+            : Client.ReadPageAsync(glob, after, limit);
+    }
+
     [Fact]
     public async Task Get_ConcurrentReadsExceedOneReply_ReturnsEveryValue()
     {
