@@ -1,7 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer;
 
@@ -50,18 +48,8 @@ internal sealed class ProviderCluster
         return provider.GetRequiredKeyedService<StoreClient>(new StoreAddress(_uri ?? registration.Uri, store)).Client;
     }
 
-    private static StoreClient Connect(IServiceProvider provider, StoreAddress address)
-    {
-        var options = provider.GetRequiredService<IOptionsFactory<DoozerClientOptions>>().Create(Options.DefaultName);
-        options.Store = address.Store;
-        var time = DoozerClock.Of(provider);
-        if (address.Uri is null)
-        {
-            return new(new DoozerClient(provider.GetRequiredService<IClusterClient>(), options, time));
-        }
-
-        return new(DoozerClient.Connect(address.Uri, options, provider.GetService<ILoggerFactory>(), time));
-    }
+    private static StoreClient Connect(IServiceProvider provider, StoreAddress address) =>
+        new(provider.CreateDoozerClient(address.Store, address.Uri));
 
     private sealed record StoreAddress(string? Uri, string Store)
     {
