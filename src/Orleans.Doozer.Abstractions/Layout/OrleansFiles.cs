@@ -12,6 +12,9 @@ internal static class OrleansFiles
     public const string Reminders = "/reminder";
     public const string Membership = "/orleans";
 
+    /// <summary>The directory of queued and failed stream events. Orleans.Doozer.Streaming defines the layout below it.</summary>
+    public const string Streams = "/orleans-stream";
+
     /// <summary>The number of hexadecimal digits of the grain's hash in a reminder's path.</summary>
     public const int HashDigits = 8;
 
@@ -93,6 +96,10 @@ internal static class OrleansFiles
 
     /// <summary>Determines whether a write marks a grain's state as cleared.</summary>
     public static bool IsTombstone(DoozerWrite write) => !write.Lease.IsNone && IsCleared(write.Path, write.Value.Span);
+
+    /// <summary>Determines whether a write publishes stream events.</summary>
+    public static bool IsPublication(DoozerWrite write) =>
+        write.Kind == WriteKind.Append && DoozerPath.IsAtOrBelow(write.Path, Streams);
 
     /// <summary>Determines whether a file stands for a cleared state.</summary>
     public static bool IsCleared(string path, ReadOnlySpan<byte> value) =>

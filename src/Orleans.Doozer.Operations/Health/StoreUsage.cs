@@ -37,6 +37,14 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
         return grown.IsFull || (grown.LimitsTokens && grown.Percent >= StoreCapacity.TokenPercent);
     });
 
+    /// <summary>Keeps these limits, and raises the use of each resource to that of a more recent observation.</summary>
+    internal StoreUsage WithUseOfAtLeast(StoreUsage recent) => this with
+    {
+        Size = Size with { UsedBytes = Math.Max(Size.UsedBytes, recent.Size.UsedBytes) },
+        Memory = Memory with { UsedBytes = Math.Max(Memory.UsedBytes, recent.Memory.UsedBytes) },
+        Disk = Disk with { UsedBytes = Math.Max(Disk.UsedBytes, recent.Disk.UsedBytes) },
+    };
+
     /// <summary>Reads a node's report. Returns null if the node has no data, or is too old to report its use.</summary>
     internal static StoreUsage? Of(StatusReport? report)
     {

@@ -12,6 +12,18 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
 
     private readonly long _started = services.Time.GetTimestamp();
 
+    /// <summary>Reads only <see cref="NodeStatus.Usage"/>, which is cheap enough for each write.</summary>
+    public StoreUsage ReadUsage()
+    {
+        var memory = services.Memory.Files;
+        var disk = host.DiskShare;
+        return new(
+            new(CapacityResource.Size, host.Machine?.Current.SizeBytes ?? 0, services.Options.MaxStoreBytes),
+            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes),
+            StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace),
+            services.Journal.IsFull);
+    }
+
     public NodeStatus Read()
     {
         // The replica's status is published after the state that it describes. Reading the state last ensures that the state is
@@ -73,7 +85,7 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             MemoryBytes = memoryUse.UsedBytes,
             MaxMemoryBytes = memoryUse.LimitBytes,
             DiskBytes = disk.RequiredBytes,
-            MaxDiskBytes = disk == CapacityShare.Unlimited ? 0 : disk.MaxDataBytes,
+            MaxDiskBytes = LimitOf(disk),
             NeedsDiskSpace = disk.NeedsDiskSpace,
             HasTokens = view?.Stat(AccessEntry.Directory).IsDirectory == true,
             VersionBytes = view?.VersionBytes ?? 0,
@@ -81,4 +93,6 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),
         };
     }
+
+    private static long LimitOf(CapacityShare disk) => disk == CapacityShare.Unlimited ? 0 : disk.MaxDataBytes;
 }

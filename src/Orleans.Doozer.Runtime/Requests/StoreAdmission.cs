@@ -15,6 +15,9 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     // clearing small states would never make room. After a rejection, the provider deletes the file.
     private const int TombstonePercent = 90;
 
+    // A backlog of stream events grows without limit while a consumer fails. It must leave room for state and coordination.
+    private const int PublicationPercent = 80;
+
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     private readonly StatusReader _status = new(host, services);
@@ -23,6 +26,13 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     /// <summary>Returns why a store of the given size rejects a transaction, or null if the leader is to decide.</summary>
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
+        if (Publishes(transaction) && await GetFullestAsync().ConfigureAwait(false) is { Percent: >= PublicationPercent } full)
+        {
+            return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
+                + $"{PublicationPercent}%; nothing was changed; repair the consumers or delete failed events "
+                + $"('doozer du {OrleansFiles.Streams}' shows both), or {full.Enlargement}";
+        }
+
         if (!await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
         {
             if (await GetLeaderStatusAsync().ConfigureAwait(false) is { NeedsDiskSpace: true })
@@ -64,6 +74,19 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     }
 
     private static bool WritesTombstone(DoozerTransaction transaction) => Array.Exists(transaction.Then, OrleansFiles.IsTombstone);
+
+    private static bool Publishes(DoozerTransaction transaction) =>
+        Array.Exists(transaction.Then, OrleansFiles.IsPublication) || Array.Exists(transaction.Else, OrleansFiles.IsPublication);
+
+    /// <summary>
+    /// Returns the fullest resource. The leader's limits decide, but its report of their use can be a second old.
+    /// </summary>
+    private async ValueTask<StoreCapacity> GetFullestAsync()
+    {
+        var leader = host.Leader.Node == host.Self ? null : await GetLeaderStatusAsync().ConfigureAwait(false);
+        var own = _status.ReadUsage();
+        return (leader?.Usage.WithUseOfAtLeast(own) ?? own).Fullest;
+    }
 
     private bool KeepsSize(DoozerTransaction transaction) =>
         host.Machine is { } machine && !WritesTombstone(transaction) && !NetGrowth.EnlargesSize(machine.Current, transaction);
