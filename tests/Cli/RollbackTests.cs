@@ -280,6 +280,22 @@ public sealed class RollbackTests : IAsyncLifetime
         Assert.Equal(path == "/", result.Error.Contains("/orleans are skipped", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("/", "delete /orleans-streams/data\n")]
+    [InlineData("/orleans-stream/shop", "delete /orleans-stream/shop/events/0/2\ncreate /orleans-stream/shop/events/0/1\n")]
+    public async Task Rollback_StreamEventsHaveChanged_SkipsThemUnlessThePathNamesThem(string path, string changes)
+    {
+        long target = Store.Set("/orleans-stream/shop/events/0/1", "delivered");
+        await RunAsync("rm", "/orleans-stream/shop/events/0/1");
+        Store.Set("/orleans-stream/shop/events/0/2", "queued");
+        Store.Set("/orleans-streams/data", "data");
+
+        CommandResult result = await RunAsync("rollback", path, "--to", $"{target}", "--force");
+
+        Assert.Equal((0, changes), (result.ExitCode, result.Output));
+        Assert.Equal(path == "/", result.Error.Contains("/orleans-stream are skipped", StringComparison.Ordinal));
+    }
+
     /// <summary>Writes an ephemeral file, which is a tombstone if it is below /grain.</summary>
     private async Task<LeaseId> SetEphemeralAsync(string path, byte[]? value = null)
     {

@@ -28,7 +28,8 @@ internal sealed class RollbackCommand : Verb
         Makes <path> and the files below it exactly what they were, and prints each change.
         Files that were created since are deleted. Ephemeral files and /ctl are left alone.
         A grain's state that was cleared is restored. Orleans' membership tables change only
-        if <path> is /orleans or below, which stops the running silos.
+        if <path> is /orleans or below, which stops the running silos. Stream events change only
+        if <path> is /orleans-stream or below, which loses and repeats events.
 
           doozer rollback /config/shop --to 15m
 
@@ -70,9 +71,15 @@ internal sealed class RollbackCommand : Verb
                 $"the membership tables in {OrleansFiles.Membership} are skipped, because a rollback stops their running silos");
         }
 
+        if (plan.SkipsStreams)
+        {
+            context.Console.WriteError(
+                $"the stream events in {OrleansFiles.Streams} are skipped, because a rollback loses and repeats events");
+        }
+
         if (plan.Changes.Count == 0 && plan.Blocked.Count == 0)
         {
-            string change = plan.SkipsMembership ? "other change" : "change";
+            string change = plan.SkipsMembership || plan.SkipsStreams ? "other change" : "change";
             context.Console.WriteError($"{path} needs no {change} to match revision {to}");
             if (!context.Get(DryRun))
             {

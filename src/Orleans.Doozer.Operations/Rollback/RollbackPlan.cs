@@ -35,6 +35,9 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     /// <summary>Gets whether changes of Orleans' membership tables are omitted.</summary>
     public bool SkipsMembership { get; private init; }
 
+    /// <summary>Gets whether changes of queued or failed stream events are omitted.</summary>
+    public bool SkipsStreams { get; private init; }
+
     /// <summary>Returns the patterns that together match a path and everything below it.</summary>
     public static string[] PatternsOf(string path) =>
         path == DoozerPath.Root ? [Glob.Everything.Pattern] : [path, DoozerPath.Combine(path, "**")];
@@ -43,6 +46,7 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
     /// Compares two states of the same paths. Control files and current ephemeral files are left alone. A file that was ephemeral
     /// counts as missing, because a restored copy would never expire. The tombstone of a grain's state can be replaced.
     /// Membership tables change only if <paramref name="path"/> names them, because a silo stops if its table goes back in time.
+    /// The same holds for stream events, because a rollback deletes undelivered ones and repeats delivered ones.
     /// </summary>
     public static RollbackPlan Create(string path, IEnumerable<RollbackFile> current, IEnumerable<RollbackFile> target)
     {
@@ -68,11 +72,12 @@ internal sealed record RollbackPlan(IReadOnlyList<RollbackChange> Changes, IRead
             }
         }
 
-        var skipped = changes.RemoveAll(IsSkipped) + blocked.RemoveAll(IsSkipped);
-        return new(changes, blocked) { SkipsMembership = skipped > 0 };
+        var skipsMembership = Skip(OrleansFiles.Membership, change => OrleansFiles.IsInMembershipTable(change.Path));
+        var skipsStreams = Skip(OrleansFiles.Streams, change => DoozerPath.IsAtOrBelow(change.Path, OrleansFiles.Streams));
+        return new(changes, blocked) { SkipsMembership = skipsMembership, SkipsStreams = skipsStreams };
 
-        bool IsSkipped(RollbackChange change) =>
-            OrleansFiles.IsInMembershipTable(change.Path) && !DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
+        bool Skip(string directory, Predicate<RollbackChange> isProtected) =>
+            !DoozerPath.IsAtOrBelow(path, directory) && changes.RemoveAll(isProtected) + blocked.RemoveAll(isProtected) > 0;
     }
 
     /// <summary>Determines whether a transaction of a plan failed because the files are not as the plan expected.</summary>

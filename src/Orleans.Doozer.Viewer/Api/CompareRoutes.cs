@@ -50,7 +50,7 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
         var reply = new CompareReply(
             view.Revision.Value, directory, from.Value, plan.Changes.Count, isShort ? true : null, [.. listed],
             plan.Blocked.Count > 0 ? [.. plan.Blocked.Take(FilesMax).Select(static change => change.Path)] : null,
-            evicts ? true : null, plan.SkipsMembership ? true : null);
+            evicts ? true : null, plan.SkipsMembership ? true : null, plan.SkipsStreams ? true : null);
         return TypedResults.Json(reply, ViewerJson.Shapes.CompareReply);
     }
 

@@ -114,6 +114,6 @@ internal sealed record FileDifference(
 
 internal sealed record CompareReply(
     long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,
-    bool? Evicts, bool? SkipsMembership);
+    bool? Evicts, bool? SkipsMembership, bool? SkipsStreams);
 
 internal sealed record WriteResult(long Revision);

@@ -165,6 +165,23 @@ public sealed class ProgramTests(OneNode one)
         await AccessTests.RequireRefusalAsync(held, HttpStatusCode.BadRequest, "badRequest");
     }
 
+    [Theory]
+    [InlineData("/", false)]
+    [InlineData("/orleans-stream", true)]
+    public async Task Compare_StreamEventWasQueued_ListsItOnlyIfThePathNamesIt(string path, bool isListed)
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        var file = $"/orleans-stream{one.NewDirectory()}/events/0/1";
+        var before = await site.SetAsync($"{one.NewDirectory()}/other", "1");
+        await site.SetAsync(file, "queued");
+
+        var compared = await CallAsync(site, HttpMethod.Get, $"/api/compare?path={path}&revision={before}", Member);
+
+        Assert.Equal(
+            isListed, compared.GetProperty("files").EnumerateArray().Any(each => each.GetProperty("path").GetString() == file));
+        Assert.Equal(!isListed, compared.TryGetProperty("skipsStreams", out _));
+    }
+
     [Fact]
     public async Task Restore_FileIsEphemeralNow_IsRejectedAndKeepsIt()
     {

@@ -17,7 +17,7 @@ import { DirectoryLog } from './directory-log.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {{ path: string, change: 'created' | 'changed' | 'deleted', wasRevision?: number, wasLength?: number, revision?: number, time?: number, author?: string, was?: import('../../types.js').Value, now?: import('../../types.js').Value }} Difference
- * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, evicts?: boolean, skipsMembership?: boolean, blocked?: string[], files: Difference[] }} Comparison
+ * @typedef {{ at: number, path: string, from: number, count: number, short?: boolean, evicts?: boolean, skipsMembership?: boolean, skipsStreams?: boolean, blocked?: string[], files: Difference[] }} Comparison
  */
 
 const MINUTE = 60_000;
@@ -100,12 +100,13 @@ export class DirectoryView {
 
     /** @param {Comparison} found */
     #draw(found) {
-        const { files, count, from, short, blocked, skipsMembership } = found;
+        const { files, count, from, short, blocked, skipsMembership, skipsStreams } = found;
         const canWrite = this.app.session.canWrite;
         fill(this.result, short && h('p', { class: 'notice warning' }, 'The history does not go back that far: older changes are missing here.'),
             blocked && h('p', { class: 'notice warning' }, 'These files cannot be restored, because an ephemeral file is in their place: ', visible(blocked.join(', '))),
             skipsMembership && h('p', { class: 'notice warning' }, 'The membership tables in /orleans are skipped, because a restore stops their running silos.'),
-            h('p', { 'data-testid': 'since-summary' }, count === 0 ? `No ${blocked || skipsMembership ? 'other ' : ''}differences.` : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
+            skipsStreams && h('p', { class: 'notice warning' }, 'The stream events in /orleans-stream are skipped, because a restore loses and repeats events.'),
+            h('p', { 'data-testid': 'since-summary' }, count === 0 ? `No ${blocked || skipsMembership || skipsStreams ? 'other ' : ''}differences.` : `${plural(count, 'file')} ${count === 1 ? 'is' : 'are'} different from revision ${integer(from)}.`),
             canWrite && count > 0 && (count === files.length
                 ? h('button', { type: 'button', class: 'button danger', 'data-testid': 'restore-all', on: { click: () => this.#confirm(found) } }, count === 1 ? 'Restore' : `Restore all ${integer(count)}`)
                 : h('p', { class: 'quiet' }, `This page restores at most ${integer(files.length)} files. Choose a smaller directory, or use 'doozer rollback'.`)),
