@@ -15,7 +15,7 @@ internal static class Baseline
         "client/Orleans.Doozer.Aspire.Hosting", "src/Orleans.Doozer.Consensus", "src/Orleans.Doozer.Runtime", "src/Orleans.Doozer.Clustering",
         "src/Orleans.Doozer.Gateway", "src/Orleans.Doozer.Viewer", "client/Orleans.Doozer.Providers",
         "client/Orleans.Doozer.DataProtection", "src/Orleans.Doozer.Server", "src/Orleans.Doozer.Embedded",
-        "src/Orleans.Doozer.KeyStore", "src/Orleans.Doozer.Migration",
+        "src/Orleans.Doozer.KeyStore", "src/Orleans.Doozer.Migration", "client/Orleans.Doozer.Streaming",
     ];
 
     /// <summary>Gets the released commits. Each has a folder of that name.</summary>

@@ -110,7 +110,8 @@ public sealed class DoozerResourceTests
         // The orchestrator that would start the resources is not installed, and is not needed.
         host.Configuration["DcpPublisher:CliPath"] = host.Configuration["DcpPublisher:DashboardPath"] = "none";
         var cluster = host.AddDoozer("coordination");
-        var shop = host.AddExecutable("shop", "shop", ".").WithReference(host.AddOrleans("orleans").WithClustering(cluster).WithReminders(cluster));
+        var orleans = host.AddOrleans("orleans").WithClustering(cluster).WithReminders(cluster).WithStreaming("events", cluster);
+        var shop = host.AddExecutable("shop", "shop", ".").WithReference(orleans);
         var other = host.AddExecutable("other", "other", ".");
         await using var application = host.Build();
 
@@ -121,6 +122,9 @@ public sealed class DoozerResourceTests
         Assert.Contains(cluster.Resource.Secret, host.Resources);
         Assert.Equal(("Doozer", "coordination"), (variables["Orleans__Clustering__ProviderType"], variables["Orleans__Clustering__ServiceKey"]));
         Assert.Equal("coordination", variables["Orleans__Reminders__ServiceKey"]);
+        Assert.Equal(
+            ["Orleans__Streaming__events__ProviderType=Doozer", "Orleans__Streaming__events__ServiceKey=coordination"],
+            variables.Where(each => each.Key.Contains("Streaming")).Select(each => $"{each.Key}={each.Value}").Order());
         Assert.DoesNotContain("DOOZER_SECRET", await CollectAsync(other.Resource));
 
         // The values are not resolved, because resolving a port blocks until the application runs.

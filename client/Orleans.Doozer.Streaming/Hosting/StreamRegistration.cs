@@ -1,0 +1,51 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>Registers a provider, and lists it for the gauges and the health check.</summary>
+/// <param name="Name">The provider's name, which is also the service key of its <see cref="StreamStore"/>.</param>
+internal sealed record StreamRegistration(string Name)
+{
+    public static ISiloBuilder AddTo(ISiloBuilder builder, string name, string? cluster, Action<DoozerStreamOptions>? configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        AddServices(builder.Services, name, cluster, configure);
+        builder.Services.AddHostedService<BacklogMeter>();
+        return builder.AddPersistentStreams(name, CreateAdapter, static _ => { });
+    }
+
+    public static IClientBuilder AddTo(
+        IClientBuilder builder, string name, string? cluster, Action<DoozerStreamOptions>? configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        AddServices(builder.Services, name, cluster, configure);
+        builder.Services.AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(
+            provider => new ClientLocationCheck(provider, name));
+        return builder.AddPersistentStreams(name, CreateAdapter, static _ => { });
+    }
+
+    public static List<StreamStore> GetStores(IServiceProvider services) =>
+        [.. services.GetServices<StreamRegistration>().Select(each => services.GetRequiredKeyedService<StreamStore>(each.Name))];
+
+    private static StreamAdapter CreateAdapter(IServiceProvider services, string name) => new(services, name);
+
+    private static void AddServices(
+        IServiceCollection services, string name, string? cluster, Action<DoozerStreamOptions>? configure)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (services.Any(service => service.ServiceType == typeof(StreamStore) && name.Equals(service.ServiceKey)))
+        {
+            throw new OrleansConfigurationException(
+                $"The stream provider '{name}' cannot be added, because it already exists. Add it only once: in code, or in the "
+                + "configuration section Orleans:Streaming.");
+        }
+
+        services.Configure(name, configure ?? (_ => { }));
+        services.TryAddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System);
+        services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));
+        services.AddSingleton(new StreamRegistration(name));
+        services.AddSingleton(new UnencryptedFeature($"The stream provider '{name}'"));
+        services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name));
+    }
+}

@@ -1,0 +1,60 @@
+using System.Threading.RateLimiting;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Appends batches, with at most 1 MiB in flight. The store's limits count only applied writes, so a burst could otherwise fill
+/// the room that is left for grain state, and delay the writes that share the connection.
+/// </summary>
+internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
+{
+    private const int WindowBytes = BatchFile.MaxBytes;
+    private const int MaxWaitingBytes = 64 << 20;
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+
+    private readonly ConcurrencyLimiter _window = new(new() { PermitLimit = WindowBytes, QueueLimit = MaxWaitingBytes });
+
+    public async Task AppendAsync(string queue, byte[] file)
+    {
+        if (file.Length > BatchFile.MaxBytes)
+        {
+            throw new DoozerException(
+                DoozerErrorCode.LimitExceeded,
+                $"the events were not published: their batch has {file.Length} bytes, and the limit is 1 MiB; publish smaller "
+                    + "batches, or store the data elsewhere and publish its address");
+        }
+
+        using var room = await EnterAsync(Math.Min(BatchFile.CostOf(file.Length), WindowBytes)).ConfigureAwait(false);
+        if (!room.IsAcquired)
+        {
+            throw CreateOverloadException($"{MaxWaitingBytes >> 20} MiB of this process's events are waiting for the store");
+        }
+
+        await doozer.Transaction().Append(queue, file).CommitAsync().ConfigureAwait(false);
+    }
+
+    public void Dispose() => _window.Dispose();
+
+    private static DoozerUnavailableException CreateOverloadException(string cause) =>
+        new($"the events were not published: {cause}; check the cluster with 'doozer status', or publish fewer events at once");
+
+    private async ValueTask<RateLimitLease> EnterAsync(int bytes)
+    {
+        // Most calls need no timer.
+        var room = _window.AttemptAcquire(bytes);
+        if (room.IsAcquired)
+        {
+            return room;
+        }
+
+        using var deadline = new CancellationTokenSource(MaxWait, time);
+        try
+        {
+            return await _window.AcquireAsync(bytes, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            throw CreateOverloadException($"they waited {MaxWait.TotalSeconds} s behind earlier events of this process");
+        }
+    }
+}

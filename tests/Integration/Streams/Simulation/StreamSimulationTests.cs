@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>Drives the reader's decisions through late subscribers, failures, two owners and restores.</summary>
+public sealed class StreamSimulationTests
+{
+    [Fact]
+    public void Reader_WithFixedSeeds_KeepsItsGuaranteeAndItsBound() => Run(first: 0, count: 200);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Scheduled)]
+    public void Reader_WithFreshSeeds_KeepsItsGuaranteeAndItsBound()
+    {
+        const int Count = 10_000;
+        var variant = uint.Parse(Environment.GetEnvironmentVariable("DOOZER_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
+        Run((int)(variant % 200_000) * Count, Count);
+    }
+
+    private static void Run(int first, int count)
+    {
+        var delivered = 0;
+        var failed = 0;
+        var late = 0;
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            var world = new StreamWorld(seed);
+            if (Record.Exception(world.Run) is { } failure)
+            {
+                Assert.Fail($"seed {seed}: {failure}");
+            }
+
+            delivered += world.Subscribers.Sum(each => each.Owed.Intersect(each.Received).Count());
+            failed += world.Subscribers.Sum(each => each.Owed.Except(each.Received).Count());
+            late += world.Subscribers.Sum(each => each.Owed.Intersect(each.Unprotected).Count());
+        }
+
+        // The exceptions must not have excused everything.
+        Assert.True(delivered > 50 * count && failed > count / 2 && late > count / 2, $"{delivered}, {failed} and {late} events");
+    }
+}

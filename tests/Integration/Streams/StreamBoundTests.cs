@@ -1,0 +1,147 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Integration.Tests;
+using Orleans.Doozer.Providers.Tests;
+using static Orleans.Doozer.Streaming.Tests.StreamApplication;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>The limits of a backlog, of a batch, and of a producer's pending writes.</summary>
+public sealed class StreamBoundTests
+{
+    private const int MiB = 1 << 20;
+    private static readonly byte[] Event = [1];
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Backlog_FloodedFromThreeSilos_LeavesRoomForStateAndIsDeliveredLater()
+    {
+        const int Limit = 24 * MiB;
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(Provider).Configure<DoozerClientOptions>(TestCluster.UseLongTimeouts),
+            Configure = options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = Limit,
+        };
+        await application.StartAsync(nodes: 3);
+        application.Inbox.Work = (_, _) => application.Inbox.Gate.Task;
+        var acknowledged = new ConcurrentDictionary<string, int>();
+        int[] sizes = [900_000, 20_000, 200, 200];
+
+        await Task.WhenAll(Enumerable.Range(0, 191).Select(FloodAsync));
+
+        Assert.InRange(
+            application.Cluster.Nodes.Max(node => node.Store.Current.SizeBytes), 0.8 * Limit, (0.8 * Limit) + (3 * MiB));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => application.Grain($"state{number}").SaveAsync(10_000)));
+        application.Inbox.Gate.SetResult();
+        await Task.WhenAll(acknowledged.Select(each => application.Inbox.ExpectAsync(each.Key, Enumerable.Range(0, each.Value))));
+        await application.UntilFilesAsync(queued: 0);
+        await Wait.UntilAsync(
+            async () => await Record.ExceptionAsync(() => application.PublishAsync(["after"], [0])) is null,
+            "events are accepted");
+        await application.Inbox.ExpectAsync("after", 0);
+
+        async Task FloodAsync(int caller)
+        {
+            var key = $"flood{caller}";
+            var stream = application.StreamOf(key, Implicit, application.Cluster.Node(caller % 3).Services);
+            for (var number = 0; ; number++)
+            {
+                try
+                {
+                    await stream.OnNextAsync(new(number) { Body = new byte[sizes[caller % sizes.Length]] });
+                    acknowledged[key] = number + 1;
+                }
+                catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+                {
+                    Assert.Contains("/orleans-stream", exception.Message);
+                    return;
+                }
+                catch (DoozerUnavailableException)
+                {
+                    // On a busy machine, a caller can wait too long behind the others. Nothing was changed.
+                    number--;
+                }
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(100_000, 1_000_000, true)]
+    [InlineData(1_000_000, 100_000, false)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Append_NodesHaveDifferentLimits_IsJudgedByTheLeaders(int leader, int follower, bool isRejected)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 2, options => options.ConfigureNode = (index, node) => node.MaxStoreBytes = index == 0 ? leader : follower);
+        Assert.Equal(0, (await cluster.LeaderAsync()).Index);
+        var revision = await cluster.Client.SetAsync("/state", new byte[85_000], Revision.Clobber);
+        await cluster.UntilAsync(
+            () => cluster.Node(1).Store.Current.Revision >= revision, "the follower has not applied the write");
+        DoozerWrite[] append = [new(WriteKind.Append, $"{Root}/0", Event)];
+        var expected = isRejected ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
+
+        foreach (var node in cluster.Nodes)
+        {
+            Assert.Equal(expected, await WriteAsync(node.Store, new([], append, [])));
+            Assert.Equal(expected, await WriteAsync(node.Store, new([], [], append)));
+
+            // Released programs may append elsewhere, and failed events must be able to move.
+            Assert.Equal(default, await WriteAsync(node.Store, new([], [new(WriteKind.Append, "/orleans-streams", Event)], [])));
+            Assert.Equal(default, await WriteAsync(node.Store, new([], [new(WriteKind.Set, $"{Root}/failed/0/1", Event)], [])));
+        }
+
+        static async Task<DoozerErrorCode> WriteAsync(IStoreNode node, DoozerTransaction transaction) =>
+            (await node.WriteAsync(new(node.NewRequestId(), transaction), default)).Error;
+    }
+
+    [Fact]
+    public async Task Batch_AboveOneMiB_IsRejectedWithoutAWrite()
+    {
+        var store = ScriptedCommits.Create();
+        using var publisher = new Publisher(store.Client, new FakeTimeProvider());
+
+        await publisher.AppendAsync("/queue", new byte[MiB]);
+        var error = await Assert.ThrowsAsync<DoozerException>(() => publisher.AppendAsync("/queue", new byte[MiB + 1]));
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
+        Assert.Single(store.Commits);
+    }
+
+    [Fact]
+    public async Task Publisher_StoreDoesNotAnswer_SendsOneMiBAndFailsTheOtherCallers()
+    {
+        var time = new FakeTimeProvider();
+        var client = DispatchProxy.Create<IDoozer, PendingCommits>();
+        var store = (PendingCommits)client;
+        using var publisher = new Publisher(client, time);
+        var file = new byte[500_000];
+
+        var calls = Enumerable.Range(0, 140).Select(_ => publisher.AppendAsync("/queue", file)).ToList();
+
+        Assert.Equal(2, store.Count);
+        Assert.False(calls[2].IsCompleted);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => calls[^1].WaitAsync(TestTimes.Hang));
+        time.Advance(TimeSpan.FromSeconds(15));
+        await Assert.AllAsync(
+            calls[2..], call => Assert.ThrowsAsync<DoozerUnavailableException>(() => call.WaitAsync(TestTimes.Hang)));
+        store.Reply.SetResult(new(true, new(1), []));
+        await Task.WhenAll(calls[..2]);
+        await publisher.AppendAsync("/queue", file);
+        Assert.Equal(3, store.Count);
+    }
+
+    /// <summary>A client whose commits wait for one reply.</summary>
+    public class PendingCommits : DispatchProxy
+    {
+        public TaskCompletionSource<TransactionResult> Reply { get; } = new();
+
+        public int Count { get; private set; }
+
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            Count++;
+            return Reply.Task;
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>Creates the files of one queue without a cluster.</summary>
+internal static class Batches
+{
+    public static Serializer Serializer { get; } =
+        new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+
+    public static StreamFiles Files { get; } = new("shop", "events");
+
+    public static string Queue => Files.QueueOf(0);
+
+    public static StreamId Stream(int number) => StreamId.Create("space", $"key{number}");
+
+    public static DoozerEntry File(long revision, StreamId stream, int size = 0) =>
+        File(revision, BatchFile.Write(stream, [new byte[size]], null, Serializer));
+
+    public static DoozerEntry File(long revision, byte[] value) =>
+        new(DoozerWrite.AppendedPath(Queue, new(revision)), value, new(revision));
+}
