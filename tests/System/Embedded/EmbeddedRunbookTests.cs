@@ -27,7 +27,7 @@ public sealed class EmbeddedRunbookTests(PackageFolder folder) : IClassFixture<P
             .ToDictionary(file => Path.GetFileName(file), Manual.Read);
         sources["Program.cs"] = $"return await {typeof(DrillApplication).FullName}.RunAsync(args[1]);";
         var application = await (_application ??= folder.BuildAsync(
-            "web", "orders", sources, ["Orleans.Doozer.Embedded", "Microsoft.Orleans.Transactions"]));
+            "web", "orders", sources, ["Orleans.Doozer.Embedded", "Orleans.Doozer.Streaming", "Microsoft.Orleans.Transactions"]));
 
         await DrillAssert.PassesAsync(Catalog.Runbooks, $"{options} --application \"{application}\" {DrillAssert.VariedSeed}");
     }

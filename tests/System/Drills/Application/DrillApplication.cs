@@ -32,6 +32,7 @@ internal static class DrillApplication
             Loads.Lock => LockLoad.RunAsync(plan, host.Services.GetRequiredService<IDoozer>(), stop),
             Loads.Watch => new WatchLoad(host.Services.GetRequiredService<IDoozer>(), DrillEvent.Print).RunAsync(stop),
             Loads.Neighbor => new NeighborLoad(plan).RunAsync(stop),
+            Loads.Streams => new StreamLoad(plan, host.Services.GetRequiredService<IClusterClient>()).RunAsync(stop),
 
             // The host runs the jobs.
             _ => Task.CompletedTask,
@@ -82,10 +83,14 @@ internal static class DrillApplication
                 });
                 break;
             case Role.OrleansClient:
-                builder.UseOrleansClient(client => client.UseDoozerClustering(plan.Uri).UseDoozer());
+                builder.UseOrleansClient(client => StreamLoad.Configure(client.UseDoozerClustering(plan.Uri).UseDoozer(), plan));
                 break;
             default:
-                builder.UseOrleans(silo => GrainLoad.Configure(silo.Apply(plan), plan));
+                builder.UseOrleans(silo =>
+                {
+                    GrainLoad.Configure(silo.Apply(plan), plan);
+                    StreamLoad.Configure(silo, plan);
+                });
                 break;
         }
 

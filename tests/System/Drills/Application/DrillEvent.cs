@@ -41,6 +41,10 @@ internal enum DrillEventKind
     ReminderSet,
     ReminderFired,
 
+    // These are the events of a StreamLoad.
+    Published,
+    Delivered,
+
     /// <summary>A step without a call. A gap between two ticks shows that the machine was too busy to run the process.</summary>
     Tick,
 }

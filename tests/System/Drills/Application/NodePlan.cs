@@ -24,6 +24,7 @@ internal enum Loads
     Jobs = 8,
     Neighbor = 16,
     Watch = 32,
+    Streams = 64,
 }
 
 /// <summary>The settings of one process, for every host. A null leaves the host's default.</summary>
@@ -75,6 +76,9 @@ internal sealed record NodePlan
 
     /// <summary>Gets the URI of the cluster that stores the membership table, or null for the membership register.</summary>
     public string? Table { get; init; }
+
+    /// <summary>Gets the URI of the cluster that stores stream events, or null for the embedded store.</summary>
+    public string? StreamCluster { get; init; }
 
     /// <summary>Gets the directory of the membership register, or null to keep it with the store.</summary>
     public string? RegisterData { get; init; }
