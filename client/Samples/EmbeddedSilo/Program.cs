@@ -1,15 +1,21 @@
 using Orders;
 using Orleans.Doozer;
 using Orleans.Doozer.Grains;
+using Orleans.Streams;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
+builder.UseOrleans(silo => silo.UseEmbeddedDoozer().AddDoozerStreams("events"));
 
 var app = builder.Build();
 app.MapHealthChecks("/livez", new() { Predicate = check => check.Tags.Contains("live") });
 app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains("ready") });
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
 app.MapGet("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).CountAsync());
+
+// The request completes when the event is durable. The grain receives it afterward, even if this silo crashes.
+app.MapPost("/reviews/{shop}", (string shop, IClusterClient orleans, int stars = 5) =>
+    orleans.GetStreamProvider("events").GetStream<Review>("reviews", shop).OnNextAsync(new Review(stars)));
+app.MapGet("/reviews/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IReviewGrain>(shop).LatestAsync());
 
 // The directory as a grain: list it, then follow its changes from the revision of the list.
 app.MapGet("/orders", async (IGrainFactory grains) =>

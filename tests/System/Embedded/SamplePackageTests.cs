@@ -1,18 +1,19 @@
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Builds samples as new applications that reference only one of Doozer's packages.</summary>
+/// <summary>Builds samples as new applications that reference only the packages which their projects name.</summary>
 [Collection(NodeTests.Name)]
 [Trait(Tier.Name, Tier.Scheduled)]
 public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<PackageFolder>
 {
-    private static readonly string[] Sources = ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"];
+    private static readonly string[] Sources =
+        ["EmbeddedSilo/ShopGrain.cs", "EmbeddedSilo/ReviewGrain.cs", "EmbeddedSilo.Contracts/IShopGrain.cs"];
 
     [Fact]
     public async Task DevelopmentSilo_KilledAndRestarted_KeepsItsOrders()
     {
         var samples = Path.Combine(Programs.Root, "client/Samples");
         var items = Sources.Select(file => $"""<Compile Include="{samples}/{file}" />""")
-            .Append(folder.ReferenceTo("Orleans.Doozer.Embedded"));
+            .Append(folder.ReferenceTo("Orleans.Doozer.Embedded")).Append(folder.ReferenceTo("Orleans.Doozer.Streaming"));
         var code = await File.ReadAllTextAsync($"{samples}/EmbeddedSilo/Program.cs");
         folder.WriteProject("orders", items, code, "Microsoft.NET.Sdk.Web");
         var program = await folder.BuildAsync("orders");
