@@ -10,7 +10,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
     : IAsyncDisposable
 {
     private const string PostgresVersions = "/usr/lib/postgresql";
-    private static readonly string[] SqlParts = ["Main", "Clustering", "Persistence", "Reminders"];
+    private static readonly string[] SqlParts = ["Main", "Clustering", "Persistence", "Reminders", "Streaming"];
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 

@@ -19,7 +19,12 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
     private readonly int[] _ports = TestPorts.Take(Count);
     private readonly string[] _registers = [.. TestPorts.Take(Count).Select(port => $"127.0.0.1:{port}")];
 
+    /// <summary>Gets the step that adds further providers to each silo.</summary>
+    public Action<ISiloBuilder>? Configure { get; init; }
+
     public IReminderTable Reminders => _silos[0].Services.GetRequiredService<IReminderTable>();
+
+    public IServiceProvider ServicesOf(int number) => _silos[number % Count].Services;
 
     /// <summary>Returns a grain that runs on the silo that calls it, so that only the provider uses the network.</summary>
     public IStateGrain Grain(long number) =>
@@ -61,7 +66,11 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
     public Task StartAsync(int silo, CancellationToken cancellationToken)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.UseOrleans(each => AddProviders(each.ConfigureEndpoints(IPAddress.Loopback, _ports[silo], gatewayPort: 0), silo));
+        builder.UseOrleans(each =>
+        {
+            AddProviders(each.ConfigureEndpoints(IPAddress.Loopback, _ports[silo], gatewayPort: 0), silo);
+            Configure?.Invoke(each);
+        });
         AddEncoding(builder.Services);
         _silos[silo] = builder.Build();
         return _silos[silo].StartAsync(cancellationToken);
