@@ -284,3 +284,25 @@ tests:
             exp_annotations:
               summary: "The memory of db1 did not match the state's checksum."
               description: "Check the machine's memory, and restart the node."
+  - interval: 1m
+    input_series:
+      - { series: 'doozer_stream_age_seconds{job="doozer",instance="app1",doozer_stream_provider="events",doozer_stream_queue="0"}', values: 0+60x9 }
+      - { series: 'doozer_stream_age_seconds{job="doozer",instance="app2",doozer_stream_provider="events",doozer_stream_queue="0"}', values: 0+60x9 }
+      - { series: 'doozer_stream_age_seconds{job="doozer",instance="app1",doozer_stream_provider="audit",doozer_stream_queue="0"}', values: 5+0x9 }
+      - { series: 'doozer_stream_failed{job="doozer",instance="app1",doozer_stream_provider="events",doozer_stream_queue="0"}', values: 0+0x9 }
+      - { series: 'doozer_stream_failed{job="doozer",instance="app1",doozer_stream_provider="audit",doozer_stream_queue="3"}', values: 1+0x9 }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: DoozerStreamDelayed
+        exp_alerts:
+          - exp_labels: { severity: warning, job: doozer, doozer_stream_provider: events }
+            exp_annotations:
+              summary: "The stream provider events has an event that is older than a minute."
+              description: "Look for a failing subscriber in the silos' logs, and check that every silo adds the provider."
+      - eval_time: 5m
+        alertname: DoozerStreamEventsFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, job: doozer, doozer_stream_provider: audit }
+            exp_annotations:
+              summary: "The stream provider audit keeps events that were not delivered."
+              description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."

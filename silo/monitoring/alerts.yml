@@ -148,3 +148,16 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires within 14 days."
           description: "Replace the file, which reloads automatically."
+      - alert: DoozerStreamDelayed
+        expr: max by (job, doozer_stream_provider) (doozer_stream_age_seconds) > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The stream provider {{ $labels.doozer_stream_provider }} has an event that is older than a minute."
+          description: "Look for a failing subscriber in the silos' logs, and check that every silo adds the provider."
+      - alert: DoozerStreamEventsFailed
+        expr: max by (job, doozer_stream_provider) (doozer_stream_failed) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The stream provider {{ $labels.doozer_stream_provider }} keeps events that were not delivered."
+          description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."

@@ -17,8 +17,7 @@ public sealed partial class MonitoringTests
         authority.Write("node", days: 90);
         var (files, port, web) = (authority.FilesOf("node"), TestPorts.TakeForDoozerd(1)[0], $"127.0.0.1:{TestPorts.Take()}");
         var data = Directory.CreateTempSubdirectory("doozer-metrics-").FullName;
-        var names = Metric()
-            .Matches(Manual.Read($"{Folder}/alerts.yml") + string.Join('\n', Queries())).Select(match => match.Value).ToHashSet();
+        var names = ListRuleMetrics().Where(name => !IsOfStreams(name)).ToHashSet();
         string[] options =
             ["-l", $"127.0.0.1:{port}", "-w", web, "-d", data, "--tlscert", files.Certificate!, "--tlskey", files.Key!];
         await using (var node = new DoozerdProcess("127.0.0.1", port, options))
@@ -74,6 +73,14 @@ public sealed partial class MonitoringTests
 
         Assert.True(result.ExitCode == 0, result.Output + result.Error);
     }
+
+    internal static IEnumerable<string> ListRuleMetrics() =>
+        Metric().Matches(Manual.Read($"{Folder}/alerts.yml") + string.Join('\n', Queries())).Select(match => match.Value);
+
+    /// <summary>
+    /// Determines whether only silos with streams have a metric or label. <c>StreamGuideTests</c> checks those.
+    /// </summary>
+    internal static bool IsOfStreams(string name) => name.StartsWith("doozer_stream_", StringComparison.Ordinal);
 
     private static IEnumerable<string> Queries() => JsonNode.Parse(Manual.Read($"{Folder}/dashboard.json"))!["panels"]!.AsArray()
         .SelectMany(panel => panel!["targets"]!.AsArray()).Select(target => $"{target!["expr"]}");

@@ -61,6 +61,16 @@ public sealed partial class ReferenceTests
         InstrumentsIn(typeof(DoozerClientOptions).Assembly).Except([JobNameTag]),
         Manual.Names(Manual.Section("docs/reference/metrics.md", "Client"), column: 0));
 
+    [Fact]
+    public void StreamMetricsAndOptions_InTheReference_MatchThePackage()
+    {
+        AssertSame(
+            InstrumentsIn(typeof(DoozerStreamOptions).Assembly).Except(["doozer.stream.provider", "doozer.stream.queue"]),
+            Manual.Names(Manual.Section("docs/reference/metrics.md", "Streams"), column: 0));
+        Assert.Empty(typeof(DoozerStreamOptions).GetProperties().Select(property => property.Name)
+            .Except(Manual.Names(Manual.Section("docs/reference/streams.md", "Settings"), column: 0)));
+    }
+
     private static void AssertSame(IEnumerable<string> actual, IEnumerable<string> documented) => Assert.Equal(
         actual.Distinct().Order(StringComparer.Ordinal), documented.Distinct().Order(StringComparer.Ordinal));
 

@@ -47,6 +47,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
         "individual-calls" => ["Microsoft.Orleans.Server", "Orleans.Doozer.Server", "Orleans.Doozer.Providers"],
         "migration" => ["Orleans.Doozer.Migration", "Microsoft.Orleans.Clustering.Redis", "Microsoft.Orleans.Reminders.Redis"],
         "service-discovery" => [Embedded, "Microsoft.Extensions.ServiceDiscovery"],
+        "streams" => [Embedded, "Orleans.Doozer.Streaming"],
         _ => [Embedded],
     };
 

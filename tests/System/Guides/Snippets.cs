@@ -1,10 +1,13 @@
 using System.Net;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Doozer.Streaming;
+using Orleans.Serialization;
 
 #pragma warning disable CA1848, CA1873 // A reader must be able to paste an example without generated logging methods.
 
@@ -115,6 +118,27 @@ internal static class Snippets
         builder.Services.AddDoozerClient();
         builder.Services.AddHealthChecks().AddDoozerNode();
         return builder;
+    }
+
+    public static IHostApplicationBuilder AddStreamsToAClient(IHostApplicationBuilder builder, string cluster)
+    {
+        builder.UseOrleansClient(client => client.UseDoozerClustering(cluster).UseDoozer().AddDoozerStreams("events"));
+        return builder;
+    }
+
+    public static void AddStreamHealthCheck(IHostApplicationBuilder builder)
+    {
+        builder.Services.AddHealthChecks().AddDoozerStreams();
+    }
+
+    public static async Task PrintFailedEventsAsync(IDoozer doozer, Serializer serializer, TextWriter output)
+    {
+        await foreach (var file in doozer.WalkAsync("/orleans-stream/*/events/failed/*/*"))
+        {
+            var batch = DoozerStreamBatch.Parse(file, serializer);
+            var events = batch.GetEvents<object>().Select(item => item.Item1);
+            await output.WriteLineAsync($"{file.Path} {batch.StreamId} {JsonSerializer.Serialize(events)}");
+        }
     }
 
     public static void AddWatcher(IHostApplicationBuilder builder)
