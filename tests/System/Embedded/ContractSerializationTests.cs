@@ -22,12 +22,13 @@ public sealed class ContractSerializationTests : IDisposable
     private static readonly object[] Samples =
     [
         "text", TimeSpan.FromSeconds(3), DateTimeOffset.UnixEpoch, Guid.AllBitsSet, new ReadOnlyMemory<byte>([7]),
-        NodeId.Parse("A"), Glob.Parse("/a/*"), LockTarget.Exclusive("a"),
+        NodeId.Parse("A"), Glob.Parse("/a/*"), LockTarget.Exclusive("a"), StreamId.Create("a", "b"),
         ImmutableSortedDictionary.Create<string, DoozerEntry>(StringComparer.Ordinal),
     ];
 
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-contracts-").FullName;
     private List<Type> _contracts = [];
+    private Serializer _serializer = null!;
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
@@ -41,7 +42,7 @@ public sealed class ContractSerializationTests : IDisposable
                 claimed.Add(type);
                 return true;
             })));
-        var serializer = silo.Services.GetRequiredService<Serializer>();
+        _serializer = silo.Services.GetRequiredService<Serializer>();
         var copier = silo.Services.GetRequiredService<DeepCopier>();
         _contracts = FindContracts(silo.Services.GetRequiredService<IOptions<TypeManifestOptions>>().Value);
 
@@ -50,11 +51,11 @@ public sealed class ContractSerializationTests : IDisposable
         {
             var value = Create(type);
             claimed.Clear();
-            var received = serializer.Deserialize<object>(serializer.SerializeToArray(copier.Copy(value)));
+            var received = _serializer.Deserialize<object>(_serializer.SerializeToArray(copier.Copy(value)));
             Assert.Empty(claimed);
             Assert.Equal(Describe(value), Describe(received));
         });
-        serializer.SerializeToArray<object>(CreateList("control"));
+        _serializer.SerializeToArray<object>(CreateList("control"));
         Assert.NotEmpty(claimed);
     }
 
@@ -90,6 +91,7 @@ public sealed class ContractSerializationTests : IDisposable
     {
         _ when Nullable.GetUnderlyingType(type) is { } underlying => Create(underlying),
         _ when Array.Find(Samples, sample => sample.GetType() == type) is { } sample => sample,
+        _ when type == typeof(Serializer) => _serializer,
         { IsEnum: true } => Enum.ToObject(type, 1),
         { IsPrimitive: true } => Convert.ChangeType(1, type, provider: null),
         { IsArray: true } => CreateArray(type.GetElementType()!),
