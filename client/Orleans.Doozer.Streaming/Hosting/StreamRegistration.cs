@@ -45,6 +45,7 @@ internal sealed record StreamRegistration(string Name)
         services.TryAddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System);
         services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));
         services.AddSingleton(new StreamRegistration(name));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, SubscriberFailureFilter>());
         services.AddSingleton(new UnencryptedFeature($"The stream provider '{name}'"));
         services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name));
     }

@@ -17,8 +17,9 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
     {
         var memory = services.Memory.Files;
         var disk = host.DiskShare;
+        var view = host.Machine?.Current;
         return new(
-            new(CapacityResource.Size, host.Machine?.Current.SizeBytes ?? 0, services.Options.MaxStoreBytes),
+            new(CapacityResource.Size, view?.SizeBytes ?? 0, services.Options.MaxStoreBytes) { LimitsTokens = HasTokens(view) },
             new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes),
             StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace),
             services.Journal.IsFull);
@@ -87,12 +88,14 @@ internal sealed class StatusReader(StoreHost host, StoreHostServices services)
             DiskBytes = disk.RequiredBytes,
             MaxDiskBytes = LimitOf(disk),
             NeedsDiskSpace = disk.NeedsDiskSpace,
-            HasTokens = view?.Stat(AccessEntry.Directory).IsDirectory == true,
+            HasTokens = HasTokens(view),
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),
         };
     }
+
+    private static bool HasTokens(StoreView? view) => view?.Stat(AccessEntry.Directory).IsDirectory == true;
 
     private static long LimitOf(CapacityShare disk) => disk == CapacityShare.Unlimited ? 0 : disk.MaxDataBytes;
 }

@@ -15,9 +15,6 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     // clearing small states would never make room. After a rejection, the provider deletes the file.
     private const int TombstonePercent = 90;
 
-    // A backlog of stream events grows without limit while a consumer fails. It must leave room for state and coordination.
-    private const int PublicationPercent = 80;
-
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     private readonly StatusReader _status = new(host, services);
@@ -26,10 +23,11 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     /// <summary>Returns why a store of the given size rejects a transaction, or null if the leader is to decide.</summary>
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
-        if (Publishes(transaction) && await GetFullestAsync().ConfigureAwait(false) is { Percent: >= PublicationPercent } full)
+        // A backlog of stream events grows while a consumer fails. It must leave room for state, also that of access tokens.
+        if (Publishes(transaction) && await GetFullestAsync().ConfigureAwait(false) is { NeedsWarning: true } full)
         {
             return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
-                + $"{PublicationPercent}%; nothing was changed; repair the consumers or delete failed events "
+                + $"{full.WarningPercent}%; nothing was changed; repair the consumers or delete failed events "
                 + $"('doozer du {OrleansFiles.Streams}' shows both), or {full.Enlargement}";
         }
 

@@ -26,6 +26,26 @@ public sealed class QueueStateTests
         Assert.Equal([WriteKind.Delete, WriteKind.Delete], removal.Transaction.Then.Select(write => write.Kind));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void Batch_LastAttemptFails_MovesToFailedUnlessTheAgentIsStopping(bool isStopping, int moves)
+    {
+        var cursor = _state.OpenCursor(Stream(0), null);
+        Read(Next());
+        Attempt(cursor, fails: true);
+        Attempt(cursor, fails: true);
+
+        if (!isStopping)
+        {
+            Attempt(cursor);
+        }
+
+        var removals = _state.Stop();
+        Assert.Equal(moves, removals.Count);
+        Assert.All(removals, removal => Assert.NotNull(removal.FailedPath));
+    }
+
     [Fact]
     public void Reader_RemovalsKeepFailing_PausesUntilTheySucceed()
     {

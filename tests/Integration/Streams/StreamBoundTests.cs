@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Providers.Tests;
+using Orleans.Doozer.Security;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
@@ -93,6 +94,23 @@ public sealed class StreamBoundTests
 
         static async Task<DoozerErrorCode> WriteAsync(IStoreNode node, DoozerTransaction transaction) =>
             (await node.WriteAsync(new(node.NewRequestId(), transaction), default)).Error;
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Append_StoreHasAccessTokens_IsRejectedBeforeTheirLimit()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 1_000_000);
+        await cluster.Client.SetAsync("/state", new byte[740_000], Revision.Clobber);
+        await AppendAsync();
+
+        var key = AccessToken.Create("shop", ClusterIdentity.FromSecret(ClusterSecret.Create())).Key;
+        await cluster.Client.CreateAsync(AccessEntry.PathOf("shop"), new AccessEntry(key, [], ["/**"], false).ToString());
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, (await Assert.ThrowsAnyAsync<DoozerException>(AppendAsync)).Code);
+
+        Task AppendAsync() => cluster.Client.Transaction().Append($"{Root}/0", Event).CommitAsync();
     }
 
     [Fact]

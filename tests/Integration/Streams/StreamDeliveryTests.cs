@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Providers.Streams.Common;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
@@ -85,6 +86,34 @@ public sealed class StreamDeliveryTests
         await application.Store.Transaction()
             .Delete(failed[2].Path).Set(failed[2].Path.Replace("/failed", ""), failed[2].Value).CommitAsync();
         await inbox.ExpectAsync(poisoned, 1, 2, 3, 4, 5, 0);
+    }
+
+    [Theory]
+    [InlineData(Implicit)]
+    [InlineData(Explicit)]
+    public async Task Subscriber_CallsAClientThatHasLeft_KeepsItsSubscriptionAndItsBatch(string space)
+    {
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(Provider, streams => streams.MaxAttempts = 2),
+            AttemptTime = TimeSpan.FromMilliseconds(200),
+        };
+        await application.StartAsync();
+        if (space == Explicit)
+        {
+            await application.Grain("notifier").SubscribeAsync();
+        }
+
+        // The exception has no public constructor.
+        var departed = (Exception)RuntimeHelpers.GetUninitializedObject(typeof(ClientNotAvailableException));
+        application.Inbox.Work = (_, number) => number == 1 ? Task.FromException(departed) : Task.CompletedTask;
+        await application.PublishAsync(["notifier"], [0], space);
+        await application.UntilFilesAsync(queued: 0);
+
+        await application.PublishAsync(["notifier"], [1, 2], space);
+
+        await application.Inbox.ExpectAsync("notifier", 0, 2);
+        await application.UntilFilesAsync(queued: 0, failed: 1);
     }
 
     [Fact]

@@ -22,6 +22,11 @@ internal sealed class BatchCursor(BatchCache cache, StreamBatches stream, long s
         {
             Advance();
         }
+        else if (_failures >= maxAttempts && !IsDisposed)
+        {
+            stream[Position].HasFailed = true;
+            Advance();
+        }
 
         if (IsDisposed || Position == stream.End)
         {
@@ -32,7 +37,8 @@ internal sealed class BatchCursor(BatchCache cache, StreamBatches stream, long s
         return true;
     }
 
-    // Orleans also records a failure for a client that has left, and while its agent stops. It then makes no further attempt.
+    // Orleans also records a failure for a client that has left, and while its agent stops. It then does not move the cursor
+    // again, so only that move gives up on a batch.
     public void RecordDeliveryFailure()
     {
         if (_current is null)
@@ -41,12 +47,6 @@ internal sealed class BatchCursor(BatchCache cache, StreamBatches stream, long s
         }
 
         _failures++;
-        if (_failures >= maxAttempts)
-        {
-            _current.HasFailed = true;
-            Advance();
-        }
-
         _current = null;
     }
 

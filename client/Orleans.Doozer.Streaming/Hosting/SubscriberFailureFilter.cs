@@ -1,0 +1,42 @@
+using Orleans.Streams;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Makes a subscriber's own <see cref="ClientNotAvailableException"/> an ordinary failure. A subscriber throws it after calling
+/// an observer that has left. Orleans would take the subscriber for that client, and drop or block its events without a retry.
+/// </summary>
+internal sealed class SubscriberFailureFilter : IIncomingGrainCallFilter
+{
+    public Task Invoke(IIncomingGrainCallContext context)
+    {
+        if (DeliversBatch(context))
+        {
+            return DeliverAsync(context);
+        }
+
+        return context.Invoke();
+    }
+
+    // The interface of a delivery is not public. Testing its assembly first keeps other calls from boxing their arguments.
+    private static bool DeliversBatch(IIncomingGrainCallContext context) =>
+        context.InterfaceMethod?.DeclaringType?.Assembly == typeof(IBatchContainer).Assembly && HasBatch(context);
+
+    private static bool HasBatch(IIncomingGrainCallContext context) =>
+        Enumerable.Range(0, context.Request.GetArgumentCount()).Select(context.Request.GetArgument)
+            .OfType<DoozerStreamBatch>().Any();
+
+    private static async Task DeliverAsync(IIncomingGrainCallContext context)
+    {
+        try
+        {
+            await context.Invoke().ConfigureAwait(true);
+        }
+        catch (ClientNotAvailableException exception)
+        {
+            throw new InvalidOperationException(
+                "The subscriber failed, because it called a client that has left. Catch ClientNotAvailableException there.",
+                exception);
+        }
+    }
+}
