@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Serialization;
+using Orleans.Streams;
 
 namespace Orleans.Doozer.Streaming;
 
@@ -41,6 +43,9 @@ internal sealed record StreamRegistration(string Name)
                 + "configuration section Orleans:Streaming.");
         }
 
+        // Orleans finds the generated code of these assemblies automatically only in a host that is written in C#.
+        services.AddSerializer(serializer =>
+            serializer.AddAssembly(typeof(DoozerStreamBatch).Assembly).AddAssembly(typeof(IBatchContainer).Assembly));
         services.Configure(name, configure ?? (_ => { }));
         services.TryAddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System);
         services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));

@@ -12,6 +12,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         open Microsoft.Extensions.Hosting
         open Orleans
         open Orleans.Hosting
+        open Orleans.Streams
 
         [<assembly: Orleans.ApplicationPart("grains")>]
         do ()
@@ -19,10 +20,14 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         [<EntryPoint>]
         let main args =
             let builder = WebApplication.CreateBuilder args
-            builder.UseOrleans(fun (silo: ISiloBuilder) -> silo.UseEmbeddedDoozer() |> ignore) |> ignore
+            builder.UseOrleans(fun (silo: ISiloBuilder) -> silo.UseEmbeddedDoozer().AddDoozerStreams("events") |> ignore) |> ignore
             let app = builder.Build()
             let order () = app.Services.GetRequiredService<IGrainFactory>().GetGrain<Orders.IShopGrain>("north").OrderAsync()
             app.MapPost("/orders", Func<_> order) |> ignore
+            let orleans () = app.Services.GetRequiredService<IClusterClient>()
+            let reviews () = orleans().GetStreamProvider("events").GetStream<Orders.Review>("reviews", "north")
+            app.MapPost("/review", Func<_>(fun () -> reviews().OnNextAsync(Orders.Review(4)))) |> ignore
+            app.MapPost("/stars", Func<_>(fun () -> orleans().GetGrain<Orders.IReviewGrain>("north").LatestAsync())) |> ignore
             app.Run()
             0
         """;
@@ -33,17 +38,24 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         Imports Microsoft.Extensions.Hosting
         Imports Orleans
         Imports Orleans.Hosting
+        Imports Orleans.Streams
 
         <Assembly: ApplicationPart("grains")>
 
         Module Program
             Sub Main(args As String())
                 Dim builder = WebApplication.CreateBuilder(args)
-                builder.UseOrleans(Sub(silo As ISiloBuilder) silo.UseEmbeddedDoozer())
+                builder.UseOrleans(Sub(silo As ISiloBuilder) silo.UseEmbeddedDoozer().AddDoozerStreams("events"))
                 Dim app = builder.Build()
                 Dim order As Func(Of Task(Of Long)) =
                     Function() app.Services.GetRequiredService(Of IGrainFactory)().GetGrain(Of Orders.IShopGrain)("north").OrderAsync()
                 app.MapPost("/orders", order)
+                Dim client = Function() app.Services.GetRequiredService(Of IClusterClient)()
+                Dim reviews = Function() client().GetStreamProvider("events").GetStream(Of Orders.Review)("reviews", "north")
+                Dim review As Func(Of Task) = Function() reviews().OnNextAsync(New Orders.Review(4))
+                Dim stars As Func(Of Task(Of Integer)) = Function() client().GetGrain(Of Orders.IReviewGrain)("north").LatestAsync()
+                app.MapPost("/review", review)
+                app.MapPost("/stars", stars)
                 app.Run()
             End Sub
         End Module
@@ -70,15 +82,17 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
     [Theory]
     [InlineData("fs")]
     [InlineData("vb")]
-    public async Task Silo_InAnotherLanguage_KeepsItsOrders(string language)
+    public async Task Silo_InAnotherLanguage_KeepsItsOrdersAndDeliversEvents(string language)
     {
         // The grains' project does not reference the store, so Orleans cannot find the store through it.
         var sources = Sources.Select(file => $"""<Compile Include="{Programs.Root}/client/Samples/{file}" />""");
-        string[] packages = ["Orleans.Doozer.Client", "Microsoft.Orleans.Sdk", "Microsoft.Orleans.Reminders"];
+        string[] packages =
+            ["Orleans.Doozer.Client", "Microsoft.Orleans.Sdk", "Microsoft.Orleans.Reminders", "Microsoft.Orleans.Streaming"];
         folder.WriteProject("grains", sources.Concat(packages.Select(folder.ReferenceTo)));
         string[] items =
         [
             folder.ReferenceTo("Orleans.Doozer.Embedded"),
+            folder.ReferenceTo("Orleans.Doozer.Streaming"),
             """<ProjectReference Include="../grains/grains.csproj" />""",
             language == "fs" ? """<Compile Include="Program.fs" />""" : "",
         ];
@@ -86,7 +100,10 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         var silo = new DevelopmentSilo(await folder.BuildAsync(language));
 
         Assert.Equal("1", await StartOrderAndKillAsync(silo, "/orders"));
-        Assert.Equal("2", await StartOrderAndKillAsync(silo, "/orders"));
+        using var process = await silo.StartAsync();
+        Assert.Equal("2", await silo.PostAsync("/orders"));
+        await silo.PostAsync("/review");
+        await Wait.UntilAsync(async () => await silo.PostAsync("/stars") == "4", "the grain has received the event");
     }
 
     [Fact]
