@@ -11,8 +11,11 @@ namespace Orleans.Doozer.SystemTests.Stops;
 /// <param name="directory">The folder for the data and the logs.</param>
 internal sealed class StopRun(StopCase row, string program, string released, string directory) : IDisposable
 {
+    // The announcement, the job and the sender have one lease each.
+    private const int Workers = 3;
+
     // A start keeps the processors busy, so concurrent rows take turns. Their stops mostly wait.
-    private static readonly SemaphoreSlim Starting = new(1);
+    private static readonly SemaphoreSlim Starting = new(2);
 
     // The last port belongs to a routing silo.
     private readonly int[] _ports = HostedSilo.TakePorts(row.StorageSilos + 1);
@@ -42,10 +45,11 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         await using var doozer = DoozerClient.Connect(Uri, new() { SinglePort = true, RequestTimeout = TestTimes.Hang });
         return new()
         {
-            Leases = await doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync(),
+            Leases = await CountLeasesAsync(doozer),
             Order = string.Join(", ", events.Where(name => name is "collector" or "sender" or "grains").Distinct()),
             Grains = StopCase.GrainsPerSilo * stopped.Count(process => process != host || HostIsSilo),
-            SavedStates = await doozer.WalkAsync("/grain/**/count").CountAsync(),
+            SavedStates = await doozer.WalkAsync("/grain/**/count").CountAsync(file => stopped.Exists(
+                process => file.Path.Contains($"{process.Name}-", StringComparison.Ordinal))),
             SentItems = events.Count(name => name == "sent"),
             RepeatedRuns = await CountRepeatedRunsAsync(doozer),
             ExitCodes = [.. stopped.Select(process => process.ExitCode)],
@@ -68,17 +72,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         }
     }
 
-    private static async Task<TimeSpan> StopAsync(List<StopProcess> stopped)
-    {
-        var clock = Stopwatch.StartNew();
-        stopped[0].BeginStop();
-
-        // On a busy machine, a process can notice its signal so late that the stops would no longer count as simultaneous.
-        await Wait.UntilAsync(() => stopped[0].ReadEvents().Contains("stopping"), "the workers' process stops");
-        stopped[1..].ForEach(process => process.BeginStop());
-        await Task.WhenAll(stopped.Select(process => process.WaitForExitAsync()));
-        return clock.Elapsed;
-    }
+    private static ValueTask<int> CountLeasesAsync(DoozerClient doozer) =>
+        doozer.WalkAsync($"{LeaseId.Directory}/*").CountAsync();
 
     private static async Task<int> CountRepeatedRunsAsync(DoozerClient doozer)
     {
@@ -125,8 +120,31 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         await _processes[^1].UntilAsync("leads");
         await using var doozer = DoozerClient.Connect(Uri, new() { SinglePort = true, RequestTimeout = TestTimes.Hang });
         await Wait.UntilAsync(
-            async () => await doozer.WalkAsync("/ctl/node/*/writable").CountAsync(file => file.Text == "true") == row.StorageSilos,
+            async () => await doozer.WalkAsync("/ctl/node/*/writable")
+                .CountAsync(file => file.Text == "true") == row.StorageSilos,
             "all storage silos vote");
+
+        // A grant whose reply was lost during the start leaves a lease that the stop cannot know.
+        await Wait.UntilAsync(async () => await CountLeasesAsync(doozer) <= Workers, "the unused leases have expired");
+    }
+
+    private async Task<TimeSpan> StopAsync(List<StopProcess> stopped)
+    {
+        var clock = Stopwatch.StartNew();
+        stopped[0].BeginStop();
+
+        // On a busy machine, a process can notice its signal so late that the stops would no longer count as simultaneous.
+        await Wait.UntilAsync(() => stopped[0].ReadEvents().Contains("stopping"), "the workers' process stops");
+        stopped[1..].ForEach(process => process.BeginStop());
+        var exits = Task.WhenAll(stopped.Select(process => process.WaitForExitAsync()));
+        if (row.KillAfter is { } seconds)
+        {
+            await exits.WaitAsync(TimeSpan.FromSeconds(seconds)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopped.ForEach(process => process.Kill());
+        }
+
+        await exits;
+        return clock.Elapsed;
     }
 
     private async Task RestartStorageAsync()
@@ -142,7 +160,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
 
     private void StartStorageSilo(string name, int silo, int grains) => Start(
         name, row.OthersAreReleased,
-        [.. DescribeSilo(silo), "--services=silo", $"--grains={grains}", $"--timeout={Format(row.OthersTimeout ?? row.Timeout)}"]);
+        [.. DescribeSilo(silo), "--services=silo collector", $"--grains={grains}",
+            $"--timeout={Format(row.OthersTimeout ?? row.Timeout)}"]);
 
     private void StartHost(int silo)
     {
@@ -156,8 +175,7 @@ internal sealed class StopRun(StopCase row, string program, string released, str
         [
             $"--services={row.Order.Replace("orleans", orleans, StringComparison.Ordinal)}", $"--uri={Uri}",
             $"--grains={StopCase.GrainsPerSilo}", $"--items={StopCase.Items}", $"--timeout={Format(row.Timeout)}",
-            $"--work={Format(row.Work)}", $"--collecting={Format(row.Collecting)}", $"--deactivation={Format(row.Deactivation)}",
-            $"--senderDrains={row.SenderDrains}",
+            $"--work={Format(row.Work)}", $"--senderDrains={row.SenderDrains}",
         ];
         if (HostIsSilo)
         {
@@ -180,6 +198,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
     private void Start(string name, bool isReleased, List<string> options)
     {
         var file = isReleased ? released : program;
-        _processes.Add(new(name, [file, $"--name={name}", .. options], directory));
+        string[] common =
+            [$"--name={name}", $"--collecting={Format(row.Collecting)}", $"--deactivation={Format(row.Deactivation)}"];
+        _processes.Add(new(name, [file, .. common, .. options], directory));
     }
 }

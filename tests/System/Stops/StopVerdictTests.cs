@@ -21,7 +21,8 @@ public sealed class StopVerdictTests
     [InlineData(20, 9, 0, 0, "loses Items")]
     [InlineData(20, 10, 1, 0, "loses Runs")]
     [InlineData(20, 10, 0, 134, "loses Exits")]
-    public void Verdict_LossThatTheRowDoesNotAllow_FailsEvenIfAReleaseHasIt(int states, int items, int runs, int exit, string failure)
+    public void Verdict_LossThatTheRowDoesNotAllow_FailsEvenIfAReleaseHasIt(
+        int states, int items, int runs, int exit, string failure)
     {
         var outcome = Clean with { SavedStates = states, SentItems = items, RepeatedRuns = runs, ExitCodes = [0, exit] };
 
@@ -36,7 +37,7 @@ public sealed class StopVerdictTests
         (string, StopOutcome)[] releases = [("old", Clean), ("last", repeated)];
 
         Assert.Equal(["loses more Runs than old"], StopVerdict.Of(row, repeated, releases).Failures);
-        var accepted = StopVerdict.Of(row with { Accepted = "it must" }, repeated, releases);
+        var accepted = StopVerdict.Of(row with { Accepted = (Losses.Runs, "it must") }, repeated, releases);
         Assert.Empty(accepted.Failures);
         Assert.Single(accepted.Notes);
     }
