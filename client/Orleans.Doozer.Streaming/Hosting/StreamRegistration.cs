@@ -46,6 +46,6 @@ internal sealed record StreamRegistration(string Name)
         services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));
         services.AddSingleton(new StreamRegistration(name));
         services.AddSingleton(new UnencryptedFeature($"The stream provider '{name}'"));
-        services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name));
+        services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name, cluster));
     }
 }

@@ -1,16 +1,24 @@
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Streams;
 
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>Fails the start of a silo or client whose settings the provider cannot honor.</summary>
-internal sealed class StreamSettingsValidator(IServiceProvider services, string name) : IConfigurationValidator
+internal sealed class StreamSettingsValidator(IServiceProvider services, string name, string? cluster) : IConfigurationValidator
 {
     public void ValidateConfiguration()
     {
         if (FindProblem() is { } problem)
         {
             throw new OrleansConfigurationException($"The stream provider '{name}' cannot start: {problem}");
+        }
+
+        // Creating the store reports an invalid URI or a missing client before the silo joins its cluster. With the application's
+        // own client, it would need the Orleans client, whose constructor is running this check.
+        if (cluster is not null || !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IDoozer)))
+        {
+            services.GetRequiredKeyedService<StreamStore>(name);
         }
     }
 
