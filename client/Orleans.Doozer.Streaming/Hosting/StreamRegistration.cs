@@ -52,6 +52,6 @@ internal sealed record StreamRegistration(string Name)
         services.AddSingleton(new StreamRegistration(name));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, SubscriberFailureFilter>());
         services.AddSingleton(new UnencryptedFeature($"The stream provider '{name}'"));
-        services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name));
+        services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name, cluster));
     }
 }
