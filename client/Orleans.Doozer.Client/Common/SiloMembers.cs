@@ -20,6 +20,9 @@ internal sealed class SiloMembers(IServiceProvider services) : IConfigurationVal
 
     public MethodInfo? Version { get; init; } = Type.GetType(SnapshotClass)?.GetProperty(nameof(Version))?.GetMethod;
 
+    public MethodInfo? GetSiloStatus { get; init; } =
+        Type.GetType(SnapshotClass)?.GetMethod(nameof(GetSiloStatus), [typeof(SiloAddress)]);
+
     public MethodInfo? Refresh { get; init; } =
         Type.GetType(MembershipInterface)?.GetMethod(nameof(Refresh), [typeof(MembershipVersion), typeof(CancellationToken)]);
 
@@ -41,6 +44,7 @@ internal sealed class SiloMembers(IServiceProvider services) : IConfigurationVal
 
         Require(Version, typeof(MembershipVersion), "ClusterMembershipSnapshot.Version");
         Require(CurrentSnapshot, Version!.DeclaringType!, "IClusterMembershipService.CurrentSnapshot");
+        Require(GetSiloStatus, typeof(SiloStatus), "ClusterMembershipSnapshot.GetSiloStatus");
         Require(Refresh, typeof(ValueTask), "IClusterMembershipService.Refresh");
         Require(OnFatalException, typeof(void), "IFatalErrorHandler.OnFatalException");
         Require(TryResolveGrainDirectory, typeof(bool), "IGrainDirectoryResolver.TryResolveGrainDirectory");
@@ -48,6 +52,9 @@ internal sealed class SiloMembers(IServiceProvider services) : IConfigurationVal
 
     /// <summary>Returns the version of Orleans' view of the membership.</summary>
     public long ReadMembershipVersion() => ((MembershipVersion)Version!.Invoke(Call(CurrentSnapshot!), null)!).Value;
+
+    /// <summary>Returns a silo's status in Orleans' view of the membership.</summary>
+    public SiloStatus ReadStatus(SiloAddress silo) => (SiloStatus)GetSiloStatus!.Invoke(Call(CurrentSnapshot!), [silo])!;
 
     /// <summary>Makes Orleans read the membership table.</summary>
     public Task RereadMembershipAsync() =>

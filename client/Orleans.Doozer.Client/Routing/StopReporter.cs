@@ -4,16 +4,16 @@ using Orleans.Doozer.Grains;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Reports to every storage silo that this routing silo is stopping, until it has stopped. Voters that stop at the same time then
-/// wait for its grains. The report is repeated, so that they do not wait for a silo that has crashed meanwhile.
+/// Reports to every storage silo that this routing silo is stopping, until the membership shows that. Voters that stop at the
+/// same time then wait for its grains. The report is repeated, so that they do not wait for a silo that has crashed meanwhile.
 /// </summary>
 /// <remarks>The report is an entry in the context of an ordinary call, which an older node answers without an error.</remarks>
 internal sealed class StopReporter(IServiceProvider services) : IDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     // Like the host's shutdown timeout, this uses real time.
-    private readonly PeriodicTimer _timer = new(Interval);
+    private readonly PeriodicTimer _timer = new(Timeout.InfiniteTimeSpan);
     private bool _hasBegun;
 
     /// <summary>Begins to report, unless it already has or this process is no routing silo.</summary>
@@ -35,10 +35,14 @@ internal sealed class StopReporter(IServiceProvider services) : IDisposable
         }
 
         var router = (StoreRouter)services.GetRequiredService<IStoreRouter>();
-        using var stopped = services.GetRequiredService<IServiceLifecycle>().Stopped.Token.Register(Dispose);
+        var members = new SiloMembers(services);
         RequestContext.Set(CallingSilo.StoppingKey, self.SiloAddress.ToParsableString());
         Dictionary<GrainId, Task> calls = [];
-        do
+        _timer.Period = Interval;
+
+        // Orleans logs an error for a call during the last steps of a stop. A prompt stop has left before the first report.
+        while (await _timer.WaitForNextTickAsync().ConfigureAwait(false)
+            && members.ReadStatus(self.SiloAddress) == SiloStatus.Active)
         {
             // A storage silo that does not answer has at most one pending call. A failed report needs only the next one.
             foreach (var grain in router.ListStoreGrains().Where(grain => calls.GetValueOrDefault(grain)?.IsCompleted != false))
@@ -47,6 +51,5 @@ internal sealed class StopReporter(IServiceProvider services) : IDisposable
                 calls[grain].Ignore();
             }
         }
-        while (await _timer.WaitForNextTickAsync().ConfigureAwait(false));
     }
 }
