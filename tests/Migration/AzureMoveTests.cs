@@ -13,7 +13,7 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
 
     [Fact]
     public Task Application_MovedFromBlobsAndBack_KeepsEveryStateReminderAndSubscription() =>
-        RoundTrip.RunAsync(servers.DeployOnBlobs(_serviceId), servers.Doozer);
+        RoundTrip.RunAsync(servers.DeployOnBlobs(_serviceId) with { AmbiguousKinds = 1 }, servers.Doozer);
 
     [Fact]
     public Task Application_MovedFromTablesAndBack_KeepsEveryStateReminderAndSubscription() =>
