@@ -6,7 +6,7 @@ using Orleans.Serialization.Configuration;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Tests that Doozer's calls register the generated code that Orleans finds by itself only for a host in C#.</summary>
+/// <summary>Tests that Doozer's calls register the generated code that Orleans discovers only for a host in C#.</summary>
 public sealed class GeneratedCodeTests
 {
     [Fact]
