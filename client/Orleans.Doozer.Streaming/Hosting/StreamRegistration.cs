@@ -14,6 +14,7 @@ internal sealed record StreamRegistration(string Name)
         ArgumentNullException.ThrowIfNull(builder);
         AddServices(builder.Services, name, cluster, configure);
         builder.Services.AddHostedService<BacklogMeter>();
+        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, SubscriberFailureFilter>());
         return builder.AddPersistentStreams(name, CreateAdapter, static _ => { });
     }
 

@@ -117,6 +117,22 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
+    public async Task Subscriber_CallsAClientThatHasLeftWhileItActivates_GetsItsEventsLater()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var departed = (Exception)RuntimeHelpers.GetUninitializedObject(typeof(ClientNotAvailableException));
+        var activations = 0;
+        application.Inbox.Activate = () =>
+            Interlocked.Increment(ref activations) == 1 ? Task.FromException(departed) : Task.CompletedTask;
+
+        await application.PublishAsync(["notifier"], [0, 1]);
+
+        await application.Inbox.ExpectAsync("notifier", 0, 1);
+        Assert.Equal(2, activations);
+    }
+
+    [Fact]
     public async Task Subscriber_Hangs_DelaysNoOtherStreamOfItsQueueAndKeepsOnlyItsFile()
     {
         await using var application = new StreamApplication();

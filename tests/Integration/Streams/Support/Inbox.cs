@@ -24,6 +24,9 @@ internal sealed class Inbox
     /// <summary>Gets or sets a subscriber's work for an event. The event counts as delivered if that succeeds.</summary>
     public Func<string, int, Task> Work { get; set; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>Gets or sets what an implicit subscriber does when it activates.</summary>
+    public Func<Task> Activate { get; set; } = () => Task.CompletedTask;
+
     public static Inbox Of(IServiceProvider services) => services.GetRequiredService<Inbox>();
 
     public IAsyncObserver<Numbered> ObserverOf(string subscriber) => new Observer(this, subscriber);

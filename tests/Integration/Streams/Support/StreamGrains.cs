@@ -42,6 +42,8 @@ public interface IImplicitSubscriber : IGrainWithStringKey;
 [ImplicitStreamSubscription(StreamApplication.Implicit)]
 public sealed class ImplicitSubscriber : Grain, IImplicitSubscriber, IStreamSubscriptionObserver
 {
+    public override Task OnActivateAsync(CancellationToken cancellationToken) => Inbox.Of(ServiceProvider).Activate();
+
     public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) =>
         handleFactory.Create<Numbered>().ResumeAsync(Inbox.Of(ServiceProvider).ObserverOf(this.GetPrimaryKeyString()));
 }
