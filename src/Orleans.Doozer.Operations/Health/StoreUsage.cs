@@ -11,6 +11,9 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
     /// <summary>Gets the resource that is closest to its limit, which admission uses.</summary>
     internal StoreCapacity Fullest => All.MaxBy(static use => (use.NeedsDiskSpace, use.IsFull, use.ExactPercent))!;
 
+    /// <summary>Gets the most urgent resource that has reached its own warning level, or null if none has.</summary>
+    internal StoreCapacity? NearlyFull => All.Where(static use => use.NeedsWarning).MaxBy(static use => use.Urgency);
+
     /// <summary>Gets the resource to show: the most urgent one that is half used, or the one with the lowest limit.</summary>
     internal StoreCapacity Reported
     {

@@ -24,7 +24,7 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
         // A backlog of stream events grows while a consumer fails. It must leave room for state, also that of access tokens.
-        if (Publishes(transaction) && await GetFullestAsync().ConfigureAwait(false) is { NeedsWarning: true } full)
+        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full)
         {
             return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
                 + $"{full.WarningPercent}%; nothing was changed; repair the consumers or delete failed events "
@@ -77,13 +77,13 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
         Array.Exists(transaction.Then, OrleansFiles.IsPublication) || Array.Exists(transaction.Else, OrleansFiles.IsPublication);
 
     /// <summary>
-    /// Returns the fullest resource. The leader's limits decide, but its report of their use can be a second old.
+    /// Returns a nearly full resource. The leader's limits decide, but its report of their use can be a second old.
     /// </summary>
-    private async ValueTask<StoreCapacity> GetFullestAsync()
+    private async ValueTask<StoreCapacity?> FindNearlyFullAsync()
     {
         var leader = host.Leader.Node == host.Self ? null : await GetLeaderStatusAsync().ConfigureAwait(false);
         var own = _status.ReadUsage();
-        return (leader?.Usage.WithUseOfAtLeast(own) ?? own).Fullest;
+        return (leader?.Usage.WithUseOfAtLeast(own) ?? own).NearlyFull;
     }
 
     private bool KeepsSize(DoozerTransaction transaction) =>

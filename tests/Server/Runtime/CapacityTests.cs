@@ -58,6 +58,21 @@ public sealed class CapacityTests
     }
 
     [Theory]
+    [InlineData(69, 79, null)]
+    [InlineData(70, 79, "Size")]
+    [InlineData(69, 80, "Memory")]
+    public void NearlyFull_StoreHasTokens_ComparesEachResourceWithItsOwnLevel(long size, long memory, string? expected)
+    {
+        var usage = new StoreUsage(
+            new(CapacityResource.Size, size * MiB, 100 * MiB) { LimitsTokens = true },
+            new(CapacityResource.Memory, memory * MiB, 100 * MiB),
+            StoreCapacity.OfDisk(0, 100 * MiB, needsSpace: false),
+            IsDiskFull: false);
+
+        Assert.Equal(expected, usage.NearlyFull?.Resource.ToString());
+    }
+
+    [Theory]
     [InlineData(32, 0, "Enough")]
     [InlineData(20, 0, "Little")]
     [InlineData(20, 12, "Enough")]
