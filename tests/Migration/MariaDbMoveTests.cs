@@ -13,6 +13,20 @@ public sealed class MariaDbMoveTests(MariaDbFixture servers) : IClassFixture<Mar
     public Task SingleCall_RandomIds_RecoversOrReportsEach() => RandomIds.RunAsync(_sql, servers.Doozer);
 
     [Fact]
+    public async Task Rehearsal_QueryReadsOnlyThePayload_DoesNotReadClearedRows()
+    {
+        await _sql.RunAsync(async shop =>
+        {
+            await shop.Cart("kept").SetAsync("tea");
+            await shop.Cart("gone").SetAsync("tea");
+            await shop.Cart("gone").ClearAsync();
+        });
+
+        await new MovingShop(_sql, servers.Doozer.ConnectionString)
+            .SucceedsAsync("in rehearse", "Identifying the rows of the source: 0 of 1");
+    }
+
+    [Fact]
     public Task Finish_LocalhostSiloStillRuns_Fails() => _sql.RunAsync(_ => new MovingShop(_sql, servers.Doozer.ConnectionString)
         .FailsAsync("in finish", CopyProblemKind.SiloRunning, "checks only the port"));
 }

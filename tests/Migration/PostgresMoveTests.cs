@@ -177,8 +177,8 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
         await UpdateAsync("json", "PayloadJson = convert_from(PayloadBinary, 'UTF8'), PayloadBinary = NULL");
         await UpdateAsync("hashed", "GrainIdHash = 1");
 
-        // The cleared row is not read.
-        const string Reads = "Identifying the rows of the source: 0 of 2";
+        // This schema's query is not Orleans' own, so only the provider can tell that a row is cleared.
+        const string Reads = "Identifying the rows of the source: 0 of 3";
         await App.FailsAsync("in rehearse", CopyProblemKind.KeyMismatch, "1 record ('hashed')", "Problems: 1.", Reads);
         App.Configure = move => move.LeftBehind.Add("(unreadable)/cart");
         await App.SucceedsAsync("in finish");

@@ -1,25 +1,16 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Orleans.Configuration;
 
 namespace Orleans.Doozer.Migration;
 
 /// <summary>Lists a service's rows in the table <c>OrleansStorage</c>, with the application's own ADO.NET driver.</summary>
-internal static class SqlRows
+internal static partial class SqlRows
 {
     private const string Oracle = "Oracle.DataAccess.Client";
     private const int TimeoutSeconds = 300;
-    private const string KeyColumns = "GrainTypeString, GrainIdN0, GrainIdN1, GrainIdExtensionString";
-
-    // Selecting all columns avoids quoting the names of added ones, which differs between databases.
-    private const string SelectAll = $"SELECT {KeyColumns}, s.* FROM OrleansStorage s";
-
-    private static readonly HashSet<string> StandardColumns = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "GrainIdHash", "GrainIdN0", "GrainIdN1", "GrainTypeHash", "GrainTypeString", "GrainIdExtensionString", "ServiceId",
-        "PayloadBinary", "ModifiedOn", "Version",
-    };
 
     // Orleans supports these invariants, but does not register their factories.
     private static readonly Dictionary<string, string> Factories = new()
@@ -40,53 +31,49 @@ internal static class SqlRows
     {
         await using var connection = options.DataSource?.CreateConnection() ?? CreateConnection(options);
         await connection.OpenAsync(cancellationToken);
-        var added = await FindAddedColumnsAsync(connection, cancellationToken);
+        var skipsCleared = await ReadsOnlyPayloadAsync(connection, cancellationToken);
         await using var query = connection.CreateCommand();
         var prefix = options.Invariant == Oracle ? ':' : '@';
-        var ofService = $"WHERE ServiceId = {prefix}ServiceId";
         query.CommandTimeout = TimeoutSeconds;
-        query.CommandText = $"SELECT {KeyColumns} FROM OrleansStorage {ofService} AND PayloadBinary IS NOT NULL";
+        query.CommandText = "SELECT GrainTypeString, GrainIdN0, GrainIdN1, GrainIdExtensionString, "
+            + $"CASE WHEN PayloadBinary IS NULL THEN 1 ELSE 0 END FROM OrleansStorage WHERE ServiceId = {prefix}ServiceId";
+        if (skipsCleared)
+        {
+            // Each listed row costs the pass a read.
+            query.CommandText += " AND PayloadBinary IS NOT NULL";
+        }
+
         var service = query.CreateParameter();
         service.ParameterName = "ServiceId";
         service.Value = serviceId;
         query.Parameters.Add(service);
 
-        await using (var row = await query.ExecuteReaderAsync(cancellationToken))
+        await using var row = await query.ExecuteReaderAsync(cancellationToken);
+        while (await row.ReadAsync(cancellationToken))
         {
-            while (await row.ReadAsync(cancellationToken))
+            yield return new(row.GetString(0), ToNumber(row[1]), ToNumber(row[2]), row[3] as string)
             {
-                yield return ToKey(row);
-            }
-        }
-
-        if (added.Count == 0)
-        {
-            yield break;
-        }
-
-        // The provider's queries may read an added column. Cleared rows are omitted, because each would cost the pass a read.
-        query.CommandText = $"{SelectAll} {ofService} AND PayloadBinary IS NULL";
-        await using var other = await query.ExecuteReaderAsync(cancellationToken);
-        while (await other.ReadAsync(cancellationToken))
-        {
-            if (!added.TrueForAll(other.IsDBNull))
-            {
-                yield return ToKey(other) with { IsPayloadNull = true };
-            }
+                IsPayloadNull = ToNumber(row[4]) == 1,
+            };
         }
     }
 
-    /// <summary>Returns the ordinals in <see cref="SelectAll"/> of the columns that Orleans' scripts do not create.</summary>
-    private static async Task<List<int>> FindAddedColumnsAsync(DbConnection connection, CancellationToken cancellationToken)
+    /// <summary>
+    /// Determines whether the provider's query has the form of Orleans' own. Another one may find a state in another column or
+    /// table, so that a row without <c>PayloadBinary</c> is not always a cleared one.
+    /// </summary>
+    private static async Task<bool> ReadsOnlyPayloadAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         await using var query = connection.CreateCommand();
-        query.CommandText = $"{SelectAll} WHERE 1 = 0";
-        await using var columns = await query.ExecuteReaderAsync(cancellationToken);
-        return [.. Enumerable.Range(0, columns.FieldCount).Where(column => !StandardColumns.Contains(columns.GetName(column)))];
+        query.CommandText = "SELECT QueryText FROM OrleansQuery WHERE QueryKey = 'ReadFromStorageKey'";
+        return await query.ExecuteScalarAsync(cancellationToken) is string text && PlainRead().IsMatch(text);
     }
 
-    private static SqlStateRow ToKey(DbDataReader row) =>
-        new(row.GetString(0), ToNumber(row[1]), ToNumber(row[2]), row[3] as string);
+    // After any comments, this matches one SELECT of the payload and the version from the table alone.
+    [GeneratedRegex(
+        @"^\s*(--.*\n\s*)*SELECT\s+PayloadBinary\s*,(?![\s\S]*\b(SELECT|PayloadBinary)\b)[^;]*\sFROM\s+OrleansStorage\s+WHERE\s",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex PlainRead();
 
     private static long ToNumber(object column) => Convert.ToInt64(column, CultureInfo.InvariantCulture);
 

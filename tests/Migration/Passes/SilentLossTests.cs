@@ -122,6 +122,24 @@ public sealed class SilentLossTests : PassTest
         await AssertMovesAsync();
     }
 
+    [Fact]
+    public async Task Rehearsal_UnfoundRowsAreLeftBehind_ListsTheTableOnce()
+    {
+        var listings = 0;
+        SqlStateRow[] rows = [Ann, Ann with { Extension = "obsolete" }];
+        Use(KeyFormat.Sql);
+        Source.Keys = StateKeys.FromSqlRows(_ =>
+        {
+            listings++;
+            return rows.ToAsyncEnumerable();
+        });
+        Configure = copy => copy.LeftBehind.Add("(unreadable)/cart");
+
+        await RehearseAsync();
+
+        Assert.Equal(1, listings);
+    }
+
     [Theory]
     [InlineData(KeyFormat.Sql, "Identifying", false)]
     [InlineData(KeyFormat.Sql, "Identifying", true)]
