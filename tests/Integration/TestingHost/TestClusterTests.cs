@@ -122,6 +122,21 @@ public sealed class TestClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task StartAsync_SeveralNodes_StartsEachSiloAfterThePreviousOne()
+    {
+        var startedBefore = new ConcurrentQueue<int>();
+        var started = 0;
+
+        await using var cluster = await DoozerTestCluster.StartAsync(3, options => options.ConfigureSilo = silo =>
+        {
+            startedBefore.Enqueue(Volatile.Read(ref started));
+            silo.AddStartupTask((_, _) => Task.FromResult(Interlocked.Increment(ref started)));
+        });
+
+        Assert.Equal([0, 1, 2], startedBefore);
+    }
+
+    [Fact]
     public async Task InProcessTestCluster_WithDoozer_HasThreeVotersAtTheFirstWrite()
     {
         var builder = new InProcessTestClusterBuilder().AddDoozer();
