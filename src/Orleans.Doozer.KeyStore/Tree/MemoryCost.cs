@@ -31,6 +31,10 @@ public static class MemoryCost
     // The entry in the lease's set of files, and the header of its path string.
     private const int EphemeralBytes = 72;
 
+    // The lease, its empty set of files, and its entries in the table and the leader's queue. Both of those double when they
+    // are full, and hold their old and new arrays meanwhile.
+    private const int LeaseBytes = 256;
+
     // The node with its two arrays, and the entry in the parent.
     private const int DirectoryBytes = 144;
 
@@ -126,6 +130,14 @@ public static class MemoryCost
         VersionedChange.SizeOf(path, replaced.Length, 2 * AuthorName.MaxLength) + ChildVersions.OverheadOf(path);
 
     // The tree holds only a file's name, but the history may hold its whole path.
-    private static long OfFile(string path, int valueLength, LeaseId lease) =>
-        FileBytes + path.Length + valueLength + (lease.IsNone ? 0 : EphemeralBytes + (2L * path.Length));
+    private static long OfFile(string path, int valueLength, LeaseId lease)
+    {
+        long bytes = FileBytes + path.Length + valueLength;
+        if (!lease.IsNone)
+        {
+            return bytes + EphemeralBytes + (2L * path.Length);
+        }
+
+        return LeaseId.IsBelowDirectory(path) ? bytes + LeaseBytes : bytes;
+    }
 }
