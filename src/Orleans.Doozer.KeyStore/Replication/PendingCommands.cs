@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -13,6 +14,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     private readonly SortedDictionary<Slot, (long[] Tokens, long Growth)> _proposed = [];
     private readonly List<byte[]> _batch = [];
     private readonly List<Command> _decoded = [];
+    private readonly PendingRequests _requests = new();
     private long _waitingBytes;
 
     public int Waiting => _waiting.Count + _own.Count;
@@ -33,15 +35,32 @@ internal sealed class PendingCommands(ReplicaOptions options)
         _own.AddRange(commands.Select(CommandCodec.Encode));
     }
 
-    /// <summary>
-    /// Adds a command, with its decoded form if available. Returns false if the queue is full. Clients resend unanswered
-    /// commands, so a slow disk would otherwise make the queue grow without bound.
-    /// </summary>
-    public bool TryAdd(long token, byte[] command, Command? decoded = null, long growth = 0)
+    /// <summary>Determines whether an attempt of a request waits for a slot, or for its slot to be applied.</summary>
+    public bool Contains(RequestId request) => _requests.Contains(request);
+
+    /// <summary>Adds a retry of a request that this instance <see cref="Contains"/>. Returns false if the queue is full.</summary>
+    public bool TryAddRetry(long token, byte[] command, RequestId request)
     {
-        if (_waiting.Count > 0 && _waitingBytes + command.Length > options.WaitingBytes)
+        if (!HasRoomFor(command))
         {
             return false;
+        }
+
+        _requests.AddRetry(token, request, command.Length);
+        return true;
+    }
+
+    /// <summary>Adds a command, with its decoded form if available. Returns false if the queue is full.</summary>
+    public bool TryAdd(long token, byte[] command, Command? decoded = null, long growth = 0)
+    {
+        if (!HasRoomFor(command))
+        {
+            return false;
+        }
+
+        if (decoded?.Request is { } request)
+        {
+            _requests.Add(token, request);
         }
 
         // A command that will wait for long is not kept in both forms, to save memory.
@@ -125,7 +144,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
             }
             else
             {
-                completions.Add(new(tokens[i], CommandStatus.Applied, outcomes[i], slot));
+                _requests.Complete(new(tokens[i], CommandStatus.Applied, outcomes[i], slot), completions);
             }
         }
     }
@@ -140,19 +159,26 @@ internal sealed class PendingCommands(ReplicaOptions options)
         _own.Clear();
         foreach (var (token, _, _, _) in _waiting.Where(waiting => waiting.Token != OwnToken))
         {
-            completions.Add(new(token, CommandStatus.NotProposed, default, default));
+            _requests.Complete(new(token, CommandStatus.NotProposed, default, default), completions);
         }
 
         foreach (var (slot, (tokens, _)) in _proposed)
         {
             foreach (var token in tokens.Where(token => token != OwnToken))
             {
-                completions.Add(new(token, CommandStatus.Unknown, default, slot));
+                _requests.Complete(new(token, CommandStatus.Unknown, default, slot), completions);
             }
         }
 
         _waiting.Clear();
         _waitingBytes = 0;
         _proposed.Clear();
+    }
+
+    // Clients resend unanswered commands, so a slow disk would otherwise make the queue grow without bound.
+    private bool HasRoomFor(byte[] command)
+    {
+        var heldBytes = _waitingBytes + _requests.RetryBytes;
+        return heldBytes == 0 || heldBytes + command.Length <= options.WaitingBytes;
     }
 }

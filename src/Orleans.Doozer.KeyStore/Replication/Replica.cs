@@ -231,9 +231,9 @@ public sealed partial class Replica
     /// </summary>
     public void Propose(long token, byte[] command, Effects effects, NodeId origin = default)
     {
-        if (Admit(token, command) is { } refusal)
+        if (Admit(token, command) is { } completion)
         {
-            effects.Completions.Add(refusal);
+            effects.Completions.Add(completion);
         }
         else if (!origin.IsNone && _format >= StoreFormat.VoteReports)
         {
@@ -462,7 +462,7 @@ public sealed partial class Replica
         _catchUp.Suggest(node, nowMs, effects.Messages);
     }
 
-    /// <summary>Queues a command, or returns why it is refused.</summary>
+    /// <summary>Queues a command, or returns its result if it is refused or already applied.</summary>
     private CommandCompletion? Admit(long token, byte[] command)
     {
         var refusal = new CommandCompletion(token, CommandStatus.NotProposed, default, default);
@@ -484,6 +484,20 @@ public sealed partial class Replica
         if (decoded.IsLegacy)
         {
             return refusal with { Status = CommandStatus.Unreadable };
+        }
+
+        // A retry is neither checked nor proposed again: its first attempt has decided the result, or will.
+        if (decoded.Request is { } request)
+        {
+            if (_machine!.TryGetOutcome(request, out var outcome))
+            {
+                return new(token, CommandStatus.Applied, outcome, Applied);
+            }
+
+            if (_commands.Contains(request))
+            {
+                return _commands.TryAddRetry(token, command, request) ? null : refusal;
+            }
         }
 
         if (_reconciler.AwaitsVoters(_machine!, Voters!, decoded))

@@ -74,15 +74,10 @@ public static class MemoryCost
 
     /// <summary>
     /// Returns by how much a command would enlarge a store's files and versions. The nodes' own writes, voter changes and
-    /// purges count as 0, so that a full cluster can still get larger nodes or free memory. So does a retry of an applied request,
-    /// which changes nothing.
+    /// purges count as 0, so that a full cluster can still get larger nodes or free memory.
     /// </summary>
     internal static long Growth(StateMachine machine, Command command) =>
-        IsNewRequest(machine, command) ? Growth(machine.Current.Root, machine.Current.Versions.Table, command) : 0;
-
-    /// <summary>Determines whether a command comes from a client, and has not been applied yet.</summary>
-    internal static bool IsNewRequest(StateMachine machine, Command command) =>
-        command.Request is { } id && !machine.TryGetOutcome(id, out _);
+        command.Request is null ? 0 : Growth(machine.Current.Root, machine.Current.Versions.Table, command);
 
     /// <summary>Determines whether a transaction adds more memory than its deletes and smaller values free.</summary>
     internal static bool Enlarges(StoreView view, DoozerTransaction transaction) =>

@@ -43,4 +43,25 @@ public sealed class PendingCommandsTests
             completions.Select(completion => ((int)completion.Token, completion.Status)));
         Assert.Equal((0, 0), (_pending.Waiting, _pending.OwnCount));
     }
+
+    [Fact]
+    public void PendingCommands_AbandonedWithRetries_ReportsTheStatusOfEachFirstAttempt()
+    {
+        var completions = new List<CommandCompletion>();
+        var proposed = Nop(Request(1));
+        var waiting = Nop(Request(2));
+        _pending.TryAdd(1, CommandCodec.Encode(proposed), proposed);
+        _pending.TakeBatch(new Slot(1));
+        _pending.TryAdd(2, CommandCodec.Encode(waiting), waiting);
+        _pending.TryAddRetry(3, CommandCodec.Encode(proposed), Request(1));
+        _pending.TryAddRetry(4, CommandCodec.Encode(waiting), Request(2));
+
+        _pending.AbandonAll(completions);
+
+        Assert.Equal(
+            [(2, CommandStatus.NotProposed), (4, CommandStatus.NotProposed), (1, CommandStatus.Unknown), (3, CommandStatus.Unknown)],
+            completions.Select(completion => ((int)completion.Token, completion.Status)));
+        Assert.False(_pending.Contains(Request(1)));
+        Assert.False(_pending.Contains(Request(2)));
+    }
 }

@@ -108,6 +108,22 @@ public sealed class ProposeTests
     }
 
     [Fact]
+    public void Propose_LeasesExceedTheMemory_RejectsAGrantAndAdmitsARevocation()
+    {
+        var leaked = new LeaseId(1).Path;
+        Propose(1, Set(leaked, "60000 leak", request: Request(1)));
+        Pump();
+        _replica.Memory = new CapacityShare(100).Add(_replica.Machine!, _replica.Machine!.MemoryBytes);
+
+        Propose(2, Set(new LeaseId(2).Path, "60000 leak", request: Request(2)));
+        Propose(3, Delete(leaked, request: Request(3)));
+        Pump();
+
+        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default], _completions.Select(completion => completion.Outcome.Error));
+        Assert.Equal(0, _replica.Machine.Current.MemoryBytes);
+    }
+
+    [Fact]
     public void Propose_PendingCommandsMayFillTheMemory_IsToBeRetried()
     {
         _replica.Memory = new(100);
@@ -116,6 +132,55 @@ public sealed class ProposeTests
         Propose(2, Set("/b", request: Request(2)));
 
         Assert.Equal(new CommandCompletion(2, CommandStatus.NotProposed, default, default), Assert.Single(_completions));
+    }
+
+    [Fact]
+    public void Propose_RetryOfAnAppliedRequest_GetsTheFirstResultWithoutACommit()
+    {
+        Propose(1, Set("/a", request: Request(1)));
+        Pump();
+        Propose(2, Set("/b", request: Request(2)));
+        Pump();
+
+        Propose(3, Set("/a", request: Request(1)));
+
+        Assert.Equal((3, CommandStatus.Applied), Fates.Last());
+        Assert.Equal(_completions[0].Outcome, _completions[2].Outcome);
+        Assert.Equal(_replica.Applied, _completions[2].Slot);
+    }
+
+    [Fact]
+    public void Propose_RetryWhileTheFirstAttemptIsCommitted_CompletesWithIt()
+    {
+        var commit = new Effects();
+        Propose(1, Set("/a", request: Request(1)));
+        _replica.ProcessPending(0, commit);
+        _replica.Memory = new(0) { UsedBytes = 1 };
+
+        Propose(2, Set("/a", request: Request(1)));
+        Assert.Empty(Fates);
+        Run(effects => effects.Messages.AddRange(commit.Messages));
+
+        Assert.Equal([(1, CommandStatus.Applied), (2, CommandStatus.Applied)], Fates);
+        Assert.Equal(_completions[0] with { Token = 2 }, _completions[1]);
+    }
+
+    [Fact]
+    public void Propose_RetriesFillTheQueue_RejectsFurtherOnesUntilTheyComplete()
+    {
+        var write = Set("/a", new string('x', 100), request: Request(1));
+        var commit = new Effects();
+        Propose(1, write);
+        _replica.ProcessPending(0, commit);
+
+        Propose(2, write);
+        Propose(3, write);
+        Run(effects => effects.Messages.AddRange(commit.Messages));
+        Propose(4, Set("/b", new string('x', 100)));
+        Pump();
+
+        Assert.Equal([3, 1, 2, 4], Fates.Select(command => command.Token));
+        Assert.Equal([3], Fates.Where(command => command.Fate != CommandStatus.Applied).Select(command => command.Token));
     }
 
     [Fact]

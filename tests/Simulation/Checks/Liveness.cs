@@ -68,6 +68,7 @@ internal sealed class Liveness(World world, Operator @operator)
             world.Options.Stores == 1 || world.Checker.Rebalancing.Moves == moves,
             "placement", $"a vote moved after the store had reached its placement. {Describe()}");
         new StalledFollowersTrial(world, _random, world.Find(lead.Node)!).Run();
+        new SlowCommitTrial(world, _random, world.Find(lead.Node)!).Run();
     }
 
     /// <summary>Waits until the store has reached its placement and stayed there for longer than any timer of the

@@ -36,6 +36,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.ProposesBeyondAlpha), "alpha", 20)]
     [InlineData(nameof(InjectedBug.LearnerSkipsGap), "one batch per slot", 20)]
     [InlineData(nameof(InjectedBug.RetriesAreNewRequests), "written twice", 50)]
+    [InlineData(nameof(InjectedBug.RetryNeedsOwnCommit), "slow commit", 20)]
     [InlineData(nameof(InjectedBug.WatchResumesOneLate), "history", 20)]
     [InlineData(nameof(InjectedBug.TornRecordRead), "invariant", 100)]
     [InlineData(nameof(InjectedBug.ChecksumsIgnored), "one batch per slot", 200)]

@@ -76,6 +76,9 @@ internal enum InjectedBug
     /// <summary>A retry uses a new request ID, so it is not deduplicated.</summary>
     RetriesAreNewRequests,
 
+    /// <summary>A leader answers a retry only after a further commit, even if the first attempt is applied or pending.</summary>
+    RetryNeedsOwnCommit,
+
     /// <summary>A watcher resumes one revision late.</summary>
     WatchResumesOneLate,
 
