@@ -38,7 +38,7 @@ internal sealed class PendingCommands(ReplicaOptions options)
     /// <summary>Determines whether an attempt of a request waits for a slot, or for its slot to be applied.</summary>
     public bool Contains(RequestId request) => _requests.Contains(request);
 
-    /// <summary>Adds a retry of a request that this instance <see cref="Contains"/>. Returns false if the queue is full.</summary>
+    /// <summary>Adds a retry of a pending request. Returns false if the queue is full.</summary>
     public bool TryAddRetry(long token, byte[] command, RequestId request)
     {
         if (!HasRoomFor(command))

@@ -59,7 +59,10 @@ public sealed class PendingCommandsTests
         _pending.AbandonAll(completions);
 
         Assert.Equal(
-            [(2, CommandStatus.NotProposed), (4, CommandStatus.NotProposed), (1, CommandStatus.Unknown), (3, CommandStatus.Unknown)],
+            [
+                (2, CommandStatus.NotProposed), (4, CommandStatus.NotProposed),
+                (1, CommandStatus.Unknown), (3, CommandStatus.Unknown),
+            ],
             completions.Select(completion => ((int)completion.Token, completion.Status)));
         Assert.False(_pending.Contains(Request(1)));
         Assert.False(_pending.Contains(Request(2)));

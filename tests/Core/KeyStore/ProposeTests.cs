@@ -119,7 +119,7 @@ public sealed class ProposeTests
         Propose(3, Delete(leaked, request: Request(3)));
         Pump();
 
-        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default], _completions.Select(completion => completion.Outcome.Error));
+        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default], _completions.Select(each => each.Outcome.Error));
         Assert.Equal(0, _replica.Machine.Current.MemoryBytes);
     }
 
