@@ -5,6 +5,7 @@ namespace Orleans.Doozer;
 /// <summary>Identifies the replies that needed a majority. An isolated node can send all others.</summary>
 internal static class MajorityReplies
 {
+    /// <remarks>An isolated leader can repeat the result of an applied write, but only until it resigns.</remarks>
     public static bool Includes(WriteReply reply) => reply.Error is DoozerErrorCode.None or DoozerErrorCode.RevisionMismatch;
 
     public static bool Includes(object? request, DoozerRead read, ReadStatus status) =>

@@ -118,7 +118,12 @@ public static class MemoryCost
     }
 
     private static bool IsAlwaysAdmitted(string path) =>
-        ControlRules.IsVoterSlot(path) || path is ControlPaths.PurgedVersions or ControlPaths.VersionedDirectories;
+        ControlRules.IsVoterSlot(path) || IsStandbyMark(path)
+        || path is ControlPaths.PurgedVersions or ControlPaths.VersionedDirectories;
+
+    // An operator writes this mark before emptying a voter's slot.
+    private static bool IsStandbyMark(string path) =>
+        path.EndsWith($"/{NodeFileNames.Standby}", StringComparison.Ordinal) && DoozerPath.IsAtOrBelow(path, ControlPaths.Nodes);
 
     // This is an upper bound, which assumes a new child and the longest author names.
     private static long OfVersion(string path, StoredFile replaced) =>

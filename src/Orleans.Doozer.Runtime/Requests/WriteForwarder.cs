@@ -27,6 +27,10 @@ internal sealed class WriteForwarder
     private readonly StoreHost _host;
     private readonly StoreHostServices _services;
     private readonly RequestBatcher<PendingWrite> _batcher;
+
+    // A call is answered only when all its writes are. If retries shared their calls with new writes, those calls would time out
+    // again whenever a commit is slow, although the leader has the retries' results.
+    private readonly RequestBatcher<PendingWrite> _retries;
     private readonly SilentLeaders _silent;
     private readonly StoreAdmission _admission;
     private readonly long _started;
@@ -36,9 +40,8 @@ internal sealed class WriteForwarder
     public WriteForwarder(StoreHost host, StoreHostServices services)
     {
         (_host, _services) = (host, services);
-        _batcher = new(
-            CommandsPerCall, BytesPerCall, write => write.Command.Length, writes => _ = CallAsync(writes), services.Time,
-            isLocal: () => host.Leader.Node == host.Self);
+        _batcher = CreateBatcher(writes => _ = CallAsync(_batcher!, writes));
+        _retries = CreateBatcher(writes => _ = CallAsync(_retries!, writes));
         _silent = new(host.Store, services, CallTimeout);
         _admission = new(host, services);
         _started = services.Time.GetTimestamp();
@@ -80,6 +83,10 @@ internal sealed class WriteForwarder
 
     private static long MemoryOf(int commandBytes) => WriteOverheadBytes + (2L * commandBytes);
 
+    private RequestBatcher<PendingWrite> CreateBatcher(Action<List<PendingWrite>> send) => new(
+        CommandsPerCall, BytesPerCall, write => write.Command.Length, send, _services.Time,
+        isLocal: () => _host.Leader.Node == _host.Self);
+
     private Task<WriteReply> RejectAsync(string cause) => Task.FromResult(
         new WriteReply(DoozerErrorCode.LimitExceeded, $"node {_host.Self} is overloaded: {cause}", default, 0)
         {
@@ -93,7 +100,7 @@ internal sealed class WriteForwarder
         Interlocked.Add(ref _pendingBytes, -bytes);
     }
 
-    private async Task CallAsync(List<PendingWrite> batch)
+    private async Task CallAsync(RequestBatcher<PendingWrite> sender, List<PendingWrite> batch)
     {
         var retry = batch;
         try
@@ -108,12 +115,25 @@ internal sealed class WriteForwarder
         }
 
         retry = AbandonExpired(retry);
-        _batcher.Complete(batch.Count - retry.Count);
+        sender.Complete(batch.Count - retry.Count);
         if (retry.Count > 0)
         {
             await Task.Delay(RetryDelay, _services.Time, _host.Leader.Changed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _batcher.Complete(retry.Count);
-            retry.ForEach(_batcher.Add);
+            sender.Complete(retry.Count);
+            retry.ForEach(Resend);
+        }
+    }
+
+    private void Resend(PendingWrite write)
+    {
+        // The leader recognizes an earlier attempt only by its ID.
+        if (write is { MayBeApplied: true, Id: not null })
+        {
+            _retries.Add(write);
+        }
+        else
+        {
+            _batcher.Add(write);
         }
     }
 

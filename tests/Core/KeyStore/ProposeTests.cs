@@ -108,7 +108,7 @@ public sealed class ProposeTests
     }
 
     [Fact]
-    public void Propose_LeasesExceedTheMemory_RejectsAGrantAndAdmitsARevocation()
+    public void Propose_LeasesExceedTheMemory_RejectsAGrantButNotARevocationOrTheRemovalOfAVoter()
     {
         var leaked = new LeaseId(1).Path;
         Propose(1, Set(leaked, "60000 leak", request: Request(1)));
@@ -117,10 +117,11 @@ public sealed class ProposeTests
 
         Propose(2, Set(new LeaseId(2).Path, "60000 leak", request: Request(2)));
         Propose(3, Delete(leaked, request: Request(3)));
+        Propose(4, Set("/ctl/node/SMALL/standby", "true", request: Request(4)));
         Pump();
 
-        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default], _completions.Select(each => each.Outcome.Error));
-        Assert.Equal(0, _replica.Machine.Current.MemoryBytes);
+        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default, default], _completions.Select(each => each.Outcome.Error));
+        Assert.Equal([2], Fates.Where(command => command.Fate != CommandStatus.Applied).Select(command => command.Token));
     }
 
     [Fact]

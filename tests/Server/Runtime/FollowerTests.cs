@@ -100,6 +100,36 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ForwardedWrite_RetriedWhileNewWritesAwaitTheirCommit_IsAnsweredWithoutThem()
+    {
+        var time = new FakeTimeProvider();
+        var leader = new SlowLeader(applied: Write);
+        var options = new DoozerOptions { RequestTimeout = TimeSpan.FromDays(1) };
+        var forwarder = new WriteForwarder(_store.Host, _store.Services with { Peers = leader, Time = time, Options = options });
+        var client = Guid.NewGuid();
+        var sequence = 0;
+
+        var retried = SendAsync(Write);
+        await Wait.UntilAsync(IsAnsweredUnderLoad, "the retry is answered");
+
+        Assert.Equal(DoozerErrorCode.None, (await retried).Error);
+
+        Task<WriteReply> SendAsync(byte[] command) =>
+            forwarder.WriteAsync(command, new RequestId(client, ++sequence, 0), CancellationToken.None);
+
+        bool IsAnsweredUnderLoad()
+        {
+            for (var write = 0; write < 10; write++)
+            {
+                _ = SendAsync([]);
+            }
+
+            time.Advance(RequestBatcher<PendingWrite>.MaxWait);
+            return retried.IsCompleted;
+        }
+    }
+
+    [Fact]
     public async Task Link_OnlyTheRegisterIsUnresponsive_IsCutUntilItAnswers()
     {
         var time = new FakeTimeProvider();
@@ -177,15 +207,42 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     /// <summary>Answers each proposal with the next status. Null stands for a lost call.</summary>
-    private sealed class ScriptedLeader(Queue<CommandStatus?> replies) : IPeers, IPeer
+    private sealed class ScriptedLeader(Queue<CommandStatus?> replies) : FakeLeader
+    {
+        protected override Task<ProposeReply> AnswerAsync(ProposeRequest request) => replies.Dequeue() is { } status
+            ? Task.FromResult(new ProposeReply([new(status, default, default, default)]))
+            : LoseAsync();
+    }
+
+    /// <summary>Has applied one command, whose first reply is lost, and never completes the commit of another.</summary>
+    private sealed class SlowLeader(byte[] applied) : FakeLeader
+    {
+        private int _calls;
+
+        protected override Task<ProposeReply> AnswerAsync(ProposeRequest request)
+        {
+            if (Interlocked.Increment(ref _calls) == 1)
+            {
+                return LoseAsync();
+            }
+
+            if (Array.Exists(request.Commands, command => command != applied))
+            {
+                return new TaskCompletionSource<ProposeReply>().Task;
+            }
+
+            var result = new CommandResult(CommandStatus.Applied, default, default, default);
+            return Task.FromResult(new ProposeReply([.. request.Commands.Select(_ => result)]));
+        }
+    }
+
+    private abstract class FakeLeader : IPeers, IPeer
     {
         public IPeer Find(string store, NodeId node) => this;
 
         public IReadOnlyList<NodeId> ActiveNodes() => [Leader];
 
-        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => replies.Dequeue() is { } status
-            ? Task.FromResult(new ProposeReply([new(status, default, default, default)]))
-            : Task.FromException<ProposeReply>(new SiloUnavailableException("the connection has closed"));
+        public Task<ProposeReply> ProposeAsync(Envelope envelope, ProposeRequest request) => AnswerAsync(request);
 
         public Task<SnapshotChunk> FetchSnapshotAsync(Envelope envelope, int chunk) => throw new NotSupportedException();
 
@@ -198,5 +255,10 @@ public sealed class FollowerTests : IAsyncLifetime
         public Task<Message[]> AcceptAsync(Envelope envelope, Accept[] accepts) => throw new NotSupportedException();
 
         public Task<int[]?> RequestLeasesAsync(Envelope envelope, LeaseRequest request) => throw new NotSupportedException();
+
+        protected static Task<ProposeReply> LoseAsync() =>
+            Task.FromException<ProposeReply>(new SiloUnavailableException("the connection has closed"));
+
+        protected abstract Task<ProposeReply> AnswerAsync(ProposeRequest request);
     }
 }

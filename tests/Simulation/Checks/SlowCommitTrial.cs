@@ -29,7 +29,8 @@ internal sealed class SlowCommitTrial(World world, DeterministicRandom random, S
 
         world.Trace.Add("slow commit", leader.Index);
         world.Holders.AreWritesStalled = true;
-        var requests = Enumerable.Range(0, Writers).Select(_ => new RequestId(random.Guid(), 1, world.Checker.Applied.Value)).ToList();
+        var since = world.Checker.Applied.Value;
+        var requests = Enumerable.Range(0, Writers).Select(_ => new RequestId(random.Guid(), 1, since)).ToList();
         RetryPending(requests);
         RetryApplied(requests);
         world.Holders.AreWritesStalled = false;
@@ -48,7 +49,7 @@ internal sealed class SlowCommitTrial(World world, DeterministicRandom random, S
         var endUs = world.Queue.NowUs + RecoveryUs;
         while (pending.Exists(attempt => attempt.AnsweredUs is null))
         {
-            SimFailure.Require(world.Queue.NowUs < endUs, "liveness", $"node {leader.Index} did not answer a write after a stall");
+            SimFailure.Require(world.Queue.NowUs < endUs, "liveness", $"node {leader.Index} did not answer after a stall");
             Pass(StepUs);
         }
 

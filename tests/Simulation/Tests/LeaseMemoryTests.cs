@@ -25,7 +25,7 @@ public sealed class LeaseMemoryTests(ITestOutputHelper output)
 
         foreach (var numbers in Enumerable.Range(1, Leases).Chunk(LeasesPerSlot))
         {
-            var grants = numbers.Select(number => new Command(null, WriteKind.Set, new LeaseId(number).Path, value, Revision.Clobber));
+            var grants = numbers.Select(id => new Command(null, WriteKind.Set, new LeaseId(id).Path, value, Revision.Clobber));
             machine.Apply(machine.Applied.Next, BatchCodec.Encode([.. grants.Select(CommandCodec.Encode)]));
             machine.ForgetBelow(machine.SnapshotCandidate);
             machine.ReleaseOldStates();

@@ -15,7 +15,7 @@ internal sealed class RowReader(
 
         // A running silo may have deleted a row, and may have written it again. The other rows would fail the last pass.
         var rounds = log.IsLast ? 1 : KeyList.MaxRechecks;
-        for (var round = 0; round < rounds && !unfound.TrueForAll(IsLeftBehind); round++)
+        for (var round = 0; round < rounds && unfound.Exists(NeedsRecheck); round++)
         {
             var again = await CopyException.RequireAsync(
                 $"list the keys of {list}", () => list.ListRowsAsync(scope.Copy.ServiceId, cancellationToken), cancellationToken)
@@ -51,7 +51,9 @@ internal sealed class RowReader(
     private static List<Row> Group(List<ListedRow> rows) => [.. rows.GroupBy(row => row.Readings[^1])
         .Select(same => new Row(same.First().Readings, same.Count(), same.Count(row => row.HasValue)))];
 
-    private bool IsLeftBehind(Row row) => scope.Copy.LeftBehind.Contains(UndeclaredRecords.UnreadableKindOf(row.Columns));
+    // The kind of a row that is left behind also fits live rows, so the last pass must not rely on it.
+    private bool NeedsRecheck(Row row) =>
+        log.IsLast || !scope.Copy.LeftBehind.Contains(UndeclaredRecords.UnreadableKindOf(row.Columns));
 
     /// <summary>Reads rows, and returns those that the provider has not found.</summary>
     private async Task<List<Row>> ReadAsync(List<Row> rows)
