@@ -1,6 +1,7 @@
 using Doozer.Cli.Locks;
 using Google.Protobuf;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Jobs;
 
 namespace Doozer.Cli.Jobs;
 
@@ -48,7 +49,7 @@ internal sealed class JobStore(IDoozer doozer)
                 }
 
                 TransactionBuilder transaction = Save(name, job.Revision, changed);
-                if (job.Owner is not null && state.Turn is not null && changed?.Turn is null)
+                if (job.Owner is not null && JobControl.CompletesRun(state, changed))
                 {
                     transaction = transaction.Delete(JobFiles.ClaimOf(name));
                 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Doozer.Cli.Cluster;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Jobs;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Jobs;
@@ -65,8 +66,7 @@ internal static class JobText
         return text;
     }
 
-    internal static string Format(DateTimeOffset? time) =>
-        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
+    internal static string Format(DateTimeOffset? time) => JobReport.FormatTime(time);
 
     private static string DescribeRetry(JobReport job)
     {

@@ -3,6 +3,7 @@ using Doozer.Cli.CommandLine;
 using Doozer.Cli.Jobs;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Jobs;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -89,7 +90,7 @@ internal sealed class JobsCommand : Verb
         string name = context.Arguments[1];
         JobEntry job = await jobs.ReadAsync(DirectoryOf(name), cancellationToken);
         var report = new JobReport(name, job.State ?? throw JobStore.NotFound(name), job.Owner, context.Console.Time.GetUtcNow());
-        context.Output.Write(context.Get(Json) ? report.ToJson() : JobText.Details(report));
+        context.Output.Write(context.Get(Json) ? JobReportJson.Format(report) : JobText.Details(report));
     }
 
     private static async Task ControlAsync(VerbContext context, JobStore jobs, CancellationToken cancellationToken)
@@ -100,10 +101,10 @@ internal sealed class JobsCommand : Verb
         await jobs.ChangeAsync(DirectoryOf(name), (job, state, now) => action switch
         {
             "run" => Request(job, state, now),
-            "cancel" => Cancel(name, state, now, completes: job.Owner is null || context.Get(Force)),
+            "cancel" => JobControl.Cancel(state, job.Owner is not null, context.Get(Force), StampText.CurrentAuthor, now)
+                ?? throw new ExitException($"the job {name} has no run or retry to cancel", ExitCode.RevisionMismatch),
             "pause" => JobRules.Pause(state),
-            "resume" when !state.IsPaused => state,
-            "resume" => JobRules.Resume(Settle(job, state, now), job.Owner is not null),
+            "resume" => JobControl.Resume(state, job.Owner is not null, now),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
         if (replaced is not null)
@@ -127,7 +128,7 @@ internal sealed class JobsCommand : Verb
         JobState Request(JobEntry job, JobState state, DateTimeOffset now)
         {
             replaced = JobRules.FindPlannedRetry(state);
-            return JobRules.RequestRun(Settle(job, state, now), now) ?? throw Busy(name, job);
+            return JobControl.Run(state, job.Owner is not null, now) ?? throw Busy(name, job);
         }
 
         async Task<bool> WaitAsync(Predicate<JobState> hasEffect)
@@ -150,17 +151,6 @@ internal sealed class JobsCommand : Verb
 
             return false;
         }
-    }
-
-    /// <summary>Completes a run that will not start again, in case none of the job's processes has done so.</summary>
-    private static JobState Settle(JobEntry job, JobState state, DateTimeOffset now) =>
-        job.Owner is null ? JobRules.CompleteAbandoned(state, now) ?? state : state;
-
-    private static JobState Cancel(string name, JobState state, DateTimeOffset now, bool completes)
-    {
-        JobState requested = JobRules.RequestCancellation(state, StampText.CurrentAuthor)
-            ?? throw new ExitException($"the job {name} has no run or retry to cancel", ExitCode.RevisionMismatch);
-        return completes ? JobRules.CompleteCanceled(requested, now) ?? requested : requested;
     }
 
     private static ExitException Busy(string name, JobEntry job) => new(
@@ -193,7 +183,7 @@ internal sealed class JobsCommand : Verb
         token.QualifyEmptyList(jobs.Count, "jobs");
         if (context.Get(Json))
         {
-            context.Output.Write(JobReport.ToJson(jobs));
+            context.Output.Write(JobReportJson.Format(jobs));
             return;
         }
 

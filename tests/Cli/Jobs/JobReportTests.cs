@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text;
-using Doozer.Cli.Jobs;
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Jobs;
 
 namespace Doozer.Cli.Tests.Jobs;
 
 public sealed class JobReportTests
 {
     [Fact]
-    public void Problem_CasesOfTheWebUi_NamesTheSameJobsAsLate()
+    public void Problem_ByDueTimeAndClaim_NamesTheLateJobs()
     {
         var now = DateTimeOffset.Parse(JobDelayCase.Now, CultureInfo.InvariantCulture);
 

@@ -48,7 +48,7 @@ internal static partial class Names
             .Concat(typeof(ExitCode).GetFields(BindingFlags.Static | BindingFlags.NonPublic).Select(code => $"exit code {code.GetRawConstantValue()}: {code.Name}"))
             .Concat(VariablesIn(typeof(ExitCode).Assembly)).Concat(VariablesIn(typeof(WireConnection).Assembly)).Concat(VariablesIn(typeof(IdentitySettings).Assembly))
             .Concat(OfJson(typeof(ExitCode).Assembly))
-            .Concat(OfJson(typeof(DoozerClient).Assembly)
+            .Concat(OfJson(typeof(IDoozer).Assembly)
                 .Where(name => name.StartsWith("json JobState", StringComparison.Ordinal)));
     }
 

@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// is wrong for zones with negative daylight saving time, such as Europe/Dublin. This class converts from UTC only.
 /// Private members count in seconds since 1970.
 /// </remarks>
-internal sealed class JobSchedule
+internal sealed class JobSchedule : IJobSchedule
 {
     /// <summary>The maximum number of missed due times that are counted.</summary>
     public const int MaxCount = 100_000;
@@ -34,7 +34,7 @@ internal sealed class JobSchedule
     public DateTimeOffset? After(DateTimeOffset moment) =>
         After(moment.ToUnixTimeSeconds()) is { } next ? DateTimeOffset.FromUnixTimeSeconds(next) : null;
 
-    /// <summary>The last due time in a period, excluding its start; null when there is none.</summary>
+    /// <inheritdoc/>
     public DateTimeOffset? LastBetween(DateTimeOffset start, DateTimeOffset end)
     {
         // Cronos' previous occurrence does not always mirror its next one, so this searches with After.
@@ -44,7 +44,7 @@ internal sealed class JobSchedule
             : null;
     }
 
-    /// <summary>Counts the due times in a period, excluding its start.</summary>
+    /// <inheritdoc/>
     public int CountBetween(DateTimeOffset first, DateTimeOffset last)
     {
         var count = 0;

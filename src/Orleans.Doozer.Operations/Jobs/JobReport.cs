@@ -1,11 +1,10 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
-using Orleans.Doozer;
+using System.Globalization;
 
-namespace Doozer.Cli.Jobs;
+namespace Orleans.Doozer.Operations.Jobs;
 
 /// <summary>
-/// Describes a job for <c>doozer jobs</c>. It uses this machine's clock, because reading the cluster's clock takes a write.
+/// Describes a job for <c>doozer jobs</c> and the web UI. Both use their machine's clock, because reading the cluster's clock
+/// takes a write. The public properties are the fields of <c>doozer jobs --json</c>.
 /// </summary>
 internal sealed class JobReport(string name, JobState state, string? owner, DateTimeOffset now)
 {
@@ -57,10 +56,8 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
 
     private TimeSpan? ExceededLimit => owner is null ? null : JobRules.FindExceededLimit(state, now);
 
-    internal static string ToJson(IReadOnlyList<JobReport> jobs) =>
-        JsonSerializer.Serialize(new(jobs), JobReportJson.Default.JobList) + "\n";
-
-    internal string ToJson() => JsonSerializer.Serialize(this, JobReportJson.Default.JobReport) + "\n";
+    internal static string FormatTime(DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
 
     private string? DescribeDelay()
     {
@@ -70,7 +67,7 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
         }
 
         string cause = owner is null ? $"no process is running it. {NoProcessRemedy}" : "its previous run has not finished";
-        return $"is late: it has been due since {JobText.Format(due)}, and {cause}";
+        return $"is late: it has been due since {FormatTime(due)}, and {cause}";
     }
 
     // A start deadline does not matter here: only a process that runs the job advances its next due time.
@@ -103,11 +100,3 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
         DateTimeOffset Due, bool Manual, int Attempt, DateTimeOffset Started, DateTimeOffset Ended, string Owner, string Outcome,
         string? Error, string? Exception);
 }
-
-/// <summary>The document that <c>doozer jobs --json</c> prints.</summary>
-internal sealed record JobList(IReadOnlyList<JobReport> Jobs);
-
-/// <summary>The source-generated serializer, which Native AOT requires.</summary>
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, NewLine = "\n")]
-[JsonSerializable(typeof(JobList))]
-internal sealed partial class JobReportJson : JsonSerializerContext;

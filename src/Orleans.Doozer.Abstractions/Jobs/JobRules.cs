@@ -12,7 +12,7 @@ internal static class JobRules
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
     /// <summary>Creates the state of a new job. Earlier due times are ignored.</summary>
-    public static JobState Create(JobPlan plan, JobSchedule schedule, DateTimeOffset now) =>
+    public static JobState Create(JobPlan plan, IJobSchedule schedule, DateTimeOffset now) =>
         new() { Plan = plan, Next = schedule.After(now) };
 
     /// <summary>Replaces the plan. A run that is due under the old plan stays pending.</summary>
@@ -22,7 +22,7 @@ internal static class JobRules
     /// <param name="schedule">The new plan's schedule.</param>
     /// <param name="now">The store's time.</param>
     /// <returns>Null if the change must wait, because a run is unfinished and the next one is already due.</returns>
-    public static JobState? Replace(JobState state, JobSchedule? old, JobPlan plan, JobSchedule schedule, DateTimeOffset now)
+    public static JobState? Replace(JobState state, IJobSchedule? old, JobPlan plan, IJobSchedule schedule, DateTimeOffset now)
     {
         var due = FindDue(state, old, now);
         return state.Turn is not null && due is not null
@@ -34,7 +34,7 @@ internal static class JobRules
     /// Returns the first due time of a new or resumed schedule. <paramref name="now"/> is only a lower bound of the store's time,
     /// so another process may already have run a later due time, which must not become due again.
     /// </summary>
-    public static DateTimeOffset? FindNext(JobState state, JobSchedule schedule, DateTimeOffset now)
+    public static DateTimeOffset? FindNext(JobState state, IJobSchedule schedule, DateTimeOffset now)
     {
         // A manual run covers no due time.
         var latest = state.Turn is { Count: > 0 } ? state.Turn : state.Last?.Turn;
@@ -48,11 +48,11 @@ internal static class JobRules
     /// Whether <see cref="JobState.Next"/> skips a due time that is still to come. That happens when it was computed while the
     /// store's clock was ahead.
     /// </summary>
-    public static bool IsScheduledAhead(JobState state, JobSchedule schedule, DateTimeOffset now) =>
+    public static bool IsScheduledAhead(JobState state, IJobSchedule schedule, DateTimeOffset now) =>
         state.Next > schedule.After(now + ClockTolerance);
 
     /// <summary>Returns when an unclaimed job may start, or null if it runs only on request.</summary>
-    public static DateTimeOffset? FindStart(JobState state, JobSchedule schedule, DateTimeOffset now)
+    public static DateTimeOffset? FindStart(JobState state, IJobSchedule schedule, DateTimeOffset now)
     {
         var start = state switch
         {
@@ -70,7 +70,7 @@ internal static class JobRules
     }
 
     /// <summary>Starts an attempt of the pending run, of the due run, or else of the run that waits for a retry.</summary>
-    public static JobState Begin(JobState state, JobSchedule schedule, DateTimeOffset now)
+    public static JobState Begin(JobState state, IJobSchedule schedule, DateTimeOffset now)
     {
         if (state.Turn is null && FindDue(state, schedule, now) is { } due)
         {
@@ -216,7 +216,7 @@ internal static class JobRules
         state.Turn is null ? state with { Turn = new(now, now, 0, 0) } : null;
 
     /// <summary>Returns the due times that no run covers yet, or null if there are none or the start deadline passed.</summary>
-    public static JobTurn? FindDue(JobState state, JobSchedule? schedule, DateTimeOffset now)
+    public static JobTurn? FindDue(JobState state, IJobSchedule? schedule, DateTimeOffset now)
     {
         if (state.IsPaused || state.Next is not { } first || first > now)
         {
