@@ -24,6 +24,8 @@ internal sealed class ViewerException(int status, string code, string message) :
 
     public static ViewerException NotFound(string message) => new(StatusCodes.Status404NotFound, "notFound", message);
 
+    public static ViewerException Conflict(string message) => new(StatusCodes.Status409Conflict, "conflict", message);
+
     public static ViewerException Forbidden(string code, string message) => new(StatusCodes.Status403Forbidden, code, message);
 
     /// <summary>Translates a store error to an API error.</summary>

@@ -173,7 +173,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
         services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
-        services.AddSingleton<TokenRoutes>();
+        services.AddSingleton<TokenRoutes>().AddSingleton<JobRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -203,6 +203,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<WriteRoutes>().Map(app);
         services.GetRequiredService<LeaseRoutes>().Map(app);
         services.GetRequiredService<TokenRoutes>().Map(app);
+        services.GetRequiredService<JobRoutes>().Map(app);
         services.GetRequiredService<CompareRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);
         services.GetRequiredService<LiveRoutes>().Map(app);

@@ -58,6 +58,26 @@ public sealed class ClusterTests(Browser browser, SharedCluster cluster)
         await site.Nodes[1].StartAsync();
     }
 
+    [SkippableFact]
+    public async Task ClusterAndOverview_VoterIsRemoved_ShowItAsAStandby()
+    {
+        await using var site = await Site.StartAsync(browser, nodes: 3);
+        var address = site.Nodes[1].Address.ToString();
+        var removed = await Programs.RunAsync(Programs.Doozer, ["members", "remove", address], uri: site.Nodes[0].Uri);
+        Assert.True(removed.ExitCode == 0, removed.Error);
+
+        var page = await site.OpenLiveAsync("/cluster");
+
+        var card = page.GetByTestId("node").Filter(new() { HasText = $" at {address}" });
+        await Assertions.Expect(card.Locator(".role")).ToHaveTextAsync("standby");
+        await Assertions.Expect(card.Locator(".node-lag")).ToHaveTextAsync("healthy");
+        await page.SaveScreenshotAsync("cluster-standby");
+        await site.GoLiveAsync(page, "/");
+        var row = page.GetByTestId("first-nodes").GetByRole(AriaRole.Row).Filter(new() { HasText = address });
+        await Assertions.Expect(row).ToContainTextAsync("standby");
+        Assert.Empty(site.Faults);
+    }
+
     /// <summary>An operator who was just paged opens the root URL.</summary>
     [SkippableFact]
     public async Task Overview_VotersDieOrHang_NamesThemWithinThreeSeconds()

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
@@ -17,7 +18,7 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         var job = page.GetByTestId("job").Filter(new() { HasText = "a report" });
         await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Failed");
         await Assertions.Expect(job).ToContainTextAsync("0 2 * * *");
-        await Assertions.Expect(job).ToContainTextAsync("failed: no paper");
+        await Assertions.Expect(job).ToContainTextAsync("failed in its last run: no paper");
 
         await job.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Paused");
@@ -30,7 +31,10 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Running");
         await job.GetByRole(AriaRole.Button, new() { Name = "a report" }).ClickAsync();
         await Assertions.Expect(job).ToContainTextAsync("db2 shop");
-        Assert.Matches("^{\"plan\":{\"cron\":\"0 2 \\* \\* \\*\",\"zone\":\"UTC\"},\"isPaused\":false,\"colour\":\"blue\",.*\"turn\":{\"first\":", await site.Client.GetAsync("/job/a%20report/state"));
+        using var stored = JsonDocument.Parse(await site.Client.GetAsync("/job/a%20report/state"));
+        var fields = stored.RootElement.EnumerateObject().Select(field => field.Name);
+        Assert.Equal(["colour", "isPaused", "last", "plan", "turn"], fields.Order());
+        Assert.False(stored.RootElement.GetProperty("isPaused").GetBoolean());
         Assert.Empty(site.Faults);
     }
 
@@ -49,7 +53,8 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
             """);
         var page = await site.OpenSignedInAsync("/", Site.ReadWrite);
         var warnings = page.GetByTestId("first-soon");
-        await Assertions.Expect(warnings).ToContainTextAsync("Job hung: Still running after its time limit of 5 min");
+        await Assertions.Expect(warnings).ToContainTextAsync("Job hung is still running after its time limit of 00:05:00");
+        await page.SaveScreenshotAsync("overview-jobs");
 
         await warnings.GetByRole(AriaRole.Link, new() { Name = "hung" }).ClickAsync();
 
@@ -57,12 +62,61 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Timed out");
         await Assertions.Expect(job.GetByTestId("job-attempt")).ToContainTextAsync("<b>outer</b> ---> inner");
         await Assertions.Expect(job).ToContainTextAsync("at Report.Print()");
+        await page.SaveScreenshotAsync("jobs-timed-out");
         await job.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
         await job.GetByRole(AriaRole.Button, new() { Name = "Force cancel" }).ClickAsync();
         Assert.Contains($"\"cancel\":{{\"turn\":{Turn}", await site.Client.GetAsync("/job/hung/state"), StringComparison.Ordinal);
         Assert.NotEmpty(await site.Client.GetAsync("/job/hung/claim"));
         await page.GetByTestId("confirm-force").ClickAsync();
         await Wait.UntilAsync(async () => await site.Client.GetAsync("/job/hung/claim") == "", "the claim is deleted");
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync("Canceled");
         Assert.Empty(site.Faults);
+    }
+
+    [SkippableTheory]
+    [InlineData("resume", "Resume", true, "Interrupted", "interrupted")]
+    [InlineData("cancel", "Cancel", false, "Canceled", "canceled")]
+    [InlineData("run", "Run now", true, "Pending", "pending")]
+    public async Task Command_ProcessDiedDuringARun_HasTheResultOfTheCli(
+        string command, string button, bool isPaused, string badge, string status)
+    {
+        await using var site = await node.VisitAsync(browser);
+        const string Time = "2020-01-01T02:00:00+00:00";
+        const string Turn = $$"""{"first":"{{Time}}","due":"{{Time}}","count":1,"attempt":1}""";
+        var state = $$$"""
+            {"plan":{"cron":"0 2 * * *","zone":"UTC"},"isPaused":{{{JsonSerializer.Serialize(isPaused)}}},"turn":{{{Turn}}},
+            "started":{"turn":{{{Turn}}},"began":"{{{Time}}}","owner":"db2 shop"}}
+            """;
+        await site.Client.SetAsync($"/job/cli-{command}/state", state);
+        await site.Client.SetAsync($"/job/web-{command}/state", state);
+        await RunCliAsync(site, command, $"cli-{command}");
+        var expected = await DescribeAsync(site, $"cli-{command}");
+        Assert.StartsWith($"{status}:", expected, StringComparison.Ordinal);
+        var page = await site.OpenSignedInAsync($"/jobs?job=web-{command}", Site.ReadWrite);
+        var job = page.GetByTestId("job").Filter(new() { HasText = $"web-{command}" });
+
+        await job.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
+
+        await Assertions.Expect(job.GetByTestId("job-state")).ToHaveTextAsync(badge);
+        await Assertions.Expect(job.GetByTestId("job-attempt")).ToContainTextAsync("db2 shop");
+        Assert.Equal(expected, await DescribeAsync(site, $"web-{command}"));
+        await page.SaveScreenshotAsync($"jobs-{command}");
+        Assert.Empty(site.Faults);
+    }
+
+    /// <summary>Returns a job's status and the outcomes of its attempts, as the CLI reports them.</summary>
+    private static async Task<string> DescribeAsync(Site site, string name)
+    {
+        using var job = JsonDocument.Parse(await RunCliAsync(site, "show", name, "--json"));
+        var outcomes = job.RootElement.GetProperty("history").EnumerateArray().Select(run => run.GetProperty("outcome"));
+        return $"{job.RootElement.GetProperty("status")}: {string.Join(", ", outcomes)}";
+    }
+
+    private static async Task<string> RunCliAsync(Site site, params string[] arguments)
+    {
+        var result = await Programs.RunAsync(
+            Programs.Doozer, ["jobs", .. arguments], uri: $"{site.Nodes[0].Uri}&sk={Site.ReadWrite}");
+        Assert.True(result.ExitCode == 0, result.Error);
+        return result.Output;
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Playwright;
 
 namespace Orleans.Doozer.Viewer.BrowserTests;
@@ -165,16 +164,6 @@ public sealed class ModuleTests(ModulePage shared) : IClassFixture<ModulePage>
             (await new CompressingWriter(null).set('/a', 1, tooLarge)).kind,
         ].join();
         return results === 'complete,tooLarge,refused' ? '' : results;
-        """);
-
-    [SkippableFact]
-    public Task JobStatus_CasesOfTheCli_NamesTheSameJobsAsLate() => RunAsync(
-        $$"""
-        const { statusOf } = await import('/js/views/jobs/job-status.js');
-        const now = '{{JobDelayCase.Now}}';
-        const isLate = ({ State, IsRunning }) =>
-            statusOf({ state: JSON.parse(State), claim: IsRunning ? `${now} host` : null }, Date.parse(now)).problem.startsWith('Due since');
-        return {{JsonSerializer.Serialize(JobDelayCase.All)}}.filter(job => isLate(job) !== job.IsLate).map(job => job.Name).join();
         """);
 
     /// <summary>Runs a function body in the page. The function returns a description of any failure.</summary>

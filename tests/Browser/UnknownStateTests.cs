@@ -17,7 +17,7 @@ public sealed class UnknownStateTests(Browser browser)
         await using var site = await Site.StartAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
         var failure = new TaskCompletionSource();
-        await page.RouteAsync("**/api/find?*", async route =>
+        await page.RouteAsync("**/api/{find,jobs}?*", async route =>
         {
             await failure.Task;
             await route.AbortAsync();

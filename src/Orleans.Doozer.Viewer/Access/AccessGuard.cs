@@ -41,7 +41,7 @@ internal sealed class AccessGuard(
         {
             throw ViewerException.Forbidden(
                 "token",
-                "access tokens are accepted only for files, transactions, leases and metrics; this route requires a secret");
+                "access tokens are accepted only for files, transactions, leases, jobs and metrics; this route needs a secret");
         }
 
         RequireLevel(caller, requirement?.Level ?? AccessLevel.None);

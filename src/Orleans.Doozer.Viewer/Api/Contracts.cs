@@ -117,3 +117,40 @@ internal sealed record CompareReply(
     bool? Evicts, bool? SkipsMembership, bool? SkipsStreams);
 
 internal sealed record WriteResult(long Revision);
+
+internal sealed record JobsReply(long At, long Time)
+{
+    public int Count { get; set; }
+
+    public int Problems { get; set; }
+
+    public int Unreadable { get; set; }
+
+    public int Matching { get; set; }
+
+    public IEnumerable<JobInfo> Jobs { get; set; } = [];
+}
+
+internal sealed record JobInfo(string Name, string Path, long Revision, string Status, string Cron, string Zone, bool Paused)
+{
+    public string? Problem { get; init; }
+
+    public long? Next { get; init; }
+
+    public long? RetryAt { get; init; }
+
+    public bool HasRetry { get; init; }
+
+    public bool CanRun { get; init; }
+
+    public bool CanCancel { get; init; }
+
+    public JobRunInfo? Running { get; init; }
+
+    public IReadOnlyList<JobAttemptInfo> History { get; init; } = [];
+}
+
+internal sealed record JobRunInfo(string Owner, long? Started);
+
+internal sealed record JobAttemptInfo(
+    bool Manual, int Attempt, long Started, long Ended, string? Owner, string Outcome, string? Error, string? Exception);

@@ -27,7 +27,11 @@ internal static class StoreWriter
     public static async Task<long?> WriteAsync(HttpContext context, ServingNode serving, DoozerTransaction transaction)
     {
         var token = TokenAuthorization.CallerOf(context).Token;
-        var request = CreateRequest(context, serving, token?.Token, transaction);
+        var request = new WriteRequest(serving.Store.NewRequestId(), transaction)
+        {
+            By = DenialAudit.IdentityOf(context),
+            Author = AuthorOf(context),
+        };
         if (token is not null)
         {
             (request, var denial) = await token.AuthorizeAsync(request, serving.Store, context.RequestAborted);
@@ -59,14 +63,8 @@ internal static class StoreWriter
         return new([.. compares], [.. writes], []);
     }
 
-    private static WriteRequest CreateRequest(
-        HttpContext context, ServingNode serving, string? token, DoozerTransaction transaction)
-    {
-        var address = $"{context.Connection.RemoteIpAddress}";
-        return new(serving.Store.NewRequestId(), transaction)
-        {
-            By = DenialAudit.IdentityOf(context),
-            Author = token is null ? AuthorName.OfWebUi(address) : AuthorName.OfToken(token),
-        };
-    }
+    /// <summary>Returns the author that is recorded with the changes of a request.</summary>
+    public static string AuthorOf(HttpContext context) => TokenAuthorization.CallerOf(context).Token?.Token is { } token
+        ? AuthorName.OfToken(token)
+        : AuthorName.OfWebUi($"{context.Connection.RemoteIpAddress}");
 }

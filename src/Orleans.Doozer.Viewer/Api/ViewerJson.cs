@@ -28,6 +28,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(RestoreBody))]
 [JsonSerializable(typeof(LeaseResult))]
 [JsonSerializable(typeof(TokensReply))]
+[JsonSerializable(typeof(JobsReply))]
 [JsonSerializable(typeof(CompareReply))]
 [JsonSerializable(typeof(WriteBody))]
 [JsonSerializable(typeof(WriteResult))]

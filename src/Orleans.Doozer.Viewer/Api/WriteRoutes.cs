@@ -77,7 +77,7 @@ internal sealed class WriteRoutes(ViewerNode node)
             : stat.IsFile ? $"revision conflict: {change.Path} is now at revision {stat.Revision}; nothing was changed"
             : $"{change.Path} does not exist, or is below a file; nothing was changed";
         await ErrorWriter.WriteAsync(
-            context, Conflict(message), StoreReader.FindFile(view, change.Path), stat.IsDirectory ? true : null);
+            context, ViewerException.Conflict(message), StoreReader.FindFile(view, change.Path), stat.IsDirectory ? true : null);
     }
 
     private async Task CommitAsync(HttpContext context)
@@ -195,14 +195,12 @@ internal sealed class WriteRoutes(ViewerNode node)
         var message = conflicts.Count == 0
             ? "a file was modified concurrently, or one path is below another; nothing was changed"
             : $"revision conflict on {string.Join(", ", conflicts)}; nothing was changed";
-        await ErrorWriter.WriteAsync(context, Conflict(message));
+        await ErrorWriter.WriteAsync(context, ViewerException.Conflict(message));
     }
 
     private static Task AnswerAsync(HttpContext context, long revision) =>
         context.Response.WriteAsJsonAsync(
             new WriteResult(revision), ViewerJson.Shapes.WriteResult, cancellationToken: context.RequestAborted);
-
-    private static ViewerException Conflict(string message) => new(StatusCodes.Status409Conflict, "conflict", message);
 
     /// <summary>Rejects a resumed upload, whose fragment would otherwise replace the whole value (RFC 9110, 14.5).</summary>
     private static void RequireWholeValue(HttpRequest request)

@@ -38,6 +38,10 @@ internal sealed record ClusterNode
 
     public string? State { get; init; }
 
+    public string? StateText { get; init; }
+
+    public bool? NeedsAttention { get; init; }
+
     public long? AwaySince { get; init; }
 
     public bool? AwayLonger { get; init; }
@@ -45,6 +49,8 @@ internal sealed record ClusterNode
     public IReadOnlyList<string>? Notices { get; init; }
 
     public required string Role { get; init; }
+
+    public string? ClusterRole { get; init; }
 
     public string? Address { get; init; }
 

@@ -9,11 +9,12 @@ using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Viewer.Feeds;
 using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
-/// <summary>How the statuses of three nodes reach the readiness check and the metrics of the first.</summary>
+/// <summary>How the statuses of three nodes reach the readiness check, the metrics and the cluster feed of the first.</summary>
 public sealed class ClusterHealthTests : IDisposable
 {
     private readonly ThreeNodes _nodes = new();
@@ -49,6 +50,28 @@ public sealed class ClusterHealthTests : IDisposable
 
         Assert.Equal(status, response.StatusCode);
         Assert.Contains(line, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("joining", "joining", "joining: has not copied the data yet", true)]
+    [InlineData("nothing", "leader", "healthy", false)]
+    [InlineData("slightly behind", "leader", "behind by 2 revisions", false)]
+    [InlineData("far behind", "leader", "behind by 500 revisions", true)]
+    public async Task ClusterFeed_ByProblemOfThisNode_HasTheStateOfTheCli(
+        string problem, string role, string stateText, bool needsAttention)
+    {
+        _nodes.Report(problem);
+        using var node = new ViewerNode();
+        await using var services = new ServiceCollection().AddSingleton<IStoreNodes>(_nodes.Store)
+            .AddSingleton<IStoreInspectors>(_nodes).AddSingleton(_metrics).AddOptions().BuildServiceProvider();
+        node.Serve(services);
+        await _nodes.Health.ObserveAsync();
+
+        var frame = await new ClusterFeed(node, new FakeTimeProvider()).ReadAsync(node.State.Serving!);
+
+        var self = frame.Nodes.Single(each => each.Self);
+        Assert.Equal((role, stateText, needsAttention), (self.Role, self.StateText, self.NeedsAttention));
+        Assert.Equal(["leader", "voter", "voter"], frame.Nodes.Select(each => each.ClusterRole));
     }
 
     [Fact]
@@ -129,6 +152,8 @@ public sealed class ClusterHealthTests : IDisposable
                     ("own disk failing", true) => status with { DiskProblem = "a sync took 9 s" },
                     ("broken", true) => status with { Broken = "two leaders" },
                     ("joining", true) => status with { HasJoined = false },
+                    ("slightly behind", false) => status with { Applied = new(102), Revision = new(status.Revision.Value + 2) },
+                    ("far behind", false) => status with { Applied = new(600), Revision = new(status.Revision.Value + 500) },
                     _ => status,
                 };
             }

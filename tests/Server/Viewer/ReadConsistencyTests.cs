@@ -28,6 +28,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         "/api/history?path=/app/x",
         "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
         "/api/locks?",
+        "/api/jobs?",
         "/api/log?path=/app",
         "/api/space?path=/app",
     ];
@@ -267,6 +268,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
             _store.Set("/app/x", Marker);
             _store.Set($"/app/{Marker}", "");
             _store.Set($"/lock/{Marker}/0000000000000001", "");
+            _store.Set(JobFiles.StateOf(Marker), """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
         }
 
         return Task.CompletedTask;

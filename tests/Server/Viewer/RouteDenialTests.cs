@@ -44,6 +44,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["GET /api/events?glob=DIR/*&from=1&wait=60"] = Rule.Search,
         ["GET /api/changes"] = Rule.Search,
         ["GET /api/events"] = Rule.Search,
+        ["GET /api/jobs"] = Rule.Search,
         ["GET /api/tree"] = Rule.Filtered,
         ["GET /api/tree?offset=1&revision=REV"] = Rule.Filtered,
         ["GET /api/tree?after=d"] = Rule.Filtered,
@@ -63,6 +64,11 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["POST /api/transaction {'changes':[NEW,{'path':'DIR/a','revision':REV,'delete':true}]}"] = Rule.OwnFiles,
         ["POST /api/transaction {'changes':[NEW],'checks':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
         ["POST /api/restore {'revision':REV,'files':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
+        ["POST /api/job?path=/jobDIR/state&command=pause"] = Rule.OwnFiles,
+        ["POST /api/job?path=/jobDIR/state&command=run"] = Rule.OwnFiles,
+
+        // The job is not paused, so this command writes nothing.
+        ["POST /api/job?path=/jobDIR/state&command=resume"] = Rule.OwnFiles,
         ["POST /api/lease"] = Rule.AnyToken,
         ["PUT /api/lease?lease=LEASE"] = Rule.AnyToken,
         ["DELETE /api/lease?lease=LEASE"] = Rule.OwnFiles,

@@ -39,6 +39,7 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private volatile HealthSummary? _summary;
     private int _isPolling;
     private long? _polledAt;
+    private long _newestRevision;
     private Slot _decided;
     private (long At, Slot Decided)? _leaderQuery;
 
@@ -160,6 +161,9 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     {
         var view = store.HasJoined ? store.Current : null;
 
+        // This node may be the one that lags, which only the revisions of the previous observation can show.
+        var reference = Math.Max(view?.Revision.Value ?? 0, _newestRevision);
+
         // Both queries run in parallel, because each can take its whole timeout while nodes are down.
         var search = HasMissingNode() ? FindReplacedAsync() : Task.FromResult<IReadOnlyList<string>>([]);
         var replies = await NodeQuery.QueryAllAsync(inspector.Nodes, inspector.GetStatusAsync, time);
@@ -169,9 +173,10 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
         var state = await ClusterState.EvaluateAsync(
             view is null ? MemberFiles.None : ReadMembers(view),
             [.. replies.Select(reply => ToAnswer(reply, view, replaced)).OfType<NodeAnswer>()],
-            reference: view?.Revision.Value ?? 0,
+            reference,
             witness: view is null || store.Leader.IsNone ? null : this,
             CancellationToken.None);
+        _newestRevision = state.Revision;
         var summary = _summary = HealthSummary.Of(state);
         var (unreachable, since) = _outages.Observe(unresponsive, summary.StatusName);
         return new(replies, state, summary, unreachable, since);

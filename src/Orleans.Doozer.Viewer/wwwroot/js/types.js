@@ -66,10 +66,13 @@
  * @property {string} [problem]
  * @property {string} [name] what people call it
  * @property {string} [state] as `doozer status --json` says it
+ * @property {string} [stateText] The column STATE of `doozer status`.
+ * @property {boolean} [needsAttention]
  * @property {number} [awaySince]
  * @property {boolean} [awayLonger] it was away when somebody first looked
  * @property {string[]} [notices]
  * @property {'leader' | 'voter' | 'follower' | 'joining' | 'unknown'} role
+ * @property {'leader' | 'voter' | 'follower' | 'standby' | 'none'} [clusterRole]
  * @property {string} [address]
  * @property {string} [hostname]
  * @property {string} [version]

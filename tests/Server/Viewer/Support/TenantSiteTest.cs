@@ -10,8 +10,8 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Viewer.Tests.Support;
 
 /// <summary>
-/// Gives each test a web server with both passwords and two stores. The token may write <c>/own</c>, and must never see the word
-/// <see cref="Hidden"/>.
+/// Gives each test a web server with both passwords and two stores. The token may write <c>/own</c> and the job of that
+/// name, and must never see the word <see cref="Hidden"/>.
 /// </summary>
 public abstract class TenantSiteTest : IAsyncLifetime
 {
@@ -22,6 +22,8 @@ public abstract class TenantSiteTest : IAsyncLifetime
 
     private protected SingleNodeStore Store { get; } = new();
 
+    private protected SingleNodeStore Second { get; } = new() { Store = "second" };
+
     private protected LogLines Log { get; } = new();
 
     private protected Site Site { get; private set; } = null!;
@@ -29,19 +31,20 @@ public abstract class TenantSiteTest : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Store.Status = Store.Status with { OldestRevision = new(1) };
-        Permit(reads: [], writes: ["/own/**"]);
+        Permit(reads: [], writes: ["/own/**", JobFiles.AllOf("own")]);
         Store.Set(AccessEntry.PathOf(Hidden), new AccessEntry("key", [], ["/owner/**"], false).ToString());
         foreach (var path in new[] { $"/{Hidden}/a", $"/owner/{Hidden}", "/owner/a", "/ctl/own/a" })
         {
             Store.Set(path, Hidden);
         }
 
+        Store.Set(JobFiles.StateOf("owner"), $$$"""{"plan":{"cron":"{{{Hidden}}}","zone":"UTC"}}""");
+        Store.Set(JobFiles.StateOf("own"), """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
         Store.Set("/own/a", "visible");
 
         // The second store knows the token too, so only the rule about stores can reject it there.
-        var second = new SingleNodeStore { Store = "second" };
-        second.Set(AccessEntry.PathOf(Token.Name), new AccessEntry(Token.Key, [], ["/**"], false).ToString());
-        var silo = new ServiceCollection().AddSingleton<IStoreNodes>(new Stores(Store, second))
+        Second.Set(AccessEntry.PathOf(Token.Name), new AccessEntry(Token.Key, [], ["/**"], false).ToString());
+        var silo = new ServiceCollection().AddSingleton<IStoreNodes>(new Stores(Store, Second))
             .AddSingleton<IStoreInspectors>(Store).AddSingleton(_metrics).AddOptions().BuildServiceProvider();
         Site = await Site.StartAsync(silo, ["default", "second"], SetPasswords, logging: logging => logging.AddProvider(Log));
 

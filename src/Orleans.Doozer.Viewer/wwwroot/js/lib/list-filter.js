@@ -51,6 +51,11 @@ export class ListFilter {
         return this.#problems.checked;
     }
 
+    /** @returns {number} The number of entries to render. */
+    get limit() {
+        return this.#limit;
+    }
+
     /** @returns {boolean} */
     get isActive() {
         return this.search !== '' || this.onlyProblems;
@@ -74,16 +79,17 @@ export class ListFilter {
         const { onlyProblems } = this;
         const matching = entries.filter((entry) => textOf(entry).toLowerCase().includes(search) && (!onlyProblems || hasProblem(entry)));
         const shown = matching.slice(0, this.#limit);
-        this.count(shown.length, matching.length);
-        set(this.#more, 'hidden', shown.length === matching.length);
+        this.count(shown.length, matching.length, true);
         return shown;
     }
 
     /**
      * @param {number} shown
      * @param {number} matching
+     * @param {boolean} [canGrow] Whether a higher limit would show more of the matching entries.
      */
-    count(shown, matching) {
+    count(shown, matching, canGrow = false) {
+        set(this.#more, 'hidden', !canGrow || shown === matching);
         const isEmptyResult = this.isActive && matching === 0;
         set(this.rest, 'hidden', shown === matching && !isEmptyResult);
         const noMatch = this.isPartial ? 'No match so far, but not all entries were searched.' : 'Nothing matches.';

@@ -47,10 +47,10 @@ export class NodeCard {
 
     /** @param {ClusterNode} node @param {Map<string, string>} names of all nodes @param {number} most the highest accepted slot of all */
     draw(node, names, most) {
-        set(this.element, 'data-role', node.role);
+        set(this.element, 'data-role', node.clusterRole ?? 'unknown');
         set(this.element, 'data-reachable', String(node.reachable));
         fill(this.name, visible(names.get(node.node) ?? ''), node.self ? h('span', { class: 'self' }, 'this node') : null);
-        setText(this.role, node.role);
+        setText(this.role, node.clusterRole ?? 'unknown');
         set(this.files, 'href', link('tree', `/ctl/node/${node.node}`));
         set(this.files, 'title', `The files of node ${node.node}`);
         setText(this.files, shortNode(node.node));
@@ -61,6 +61,8 @@ export class NodeCard {
         fill(this.problem, visible(node.problem ?? 'This node is not responding.'));
         set(this.live, 'hidden', !node.reachable);
         this.#drawBars(node, most);
+        set(this.lag, 'data-attention', String(node.needsAttention === true));
+        fill(this.lag, visible(node.stateText ?? ''));
         FACTS.forEach(([, , value], i) => fill(this.values[i], visible(value(node, names))));
     }
 
@@ -73,9 +75,6 @@ export class NodeCard {
             setText(number, integer(value));
             fillBar.style.width = `${value === undefined ? 0 : Math.max(0, 100 - (most - value))}%`;
         });
-        const behind = node.isBehind === true || (node.lag ?? 0) > 100;
-        set(this.lag, 'data-behind', String(behind));
-        setText(this.lag, node.lag === undefined ? '' : node.lag === 0 ? 'Up to date' : `${integer(node.lag)} ${node.lag === 1 ? 'slot' : 'slots'} behind${behind ? ', catching up' : ''}`);
     }
 }
 

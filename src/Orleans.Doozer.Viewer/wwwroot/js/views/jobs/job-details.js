@@ -6,30 +6,30 @@ import { duration, moment } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
 import { visible, visibleText } from '../../lib/visible.js';
-import { outcomeOf, stateOf } from './job-status.js';
+import { badgeOf } from './job-badges.js';
 
-/** @typedef {import('./job-status.js').Attempt} Attempt */
+/** @typedef {import('./job-feed.js').Attempt} Attempt */
 
 /**
- * @param {import('./job-model.js').Job} job
- * @param {import('./job-status.js').Status} status
+ * @param {import('./job-feed.js').Job} job
  * @returns {import('../../lib/dom.js').Child[]}
  */
-export function describeDetails(job, { attempts, running, retryAt, isCanceling, problem }) {
-    const { plan, next, isPaused } = stateOf(job);
-    const thrown = attempts.find((attempt) => attempt.exception);
+export function describeDetails({ path, status, problem, cron, zone, next, retryAt, running, history }) {
+    const thrown = history.find((attempt) => attempt.exception);
     return [
-        problem !== '' && h('p', { class: 'notice danger' }, visible(problem)),
-        isCanceling && h('p', { class: 'notice warning' }, 'The cancellation is requested, but the run has not stopped yet.'),
-        h('p', {}, 'Schedule: ', h('code', {}, visible(plan.cron)), visible(` (${plan.zone}). `),
-            !isPaused && next && `Next run at ${moment(Date.parse(next))}. `,
-            !Number.isNaN(retryAt) && `Retry at ${moment(retryAt)}. `,
-            "Times are in this browser's time zone. ", h('a', { href: link('tree', job.path) }, 'State file')),
-        running && h('p', {}, `Running since ${moment(running.since)} in `, h('strong', {}, visible(running.owner)), '.'),
-        attempts.length > 0 && h('table', { class: 'plain' },
+        problem !== undefined && h('p', { class: 'notice danger' }, visible(`The job ${problem}`)),
+        status === 'canceling' && h('p', { class: 'notice warning' },
+            'The cancellation is requested, but the run has not stopped yet.'),
+        h('p', {}, 'Schedule: ', h('code', {}, visible(cron)), visible(` (${zone}). `),
+            next !== undefined && `Next run at ${moment(next)}. `,
+            retryAt !== undefined && `Retry at ${moment(retryAt)}. `,
+            "Times are in this browser's time zone. ", h('a', { href: link('tree', path) }, 'State file')),
+        running && h('p', {}, 'Running', running.started !== undefined && ` since ${moment(running.started)}`, ' in ',
+            h('strong', {}, visible(running.owner)), '.'),
+        history.length > 0 && h('table', { class: 'plain' },
             tableHead('Started', 'Result', 'Duration', 'Attempt', 'Process', 'Error'),
-            h('tbody', {}, ...attempts.map(describeAttempt))),
-        thrown && h('h2', {}, `Exception at ${moment(Date.parse(thrown.ended))}`),
+            h('tbody', {}, ...history.map(describeAttempt))),
+        thrown && h('h2', {}, `Exception at ${moment(thrown.ended)}`),
         thrown && h('pre', { class: 'code' }, `${thrown.exception}`.split(/\r?\n/).map((line) => visibleText(line)).join('\n')),
     ];
 }
@@ -39,14 +39,13 @@ export function describeDetails(job, { attempts, running, retryAt, isCanceling, 
  * @returns {HTMLElement}
  */
 function describeAttempt(attempt) {
-    const { label, tone } = outcomeOf(attempt);
-    const began = Date.parse(attempt.began);
-    const elapsed = Math.max(Date.parse(attempt.ended) - began, 0);
+    const { label, tone } = badgeOf(attempt.outcome);
+    const elapsed = Math.max(attempt.ended - attempt.started, 0);
     return h('tr', { 'data-testid': 'job-attempt' },
-        h('td', {}, moment(began)),
+        h('td', {}, moment(attempt.started)),
         h('td', {}, h('span', { class: 'badge', 'data-tone': tone }, label)),
         h('td', {}, elapsed < 60_000 ? `${(elapsed / 1000).toFixed(1)} s` : duration(elapsed)),
-        h('td', {}, Number(attempt.turn.attempt), attempt.turn.count === 0 && ' (manual)'),
-        h('td', {}, visible(`${attempt.owner}`)),
-        h('td', {}, visible(`${attempt.error ?? ''}`)));
+        h('td', {}, attempt.attempt, attempt.manual && ' (manual)'),
+        h('td', {}, visible(attempt.owner ?? '')),
+        h('td', {}, visible(attempt.error ?? '')));
 }

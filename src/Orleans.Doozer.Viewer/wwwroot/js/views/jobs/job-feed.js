@@ -1,148 +1,136 @@
 // @ts-check
-// The jobs as they are now, for as long as somebody looks.
+// Polls the node for its report of the jobs. A watch would not suffice, because a job becomes late without a change in the store.
 
-import { findAll } from '../../api/find-all.js';
 import { ApiError, isAborted } from '../../api/http.js';
 import { plural } from '../../lib/format.js';
-import { GLOB, JobModel } from './job-model.js';
 
-/** The longest value that the API returns as JSON. */
-const VALUE_BYTES = 65_536;
-const RELOAD_PAUSE_MS = 5000;
+/**
+ * @typedef {object} Attempt
+ * @property {boolean} manual
+ * @property {number} attempt
+ * @property {number} started
+ * @property {number} ended
+ * @property {string} [owner]
+ * @property {string} outcome
+ * @property {string} [error]
+ * @property {string} [exception]
+ *
+ * @typedef {object} Job
+ * @property {string} name
+ * @property {string} path
+ * @property {number} revision
+ * @property {string} status
+ * @property {string} cron
+ * @property {string} zone
+ * @property {boolean} paused
+ * @property {string} [problem] Why the job needs attention, as a predicate of the job.
+ * @property {number} [next]
+ * @property {number} [retryAt]
+ * @property {boolean} hasRetry
+ * @property {boolean} canRun
+ * @property {boolean} canCancel
+ * @property {{ owner: string, started?: number }} [running]
+ * @property {Attempt[]} history The recent attempts, newest first.
+ *
+ * @typedef {{ time: number, count: number, problems: number, unreadable: number, matching: number, jobs: Job[] }} JobList
+ * @typedef {{ limit: number, search?: string, problems?: boolean, first?: string[] }} JobQuery
+ */
+
+const PAUSE_MIN_MS = 1000;
+const PAUSE_MAX_MS = 5000;
+
+/** The pause grows with the duration of a request, so that a page with thousands of jobs does not keep its node busy. */
+const PAUSE_FACTOR = 10;
 const LOADING = 'Loading the jobs.';
 
 export class JobFeed {
-    model = new JobModel();
-    /** Whether the store has more jobs than the page reads. */
-    #isPartial = false;
-    /** Why the model is not current, or an empty string. */
-    #outdated = LOADING;
-    #unwatch = () => {};
-    #on = false;
-    #loading = new AbortController();
+    /** @type {JobList} */
+    list = { time: 0, count: 0, problems: 0, unreadable: 0, matching: 0, jobs: [] };
 
-    /** @param {import('../../main.js').App} app @param {string} name @param {() => void} changed @param {(problem: string) => void} tell */
-    constructor(app, name, changed, tell) {
-        this.app = app;
-        this.name = name;
+    /** Why the list is not current, or an empty string. */
+    #outdated = LOADING;
+    /** @type {AbortController | null} */
+    #polling = null;
+
+    /**
+     * @param {import('../../api/http.js').Http} http
+     * @param {() => JobQuery} query
+     * @param {() => void} changed
+     */
+    constructor(http, query, changed) {
+        this.http = http;
+        this.query = query;
         this.changed = changed;
-        this.tell = tell;
-        app.live.whenBack(() => {
-            if (this.#on) {
-                void this.#begin();
-            }
-        });
     }
 
-    /** @returns {string} A sentence about the jobs that the model may lack, or an empty string if it has all. */
+    /** @returns {string} A sentence about the jobs that the list may lack, or an empty string if it covers all. */
     get unknown() {
         if (this.#outdated !== '') {
             return this.#outdated;
         }
-        if (this.#isPartial) {
-            return 'The store has further jobs, whose state is unknown.';
-        }
-        const { size } = this.model.unreadable;
-        return size > 0 ? `The state of ${plural(size, 'job')} cannot be read; "doozer jobs" has the details.` : '';
+        const { unreadable } = this.list;
+        return unreadable > 0 ? `The state of ${plural(unreadable, 'job')} cannot be read; "doozer jobs" has the details.` : '';
     }
 
     start() {
-        if (!this.#on) {
-            this.#on = true;
+        if (this.#polling === null) {
             this.#outdated = LOADING;
             this.changed();
-            void this.#begin();
         }
+        this.#restart();
     }
 
     stop() {
-        this.#on = false;
-        this.#loading.abort();
-        this.#unwatch();
+        this.#polling?.abort();
+        this.#polling = null;
     }
 
-    async #begin() {
-        this.#loading.abort();
-        this.#loading = new AbortController();
-        this.#unwatch();
-        await this.#read(async () => {
-            const { at, files, more } = await findAll(this.app.http, { glob: GLOB, valueBytes: VALUE_BYTES }, this.#loading.signal);
-            if (!this.#on) {
-                return;
-            }
-            this.model.clear();
-            this.#isPartial = more;
-            this.#outdated = '';
-            files.forEach(({ path, revision, value }) => this.model.take(path, revision, value ?? null));
-            this.#unwatch();
-            this.#unwatch = this.app.live.watch(this.name, { glob: GLOB, from: at + 1, mode: 'latest' }, {
-                events: ({ events }) => void this.#take(events),
-                skipped: () => {},
-                tooLate: () => this.#reloadLater(LOADING),
-                error: (message) => this.#fail(message),
-            });
-            this.changed();
-        });
-    }
-
-    /** @param {() => Promise<void>} read */
-    async #read(read) {
-        try {
-            await read();
-        } catch (error) {
-            if (error instanceof ApiError) {
-                this.#fail(error.message);
-            } else if (!isAborted(error)) {
-                throw error;
-            }
+    /** Discards the request in flight, whose reply may precede a command or a change of the query, and asks again. */
+    refresh() {
+        if (this.#polling !== null) {
+            this.#restart();
         }
     }
 
-    /** @param {string} message */
-    #fail(message) {
-        this.#reloadLater(`The state of the jobs is unknown (${message}). Retrying.`);
+    #restart() {
+        this.stop();
+        this.#polling = new AbortController();
+        void this.#poll(this.#polling.signal);
     }
 
-    /**
-     * A short history can lose the watch's first revision during every load, so the loads must not follow each other.
-     * @param {string} reason
-     */
-    #reloadLater(reason) {
-        this.#outdated = reason;
-        this.changed();
-        const { signal } = this.#loading;
-        setTimeout(() => {
-            if (!signal.aborted) {
-                void this.#begin();
+    /** @param {AbortSignal} signal */
+    async #poll(signal) {
+        while (!signal.aborted) {
+            const began = performance.now();
+            if (!document.hidden) {
+                await this.#load(signal);
             }
-        }, RELOAD_PAUSE_MS);
+            const pause = Math.min(Math.max(PAUSE_FACTOR * (performance.now() - began), PAUSE_MIN_MS), PAUSE_MAX_MS);
+            await new Promise((resolve) => {
+                setTimeout(resolve, pause);
+            });
+        }
     }
 
-    /** @param {any[]} events */
-    async #take(events) {
-        await this.#read(async () => {
-            for (const { path, revision, kind, value, truncated } of events) {
-                // What is too long for an event is read from the same revision.
-                const text = kind === 'delete' ? null : truncated ? (await this.app.http.get('/api/file', { path, revision })).value : value;
-                this.model.take(path, revision, text);
-            }
-            this.changed();
-        });
-    }
-
-    /** Tells what the node refuses. @param {() => Promise<unknown>} act */
-    async guard(act) {
+    /** @param {AbortSignal} signal */
+    async #load(signal) {
+        const { limit, search = '', problems = false, first = [] } = this.query();
+        const parameters = new URLSearchParams({ limit: String(limit), search, problems: String(problems) });
+        first.forEach((name) => parameters.append('first', name));
         try {
-            await act();
-            this.tell('');
+            this.list = await this.http.get(`/api/jobs?${parameters}`, {}, signal);
+            this.#outdated = '';
         } catch (error) {
             if (isAborted(error)) {
                 return;
             }
-            if (!(error instanceof ApiError)) {
+
+            // A connection that breaks during the body causes a TypeError, which must not stop the polling.
+            if (!(error instanceof ApiError || error instanceof TypeError)) {
                 throw error;
             }
-            this.tell(error.message);
+            this.#outdated = `The state of the jobs is unknown (${error.message}). Retrying.`;
         }
+        this.changed();
     }
 }

@@ -4,15 +4,15 @@
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment } from '../../lib/format.js';
 import { visibleText } from '../../lib/visible.js';
+import { badgeOf } from './job-badges.js';
 import { describeDetails } from './job-details.js';
-import { ask, pause, resume } from './job-model.js';
-import { cancel, findRetry, outcomeOf, stateOf } from './job-status.js';
 
 /**
- * @typedef {import('./job-model.js').Job} Job
- * @typedef {import('./job-model.js').JobState} JobState
- * @typedef {import('./job-status.js').Status} Status
- * @typedef {{ write: (job: Job, state: JobState) => void, abandon: (job: Job) => void, toggle: (job: Job) => void }} Actions
+ * @typedef {import('./job-feed.js').Job} Job
+ * @typedef {object} Actions
+ * @property {(job: Job, command: string, revision?: number) => void} send
+ * @property {(job: Job) => void} abandon
+ * @property {(job: Job) => void} toggle
  */
 
 export const COLUMNS = ['Job', 'Status', 'Recent runs', 'Details', 'Schedule', 'Next run'];
@@ -44,97 +44,92 @@ export class JobRow {
 
     /**
      * @param {Job} job
-     * @param {Status} status
      * @param {{ now: number, canWrite: boolean, isOpen: boolean }} view
      */
-    draw(job, status, { now, canWrite, isOpen }) {
-        const state = stateOf(job);
-        setText(this.note, visibleText(status.problem || describeActivity(status, now)));
-        setText(this.next, describeNext(state, status, now));
+    draw(job, { now, canWrite, isOpen }) {
+        const problem = job.problem ?? '';
+        setText(this.note, visibleText(problem || describeActivity(job, now)));
+        setText(this.next, describeNext(job, now));
         set(this.buttons, 'hidden', !canWrite);
-        this.#drawButtons(job, status);
+        this.#drawButtons(job);
 
-        const key = JSON.stringify([job.revision, job.claim, status.problem, isOpen]);
+        const key = JSON.stringify([job.revision, job.status, job.running, problem, isOpen]);
         if (key === this.#drawn) {
             return;
         }
         this.#drawn = key;
+        const { label, tone } = badgeOf(job.status);
         setText(this.name, visibleText(job.name));
-        setText(this.badge, status.badge.label);
-        set(this.badge, 'data-tone', status.badge.tone);
-        set(this.note, 'data-tone', status.problem === '' ? 'neutral' : 'bad');
-        set(this.note, 'title', visibleText(status.problem));
-        setText(this.schedule, visibleText(state.plan.cron));
-        set(this.schedule, 'title', visibleText(`${state.plan.zone}`));
-        this.#drawRuns(status);
+        setText(this.badge, label);
+        set(this.badge, 'data-tone', tone);
+        set(this.note, 'data-tone', problem === '' ? 'neutral' : 'bad');
+        set(this.note, 'title', visibleText(problem));
+        setText(this.schedule, visibleText(job.cron));
+        set(this.schedule, 'title', visibleText(job.zone));
+        this.#drawRuns(job);
         set(this.name, 'aria-expanded', String(isOpen));
         set(this.detailsRow, 'hidden', !isOpen);
-        fill(this.details, ...(isOpen ? describeDetails(job, status) : []));
+        fill(this.details, ...(isOpen ? describeDetails(job) : []));
     }
 
-    /** @param {Status} status */
-    #drawRuns({ attempts }) {
-        const succeeded = attempts.filter((attempt) => attempt.outcome === 'succeeded');
-        set(this.runs, 'aria-label', `${succeeded.length} of ${attempts.length} recent runs succeeded`);
-        fill(this.runs, ...attempts.toReversed().map((attempt) => {
-            const { label, tone } = outcomeOf(attempt);
-            return h('span', { 'data-tone': tone, title: `${label} at ${moment(Date.parse(attempt.ended))}` });
+    /** @param {Job} job */
+    #drawRuns({ history }) {
+        const succeeded = history.filter((attempt) => attempt.outcome === 'succeeded');
+        set(this.runs, 'aria-label', `${succeeded.length} of ${history.length} recent runs succeeded`);
+        fill(this.runs, ...history.toReversed().map((attempt) => {
+            const { label, tone } = badgeOf(attempt.outcome);
+            return h('span', { 'data-tone': tone, title: `${label} at ${moment(attempt.ended)}` });
         }));
     }
 
-    /**
-     * @param {Job} job
-     * @param {Status} status
-     */
-    #drawButtons(job, { isCanceling, running }) {
-        const { turn, isPaused } = stateOf(job);
-        const { write, abandon, toggle } = this.actions;
-        const hasRetry = !Number.isNaN(findRetry({ ...stateOf(job), isPaused: false }));
-        const canCancel = Boolean(turn) || hasRetry;
-        setText(this.run, hasRetry ? 'Run now, replacing the retry' : 'Run now');
-        set(this.run, 'hidden', Boolean(turn));
-        set(this.cancel, 'hidden', !canCancel);
-        set(this.cancel, 'disabled', isCanceling && !running);
-        setText(this.cancel, isCanceling && running ? 'Force cancel' : 'Cancel');
-        setText(this.pause, isPaused ? 'Resume' : 'Pause');
+    /** @param {Job} job */
+    #drawButtons(job) {
+        const { send, abandon, toggle } = this.actions;
+        const offersForce = job.status === 'canceling' && job.running !== undefined;
+        setText(this.run, job.hasRetry ? 'Run now, replacing the retry' : 'Run now');
+        set(this.run, 'hidden', !job.canRun);
+        set(this.cancel, 'hidden', !job.canCancel);
+        setText(this.cancel, offersForce ? 'Force cancel' : 'Cancel');
+        setText(this.pause, job.paused ? 'Resume' : 'Pause');
         this.row.onclick = () => toggle(job);
-        this.run.onclick = () => write(job, ask(job));
-        this.pause.onclick = () => write(job, isPaused ? resume(job) : pause(job));
+        this.run.onclick = () => send(job, 'run');
+        this.pause.onclick = () => send(job, job.paused ? 'resume' : 'pause');
         this.cancel.onclick = (event) => {
             // This button replaces "Run now", so the second half of a double click must not cancel the new run.
             if (event.detail > 1) {
                 return;
             }
-            if (isCanceling) {
+            if (offersForce) {
                 abandon(job);
             } else {
-                write(job, cancel(job));
+                // The revision keeps the command from canceling a later run than the user has seen.
+                send(job, 'cancel', job.revision);
             }
         };
     }
 }
 
 /**
- * @param {Status} status
+ * @param {Job} job
  * @param {number} now
  * @returns {string}
  */
-function describeActivity({ running, attempts: [last] }, now) {
+function describeActivity({ running, history: [last] }, now) {
     if (running) {
-        return `Running for ${about(Math.max(now - running.since, 0))} in ${running.owner}`;
+        const elapsed = running.started === undefined ? '' : ` for ${about(Math.max(now - running.started, 0))}`;
+        return `Running${elapsed} in ${running.owner}`;
     }
-    return last ? `${outcomeOf(last).label} ${about(Math.max(now - Date.parse(last.ended), 0))} ago` : 'No runs yet';
+    return last ? `${badgeOf(last.outcome).label} ${about(Math.max(now - last.ended, 0))} ago` : 'No runs yet';
 }
 
 /**
- * @param {JobState} state
- * @param {Status} status
+ * @param {Job} job
  * @param {number} now
  * @returns {string}
  */
-function describeNext({ next, isPaused }, { retryAt }, now) {
-    const at = retryAt || Date.parse(isPaused ? '' : next ?? '');
-    if (Number.isNaN(at)) {
+function describeNext({ next, retryAt }, now) {
+    const at = retryAt ?? next;
+    if (at === undefined) {
         return '';
     }
     return at > now ? `in ${about(at - now)}` : 'due';

@@ -1,6 +1,7 @@
 // @ts-check
 // The jobs of all applications: when each is due, who runs it, how it ended.
 
+import { ApiError } from '../../api/http.js';
 import { arrange } from '../../lib/arrange.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
@@ -10,13 +11,16 @@ import { visible } from '../../lib/visible.js';
 import { confirmForce } from './force-dialog.js';
 import { JobFeed } from './job-feed.js';
 import { COLUMNS, JobRow } from './job-row.js';
-import { statusOf } from './job-status.js';
 
 /**
  * @typedef {import('../../main.js').App} App
- * @typedef {import('./job-model.js').Job} Job
- * @typedef {import('./job-model.js').JobState} JobState
+ * @typedef {import('./job-feed.js').Job} Job
  */
+
+/** The highest limit that the node accepts. */
+const JOBS_MAX = 1000;
+/** The names are sent in the address of each request, whose length is limited. */
+const CONTROLLED_MAX = 8;
 
 class JobsView {
     title = 'Jobs';
@@ -24,8 +28,8 @@ class JobsView {
     #rows = new Map();
     /** The names of the jobs whose details are shown. @type {Set<string>} */
     #open = new Set();
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    #timer;
+    /** The names of the jobs that the user controlled last, which must stay in the list. @type {string[]} */
+    #controlled = [];
     /** @type {Set<string>} */
     #pinned = new Set();
     /** The names of the jobs in the page's address. @type {string[]} */
@@ -33,7 +37,7 @@ class JobsView {
 
     summary = h('p', { 'data-testid': 'jobs-summary' }, 'Loading the jobs.');
     problem = h('p', { class: 'notice warning', hidden: true });
-    filter = new ListFilter('Search by name', 'Only jobs that need attention', () => this.#draw());
+    filter = new ListFilter('Search by name', 'Only jobs that need attention', () => this.feed.refresh());
     head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
     table = h('table', { class: 'plain' });
     card = h('div', { class: 'card jobs', hidden: true }, this.table);
@@ -42,7 +46,14 @@ class JobsView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
-        this.feed = new JobFeed(app, 'jobs', () => this.#draw(), (problem) => this.#tell(problem));
+        this.feed = new JobFeed(app.http, () => this.#query(), () => this.#draw());
+    }
+
+    /** @returns {import('./job-feed.js').JobQuery} */
+    #query() {
+        const { limit, search, onlyProblems } = this.filter;
+        const first = [...this.#linked, ...this.#controlled];
+        return { limit: Math.min(limit, JOBS_MAX), search, problems: onlyProblems, first };
     }
 
     /** @param {import('../../shell/router.js').Route} route */
@@ -58,7 +69,7 @@ class JobsView {
     hide() {
         this.feed.stop();
         this.#pinned.clear();
-        clearTimeout(this.#timer);
+        this.#controlled = [];
     }
 
     /** @param {Job} job */
@@ -69,24 +80,32 @@ class JobsView {
         this.#draw();
     }
 
-    /** Deletes the claim that the user has seen, and never that of a later run. @param {Job} job */
+    /** Cancels the run that the user has seen, and never a later one. @param {Job} job */
     #abandon(job) {
-        const path = job.path.replace(/state$/, 'claim');
-        const revision = this.feed.model.revisionOf(path);
-        confirmForce(job.name, () => void this.feed.guard(() => this.app.http.change('DELETE', '/api/file', { path, revision })));
+        confirmForce(job.name, () => void this.#send(job, 'forceCancel', job.revision));
     }
 
     #createRow() {
         return new JobRow({
-            write: (job, state) => void this.#write(job, state),
+            send: (job, command, revision) => void this.#send(job, command, revision),
             abandon: (job) => this.#abandon(job),
             toggle: (job) => this.#toggle(job),
         });
     }
 
-    /** @param {Job} job @param {JobState} state */
-    #write({ path, revision }, state) {
-        return this.feed.guard(() => this.app.http.change('PUT', '/api/file', { path }, { revision, encoding: 'text', value: JSON.stringify(state) }));
+    /** @param {Job} job @param {string} command @param {number} [revision] */
+    async #send({ name, path }, command, revision) {
+        this.#controlled = [...new Set([name, ...this.#controlled])].slice(0, CONTROLLED_MAX);
+        try {
+            await this.app.http.change('POST', '/api/job', { path, command, ...(revision === undefined ? {} : { revision }) });
+            this.#tell('');
+        } catch (error) {
+            if (!(error instanceof ApiError)) {
+                throw error;
+            }
+            this.#tell(error.message);
+        }
+        this.feed.refresh();
     }
 
     /** @param {string} problem */
@@ -96,42 +115,35 @@ class JobsView {
     }
 
     #draw() {
-        const now = Date.now();
-        const jobs = this.feed.model.jobs.map((job) => ({ job, status: statusOf(job, now) }));
-        const problems = jobs.filter(({ status }) => status.problem !== '');
+        const { time: now, count, problems, matching } = this.feed.list;
+        const jobs = this.feed.list.jobs.toSorted((left, right) => (left.path < right.path ? -1 : 1));
 
         // Jobs with problems come first. They stay there, so that a row does not move away while the user repairs its job.
-        problems.forEach(({ job }) => this.#pinned.add(job.name));
-        jobs.sort((left, right) => Number(this.#pinned.has(right.job.name)) - Number(this.#pinned.has(left.job.name)));
+        jobs.filter((job) => job.problem !== undefined).forEach((job) => this.#pinned.add(job.name));
+        jobs.sort((left, right) => Number(this.#pinned.has(right.name)) - Number(this.#pinned.has(left.name)));
 
         // A job that a link names precedes them, because the list renders only its first rows.
-        jobs.sort((left, right) => Number(this.#linked.includes(right.job.name)) - Number(this.#linked.includes(left.job.name)));
+        jobs.sort((left, right) => Number(this.#linked.includes(right.name)) - Number(this.#linked.includes(left.name)));
         const { unknown } = this.feed;
         this.filter.isPartial = unknown !== '';
-        if (jobs.length === 0 && unknown !== '') {
+        if (count === 0 && unknown !== '') {
             fill(this.summary, visible(unknown));
-        } else if (jobs.length === 0 && this.app.session.current.value?.token) {
+        } else if (count === 0 && this.app.session.current.value?.token) {
             fill(this.summary, 'There are no jobs that this access token may read.');
-        } else if (jobs.length === 0) {
+        } else if (count === 0) {
             fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
-            fill(this.summary, plural(jobs.length, 'job'),
-                problems.length > 0 && `, ${plural(problems.length, 'needs', 'need')} attention`,
+            fill(this.summary, plural(count, 'job'),
+                problems > 0 && `, ${plural(problems, 'needs', 'need')} attention`,
                 unknown !== '' && visible(`. ${unknown}`));
         }
         const canWrite = this.app.session.current.value?.access === 'write';
-        const shown = this.filter.select(jobs, ({ job }) => job.name, ({ status }) => status.problem !== '');
-        set(this.card, 'hidden', shown.length === 0);
+        this.filter.count(jobs.length, matching, jobs.length < JOBS_MAX);
+        set(this.card, 'hidden', jobs.length === 0);
         this.head.remove();
-        arrange(this.table, this.#rows, shown, ({ job }) => job.path, () => this.#createRow(),
-            (row, { job, status }) => row.draw(job, status, { now, canWrite, isOpen: this.#open.has(job.name) }));
+        arrange(this.table, this.#rows, jobs, (job) => job.path, () => this.#createRow(),
+            (row, job) => row.draw(job, { now, canWrite, isOpen: this.#open.has(job.name) }));
         this.table.prepend(this.head);
-
-        // A run exceeds its time limit without any change in the store.
-        clearTimeout(this.#timer);
-        if (this.element.isConnected) {
-            this.#timer = setTimeout(() => this.#draw(), 1000);
-        }
     }
 }
 

@@ -8,7 +8,6 @@ import { link } from '../../lib/paths.js';
 import { readable } from '../../lib/readable.js';
 import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
-import { statusOf } from '../jobs/job-status.js';
 import { describeUnexamined } from '../locks/unexamined.js';
 import { describeCapacity, drawCapacity } from '../space/capacity.js';
 
@@ -55,7 +54,7 @@ class OverviewView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
-        this.jobs = new JobFeed(app, 'overview-jobs', () => this.#drawWarnings(), () => {});
+        this.jobs = new JobFeed(app.http, () => ({ limit: JOBS, problems: true }), () => this.#drawWarnings());
         app.health.current.follow((frame) => {
             if (frame && this.#shown) {
                 this.#drawHealth(frame);
@@ -108,7 +107,8 @@ class OverviewView {
                 remedy !== '' && h('details', {}, h('summary', {}, 'If that is not possible'), h('pre', { class: 'code' }, remedy)),
                 h('p', { class: 'quiet' }, h('code', {}, 'doozer status'), ': ', visible(summary)))]);
         const nodes = [...frame.nodes].sort((a, b) => Number(b.voter ?? false) - Number(a.voter ?? false) || (a.name ?? a.node).localeCompare(b.name ?? b.node, 'en', { numeric: true }));
-        this.#put(this.nodes, JSON.stringify(nodes.map((node) => [node.node, stateOf(node, frame.at), node.role, bytes(node.freeBytes)])),
+        const cells = (/** @type {ClusterNode} */ node) => [stateOf(node, frame.at), node.clusterRole, bytes(node.freeBytes)];
+        this.#put(this.nodes, JSON.stringify(nodes.map((node) => [node.node, node.needsAttention, cells(node)])),
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
         this.#put(this.capacity, frame.capacity.map(describeCapacity).join(), () => frame.capacity.map(drawCapacity));
@@ -119,18 +119,18 @@ class OverviewView {
         const frame = this.app.health.current.value;
         const soon = (frame?.nodes ?? [])
             .flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
-        const jobs = this.jobs.model.jobs.map((job) => [job.name, statusOf(job, frame?.at ?? Date.now()).problem])
-            .filter(([, problem]) => problem !== '');
+        const jobs = this.jobs.list.jobs.map(({ name, problem = '' }) => [name, problem]);
+        const more = this.jobs.list.problems - jobs.length;
         const unknown = [this.jobs.unknown, describeSilentNodes(frame)].filter((text) => text !== '');
         if (this.app.session.current.value?.token) {
             unknown.push('Only the jobs that this access token may read are examined.');
         }
-        this.#put(this.soon, JSON.stringify([soon, jobs, unknown]), () => (soon.length + jobs.length + unknown.length === 0
+        this.#put(this.soon, JSON.stringify([soon, jobs, more, unknown]), () => (soon.length + jobs.length + unknown.length === 0
             ? [h('p', { class: 'quiet' }, 'No job has failed or is late, and no certificate expires within two weeks.')]
             : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))),
-                ...jobs.slice(0, JOBS).map(([name, problem]) => h('li', { class: 'notice warning' },
-                    'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ': ', visible(problem))),
-                jobs.length > JOBS && h('li', {}, h('a', { href: '/jobs' }, plural(jobs.length - JOBS, 'more job'))),
+                ...jobs.map(([name, problem]) => h('li', { class: 'notice warning' },
+                    'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ' ', visible(problem))),
+                more > 0 && h('li', {}, h('a', { href: '/jobs' }, plural(more, 'more job'))),
                 ...unknown.map((text) => h('li', { class: 'quiet' }, visible(text))))]));
     }
 
@@ -191,9 +191,9 @@ function part(title, body, href, more) {
 
 /** @param {ClusterNode} node @param {number} now */
 function row(node, now) {
-    return h('tr', { 'data-state': node.reachable ? node.state ?? 'healthy' : 'unreachable' },
+    return h('tr', { 'data-attention': String(node.needsAttention !== false) },
         h('td', {}, visible(node.name ?? node.node), node.self ? h('span', { class: 'self' }, 'this node') : null),
-        h('td', {}, node.role === 'unknown' ? (node.voter ? 'voter' : '') : node.role),
+        h('td', {}, node.clusterRole ?? 'unknown'),
         h('td', { class: 'node-state' }, visible(stateOf(node, now))),
         h('td', {}, node.freeBytes === undefined ? '' : `${bytes(node.freeBytes)} free`));
 }
@@ -205,7 +205,7 @@ function stateOf(node, now) {
         const since = time < 60_000 ? '' : `, ${about(time)} ago`;
         return `has not responded since ${node.awayLonger ? 'before ' : ''}${moment(node.awaySince)}${since}`;
     }
-    return node.state === 'behind' || node.state === undefined ? 'healthy' : `${node.state.replace('-', ' ')}${node.problem ? `: ${node.problem}` : ''}`;
+    return node.problem && node.state ? `${node.state.replace('-', ' ')}: ${node.problem}` : node.stateText ?? 'unknown';
 }
 
 /** @param {import('../../types.js').LockInfo} lock @param {number} now */

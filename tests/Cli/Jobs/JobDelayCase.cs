@@ -1,6 +1,6 @@
-namespace Orleans.Doozer.Testing;
+namespace Doozer.Cli.Tests.Jobs;
 
-/// <summary>A stored job state, and whether it is late. The CLI and the web UI each have the rule, and must agree.</summary>
+/// <summary>A stored job state, and whether it is late.</summary>
 /// <param name="Name">Describes the case.</param>
 /// <param name="State">The content of the job's state file.</param>
 /// <param name="IsRunning">Whether a process has claimed the job.</param>
