@@ -126,6 +126,8 @@ internal sealed record JobsReply(long At, long Time)
 
     public int Unreadable { get; set; }
 
+    public int Unexamined { get; set; }
+
     public int Matching { get; set; }
 
     public IEnumerable<JobInfo> Jobs { get; set; } = [];

@@ -13,6 +13,8 @@ internal sealed record JobQuery(string Search, bool OnlyProblems, StringValues F
 /// <summary>Reads the <see cref="JobReport"/> of each job that a caller may see. It lists some, and counts the rest.</summary>
 internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset now)
 {
+    // Each open page repeats the request, and parsing a state with its history is the expensive step.
+    private const int ExaminedMax = 10_000;
     private static readonly Glob States = Glob.Parse(JobFiles.StateOf("*"));
 
     public async Task<JobsReply> ReadAsync(JobQuery query, CancellationToken cancellationToken)
@@ -31,6 +33,12 @@ internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset
 
             if (step is not { } file || !token.Shows(file.Path))
             {
+                continue;
+            }
+
+            if (reply.Count + reply.Unreadable == ExaminedMax)
+            {
+                reply.Unexamined++;
                 continue;
             }
 

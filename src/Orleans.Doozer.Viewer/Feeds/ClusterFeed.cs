@@ -64,7 +64,6 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
         return health is null ? node : node with
         {
             Name = seen.State.NameOf(health),
-            Role = ReleasedRoleOf(health),
             ClusterRole = JsonNamingPolicy.CamelCase.ConvertName(health.Role.ToString()),
             State = health.HealthName,
             StateText = NodeProblems.ColumnOf(health),
@@ -78,16 +77,6 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
             Notices = ClusterNotices.Of(seen.State, health).ToList() is { Count: > 0 } notices ? notices : null,
         };
     }
-
-    /// <summary>Converts a node's state to the released field <c>role</c>, which must not gain values.</summary>
-    private static string ReleasedRoleOf(NodeState node) => node switch
-    {
-        { IsReachable: false } => "unknown",
-        { Report.Joined: false } => "joining",
-        { Role: NodeRole.Leader } => "leader",
-        { Role: NodeRole.Voter } => "voter",
-        _ => "follower",
-    };
 
     /// <summary>Describes a node from its control files in the store.</summary>
     private static ClusterNode Describe(StoreView? view, NodeId node, string? slot) => new()
@@ -107,6 +96,15 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
     private static ClusterNode Describe(ClusterNode known, NodeStatus status, long applied) => known with
     {
         Reachable = true,
+
+        // This released field is the node's own report. The page shows ClusterRole, which the shared rules decide.
+        Role = status switch
+        {
+            { HasJoined: false } => "joining",
+            _ when status.Leader == status.Node => "leader",
+            { IsVoter: true } => "voter",
+            _ => "follower",
+        },
         Address = status.Address,
         Hostname = status.HostName,
         Version = status.Version,

@@ -112,7 +112,9 @@ public sealed class ProposeTests
     {
         var leaked = new LeaseId(1).Path;
         Propose(1, Set(leaked, "60000 leak", request: Request(1)));
+        Propose(1, Set("/ctl/node/SMALL/addr"));
         Pump();
+        _completions.Clear();
         _replica.Memory = new CapacityShare(100).Add(_replica.Machine!, _replica.Machine!.MemoryBytes);
 
         Propose(2, Set(new LeaseId(2).Path, "60000 leak", request: Request(2)));
@@ -120,7 +122,7 @@ public sealed class ProposeTests
         Propose(4, Set("/ctl/node/SMALL/standby", "true", request: Request(4)));
         Pump();
 
-        Assert.Equal([default, DoozerErrorCode.LimitExceeded, default, default], _completions.Select(each => each.Outcome.Error));
+        Assert.Equal([DoozerErrorCode.LimitExceeded, default, default], _completions.Select(completion => completion.Outcome.Error));
         Assert.Equal([2], Fates.Where(command => command.Fate != CommandStatus.Applied).Select(command => command.Token));
     }
 

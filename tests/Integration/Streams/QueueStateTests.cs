@@ -47,6 +47,18 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void Batch_IsDeletedAndThenFailsForALateSubscriber_StillMovesToFailed()
+    {
+        Read(Next());
+        Sweep().ForEach(removal => _state.OnRemoved(removal, new(++_revision)));
+        var late = _state.OpenCursor(Stream(0), new EventSequenceTokenV2(1));
+
+        Assert.Equal([1, 1, 0], [Attempt(late, fails: true), Attempt(late, fails: true), Attempt(late)]);
+
+        Assert.NotNull(Assert.Single(Sweep()).FailedPath);
+    }
+
+    [Fact]
     public void Reader_RemovalsKeepFailing_PausesUntilTheySucceed()
     {
         for (var page = 0; page < 40 && !_state.IsFull; page++)

@@ -65,7 +65,6 @@ public sealed class ClusterHealthTests : IDisposable
         await using var services = new ServiceCollection().AddSingleton<IStoreNodes>(_nodes.Store)
             .AddSingleton<IStoreInspectors>(_nodes).AddSingleton(_metrics).AddOptions().BuildServiceProvider();
         node.Serve(services);
-        await _nodes.Health.ObserveAsync();
 
         var frame = await new ClusterFeed(node, new FakeTimeProvider()).ReadAsync(node.State.Serving!);
 

@@ -34,6 +34,22 @@ public sealed class JobRouteTests : TenantSiteTest
     }
 
     [Fact]
+    public async Task List_MoreJobsThanItExamines_CountsTheRest()
+    {
+        foreach (var number in Enumerable.Range(0, 10_001))
+        {
+            Store.Set($"/job/many-{number}/state", $"{{{Plan}}}");
+        }
+
+        await SignInAsync(Site.ReadSecret);
+
+        var reply = await Site.GetJsonAsync("/api/jobs?limit=1");
+
+        Assert.Equal(10_000, reply.GetProperty("count").GetInt32());
+        Assert.Equal(3, reply.GetProperty("unexamined").GetInt32());
+    }
+
+    [Fact]
     public async Task List_TokenMayNotReadAClaim_OmitsItsOwner()
     {
         StartRun();

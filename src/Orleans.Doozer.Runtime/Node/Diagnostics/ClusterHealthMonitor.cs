@@ -39,7 +39,6 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private volatile HealthSummary? _summary;
     private int _isPolling;
     private long? _polledAt;
-    private long _newestRevision;
     private Slot _decided;
     private (long At, Slot Decided)? _leaderQuery;
 
@@ -160,13 +159,20 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
     private async Task<ClusterObservation> QueryAllNodesAsync()
     {
         var view = store.HasJoined ? store.Current : null;
-
-        // This node may be the one that lags, which only the revisions of the previous observation can show.
-        var reference = Math.Max(view?.Revision.Value ?? 0, _newestRevision);
+        var reference = view?.Revision.Value ?? 0;
 
         // Both queries run in parallel, because each can take its whole timeout while nodes are down.
         var search = HasMissingNode() ? FindReplacedAsync() : Task.FromResult<IReadOnlyList<string>>([]);
         var replies = await NodeQuery.QueryAllAsync(inspector.Nodes, inspector.GetStatusAsync, time);
+
+        // This node may be the one that lags. Only a second query shows that, because the nodes of a busy store always differ.
+        var newest = replies.Select(reply => reply.Answer?.Revision.Value ?? 0).DefaultIfEmpty().Max();
+        if (view is not null && store.Status.Revision.Value < newest)
+        {
+            reference = newest;
+            replies = await RequeryAsync(replies);
+        }
+
         List<string> unresponsive = [.. replies.Where(reply => reply.Answer is null).Select(reply => reply.Node.Value)];
         var replaced = unresponsive.Count == 0 ? [] : await search;
 
@@ -176,10 +182,17 @@ internal sealed partial class ClusterHealthMonitor(IStoreNode store, IStoreInspe
             reference,
             witness: view is null || store.Leader.IsNone ? null : this,
             CancellationToken.None);
-        _newestRevision = state.Revision;
         var summary = _summary = HealthSummary.Of(state);
         var (unreachable, since) = _outages.Observe(unresponsive, summary.StatusName);
         return new(replies, state, summary, unreachable, since);
+    }
+
+    /// <summary>Queries the nodes that have answered again. Each of the others could take its whole timeout.</summary>
+    private async Task<NodeReply<NodeStatus>[]> RequeryAsync(NodeReply<NodeStatus>[] replies)
+    {
+        List<NodeId> responsive = [.. replies.Where(reply => reply.Answer is not null).Select(reply => reply.Node)];
+        var again = await NodeQuery.QueryAllAsync(responsive, inspector.GetStatusAsync, time);
+        return [.. replies.Select(reply => again.FirstOrDefault(later => later.Node == reply.Node, reply))];
     }
 
     /// <summary>Converts a reply. Returns null if the node's address is unknown.</summary>

@@ -1,7 +1,6 @@
 // @ts-check
 // Polls the node for its report of the jobs. A watch would not suffice, because a job becomes late without a change in the store.
 
-import { ApiError, isAborted } from '../../api/http.js';
 import { plural } from '../../lib/format.js';
 
 /**
@@ -32,12 +31,21 @@ import { plural } from '../../lib/format.js';
  * @property {{ owner: string, started?: number }} [running]
  * @property {Attempt[]} history The recent attempts, newest first.
  *
- * @typedef {{ time: number, count: number, problems: number, unreadable: number, matching: number, jobs: Job[] }} JobList
+ * @typedef {object} JobList
+ * @property {number} time
+ * @property {number} count
+ * @property {number} problems
+ * @property {number} unreadable
+ * @property {number} unexamined
+ * @property {number} matching
+ * @property {Job[]} jobs
+ *
  * @typedef {{ limit: number, search?: string, problems?: boolean, first?: string[] }} JobQuery
  */
 
 const PAUSE_MIN_MS = 1000;
 const PAUSE_MAX_MS = 5000;
+const TIMEOUT_MS = 30_000;
 
 /** The pause grows with the duration of a request, so that a page with thousands of jobs does not keep its node busy. */
 const PAUSE_FACTOR = 10;
@@ -45,7 +53,7 @@ const LOADING = 'Loading the jobs.';
 
 export class JobFeed {
     /** @type {JobList} */
-    list = { time: 0, count: 0, problems: 0, unreadable: 0, matching: 0, jobs: [] };
+    list = { time: 0, count: 0, problems: 0, unreadable: 0, unexamined: 0, matching: 0, jobs: [] };
 
     /** Why the list is not current, or an empty string. */
     #outdated = LOADING;
@@ -68,7 +76,10 @@ export class JobFeed {
         if (this.#outdated !== '') {
             return this.#outdated;
         }
-        const { unreadable } = this.list;
+        const { unreadable, unexamined } = this.list;
+        if (unexamined > 0) {
+            return `The node did not examine ${plural(unexamined, 'further job')}; "doozer jobs" lists all.`;
+        }
         return unreadable > 0 ? `The state of ${plural(unreadable, 'job')} cannot be read; "doozer jobs" has the details.` : '';
     }
 
@@ -116,20 +127,22 @@ export class JobFeed {
     async #load(signal) {
         const { limit, search = '', problems = false, first = [] } = this.query();
         const parameters = new URLSearchParams({ limit: String(limit), search, problems: String(problems) });
+
+        // A node without a quorum has an old state, in which healthy jobs would seem late.
+        parameters.set('fresh', 'true');
         first.forEach((name) => parameters.append('first', name));
         try {
-            this.list = await this.http.get(`/api/jobs?${parameters}`, {}, signal);
+            const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+            this.list = await this.http.get(`/api/jobs?${parameters}`, {}, deadline);
             this.#outdated = '';
         } catch (error) {
-            if (isAborted(error)) {
+            if (signal.aborted) {
                 return;
             }
 
-            // A connection that breaks during the body causes a TypeError, which must not stop the polling.
-            if (!(error instanceof ApiError || error instanceof TypeError)) {
-                throw error;
-            }
-            this.#outdated = `The state of the jobs is unknown (${error.message}). Retrying.`;
+            // No failure may stop the polling, such as a broken body or a proxy's page in place of the JSON.
+            const cause = error instanceof Error ? error.message : String(error);
+            this.#outdated = `The state of the jobs is unknown (${cause}). Retrying.`;
         }
         this.changed();
     }
