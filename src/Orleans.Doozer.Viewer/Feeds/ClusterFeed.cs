@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Health;
@@ -63,7 +64,10 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
         return health is null ? node : node with
         {
             Name = seen.State.NameOf(health),
+            ClusterRole = JsonNamingPolicy.CamelCase.ConvertName(health.Role.ToString()),
             State = health.HealthName,
+            StateText = NodeProblems.ColumnOf(health),
+            NeedsAttention = health.Problem is not null,
             Problem = health switch
             {
                 { IsReplaced: true } => NodeProblems.DiskReplaced.Description(AffectedNodes.ByAddress(seen.State, [health])),
@@ -92,6 +96,8 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
     private static ClusterNode Describe(ClusterNode known, NodeStatus status, long applied) => known with
     {
         Reachable = true,
+
+        // This released field is the node's own report. The page shows ClusterRole, which the shared rules decide.
         Role = status switch
         {
             { HasJoined: false } => "joining",
