@@ -320,12 +320,12 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
 
     [Fact]
     public async Task Import_Pasted_PrintsTheImportedSetting() =>
-        Assert.EndsWith("\n10", await PasteAsync("importing", blocks: 1), StringComparison.Ordinal);
+        Assert.EndsWith("\n10", await PasteAsync("reference/configuration", blocks: 1), StringComparison.Ordinal);
 
     [Fact]
     public async Task Rollback_Pasted_RestoresTheFirstValue()
     {
-        var output = await PasteAsync("versions", blocks: 2);
+        var output = await PasteAsync("guides/versions", blocks: 2);
 
         Assert.EndsWith("\nchange /config/demo/Limit\n", output, StringComparison.Ordinal);
         Assert.Equal("10", (await Store.GetAsync("/config/demo/Limit"))?.Text);
@@ -334,7 +334,7 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
     [Fact]
     public async Task Encryption_Pasted_StoresCiphertextAndPrintsThePlaintext()
     {
-        Assert.Contains("hello", await PasteAsync("secrets", blocks: 1), StringComparison.Ordinal);
+        Assert.Contains("hello", await PasteAsync("guides/secrets", blocks: 1), StringComparison.Ordinal);
 
         var written = await Store.WaitAsync("/config/demo/Password", new Revision(1)).WaitAsync(TestTimes.Hang);
         Assert.DoesNotContain("hello", written.Text, StringComparison.Ordinal);
@@ -363,8 +363,8 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         return builder;
     }
 
-    /// <summary>Runs a guide's first shell blocks in an empty directory, and returns their output.</summary>
-    private async Task<string> PasteAsync(string guide, int blocks)
+    /// <summary>Runs a page's first shell blocks in an empty directory, and returns their output.</summary>
+    private async Task<string> PasteAsync(string page, int blocks)
     {
         using var home = new ScratchDirectory();
         var variables = new Dictionary<string, string>
@@ -374,7 +374,7 @@ public sealed class GuideExampleTests(GuideCluster cluster) : IClassFixture<Guid
         };
 
         // The blocks share their variables. Only the exit code of a whole block stops the reader.
-        var steps = Manual.Blocks(Manual.Read($"docs/guides/{guide}.md"), "sh").Take(blocks).Prepend("cd\n");
+        var steps = Manual.Blocks(Manual.Read($"docs/{page}.md"), "sh").Take(blocks).Prepend("cd\n");
         var script = string.Concat(steps.Select(step => $"{{ {step} }} || exit\n"));
         var result = await Programs.RunAsync("/bin/bash", ["-c", script], uri: cluster.Uri, environment: variables);
         Assert.True(result.ExitCode == 0, $"{script}: {result}");

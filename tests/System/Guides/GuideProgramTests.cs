@@ -16,7 +16,16 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
     private const string Embedded = "Orleans.Doozer.Embedded";
 
     // These guides start with an AppHost, with shell commands or with a test.
-    private static readonly string[] OtherGuides = ["aspire", "importing", "secrets", "testing", "versions"];
+    private static readonly string[] OtherGuides = ["aspire", "secrets", "testing", "versions"];
+
+    // These pages only point to the section of the reference that has their program.
+    private static readonly Dictionary<string, (string Page, string Heading)> MovedGuides = new()
+    {
+        ["clustering"] = ("docs/reference/custom-hosting.md", "Clustering without a database"),
+        ["directory-grains"] = ("docs/reference/directory-grains.md", "Subscribe"),
+        ["individual-calls"] = ("docs/reference/custom-hosting.md", "Embed the store with individual calls"),
+        ["placement"] = ("docs/reference/custom-hosting.md", "Add a store"),
+    };
 
     public static TheoryData<string> Guides => [.. Directory.GetFiles(Manual.PathOf("docs/guides"), "*.md")
         .Select(page => Path.GetFileNameWithoutExtension(page)).Except(OtherGuides)];
@@ -25,7 +34,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
     [MemberData(nameof(Guides))]
     public async Task FirstExample_PastedIntoANewProject_BuildsAndRunsItsEmbeddedSilo(string guide)
     {
-        var code = Manual.Blocks(Manual.Read($"docs/guides/{guide}.md"), "csharp").First();
+        var code = Manual.Blocks(TextOf(guide), "csharp").First();
         var packages = PackagesOf(guide);
         var sources = SampleFilesOf(guide).Select(file => $"""<Compile Include="{Programs.Root}/client/Samples/{file}" />""");
         folder.WriteProject(guide, packages.Select(folder.ReferenceTo).Concat(sources), code, "Microsoft.NET.Sdk.Web");
@@ -38,6 +47,10 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
             await RunAsync(program, PostRoute().Matches(code).Select(route => route.Groups[1].Value));
         }
     }
+
+    private static string TextOf(string guide) => MovedGuides.TryGetValue(guide, out var moved)
+        ? Manual.Section(moved.Page, moved.Heading)
+        : Manual.Read($"docs/guides/{guide}.md");
 
     private static string[] PackagesOf(string guide) => guide switch
     {
