@@ -6,16 +6,12 @@ namespace Shop;
 /// <summary>Code samples of the manual that the shop does not use, kept here so that they compile.</summary>
 internal static class Snippets
 {
-    /// <summary>README's first program.</summary>
+    /// <summary>README's program without Orleans.</summary>
     public static async Task GreetAsync()
     {
         await using var doozer = DoozerClient.Connect("doozer:?ca=127.0.0.1:8046");
         await doozer.SetAsync("/app/greeting", "hello", Revision.Clobber);    // unconditional write
         Console.WriteLine((await doozer.GetAsync("/app/greeting"))?.Text);    // linearizable read
-
-        await using var held = await doozer.AcquireLockAsync("report");
-        Console.WriteLine($"fencing token: {held.Token}");
-        await Task.Delay(1000, held.Lost);                                    // canceled if the lock is lost
     }
 
     /// <summary>The tutorial's program.</summary>
@@ -82,16 +78,6 @@ internal static class Snippets
             job.TimeLimit = TimeSpan.FromMinutes(2);            // cancel and fail a longer run
             job.MaxRetries = 3;                                 // after 30 s, 1 min and 2 min
         });
-    }
-
-    /// <summary>Connects only if a cluster is configured, so that tests can start the application without one.</summary>
-    public static void ConnectWhereThereIsACluster(WebApplicationBuilder builder)
-    {
-        if (builder.Configuration.GetConnectionString("coordination") is { Length: > 0 } address)
-        {
-            builder.Configuration.AddDoozer(address, "/config/shop");
-            builder.Services.AddDoozerClient(address);
-        }
     }
 
     /// <summary>Keeps the last valid options after an invalid change.</summary>

@@ -4,15 +4,9 @@ using OpenTelemetry;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Code samples of the README and the embedding guide, kept here so that they compile.</summary>
+/// <summary>Code samples of the runbooks for embedded silos, kept here so that they compile.</summary>
 internal static class Snippets
 {
-    public static void HostTheStore(IHostApplicationBuilder builder)
-    {
-        // In a silo: host the store. Grains inject IDoozer or GrainDoozer.
-        builder.UseOrleans(silo => silo.UseEmbeddedDoozer());
-    }
-
     public static void ExportTelemetry(IHostApplicationBuilder builder)
     {
         builder.Services.AddOpenTelemetry()
