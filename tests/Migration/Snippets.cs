@@ -17,15 +17,6 @@ internal static class Snippets
         }
     }
 
-    public static async Task RunWithoutBuildAsync(string[] args, Action<ISiloBuilder> addProviders)
-    {
-#pragma warning disable IDE0011 // The guide's line has no braces.
-        var host = Host.CreateDefaultBuilder(args).UseOrleans(addProviders);
-        if (await host.MoveToDoozerAsync(args)) return;
-        await host.RunConsoleAsync();
-#pragma warning restore IDE0011
-    }
-
     public static async Task CopyAsync(Action<ISiloBuilder> addOldProviders, StateKeys keys, string uri)
     {
         var old = new CopySide("blue", addOldProviders);

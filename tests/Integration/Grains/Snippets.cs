@@ -1,9 +1,9 @@
+using Microsoft.AspNetCore.Builder;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.Integration.Tests.Grains;
 
-/// <summary>The code of docs/guides/grains.md and of the README. <see cref="GuideTests"/> runs the grain and filter.</summary>
+/// <summary>The manual's code for grains. <see cref="GuideTests"/> runs <see cref="ExportGrain"/> and the filter.</summary>
 internal static class Snippets
 {
     public static async Task<string?> ReadAsync(IClusterClient client)
@@ -20,11 +20,9 @@ internal static class Snippets
         Assert.Equal(DoozerErrorCode.None, written.Error);
     }
 
-    public static async Task TestAsync()
+    public static void MapImport(WebApplication app)
     {
-        // In a test: a real cluster in this process.
-        await using var cluster = await DoozerTestCluster.StartAsync(nodes: 3);
-        await cluster.Client.SetAsync("/shop/greeting", "hello", Revision.Clobber);
+        app.MapPost("/imports/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IImportGrain>(shop).RunAsync());
     }
 
     public static void RequireTenant(ISiloBuilder silo)
@@ -33,6 +31,23 @@ internal static class Snippets
             call.IsDoozerCall() || call.TargetId.IsSystemTarget() || RequestContext.Get("tenant") is not null
                 ? call.Invoke()
                 : throw new UnauthorizedAccessException("The call has no tenant."));
+    }
+}
+
+public interface IImportGrain : IGrainWithStringKey
+{
+    Task<bool> RunAsync();
+}
+
+public sealed class ImportGrain(GrainDoozer doozer) : Grain, IImportGrain
+{
+    public async Task<bool> RunAsync()
+    {
+        await using var held = await doozer.AcquireLockAsync("import");
+
+        // The transaction fails if the lock was lost.
+        var result = await held.Transaction().Set("/imports/last", this.GetPrimaryKeyString()).CommitAsync();
+        return result.Succeeded;
     }
 }
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer.Integration.Tests.TestingHost;
 
-/// <summary>The scenarios of docs/guides/testing.md.</summary>
+/// <summary>The scenarios of docs/reference/testing.md.</summary>
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class ScenarioTests : IsolatedStoreTest
 {

@@ -102,7 +102,7 @@ public sealed class PastedBlockTests : IAsyncLifetime, IDisposable
     public async Task LocalCluster_PastedAgain_KeepsTheSecretAndSignalsEachProcessOnce()
     {
         var start = BlocksOf("guides/embedding", "Run a cluster")[0];
-        var stop = "kill() { echo $# >>signaled; }\n" + BlocksOf("guides/embedding", "Stop the cluster and write a test")[0];
+        var stop = "kill() { echo $# >>signaled; }\n" + BlocksOf("guides/embedding", "Stop the cluster")[0];
         await PasteAsync($"{start}wait");
         var secret = Read("cluster/secret");
 

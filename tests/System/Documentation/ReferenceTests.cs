@@ -38,11 +38,6 @@ public sealed partial class ReferenceTests
         Manual.Names(Manual.Section("docs/reference/cli.md", "Commands"), column: 0));
 
     [Fact]
-    public void ClientOptions_InTheReference_MatchTheClass() => AssertSame(
-        typeof(DoozerClientOptions).GetProperties().Select(property => property.Name),
-        Manual.Names(Manual.Section("docs/reference/client.md", "Options"), column: 0));
-
-    [Fact]
     public void ServerMetrics_InTheReference_MatchTheInstruments()
     {
         Assembly[] server =

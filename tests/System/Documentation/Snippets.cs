@@ -24,13 +24,4 @@ internal static class Snippets
     {
         await app.Services.GetRequiredService<DoozerBackup>().WriteAsync(destination);
     }
-
-    public static async Task FollowRoutesAsync(IDoozer doozer, CancellationToken stopping)
-    {
-        var grains = await doozer.GetGrainFactoryAsync(stopping);
-        await new DirectorySubscriber(grains, "/routes").RunAsync(
-            files => Console.Out.WriteLineAsync($"starting with {files.Count} routes"),
-            changes => Console.Out.WriteLineAsync($"{changes.Count} routes changed"),
-            stopping);
-    }
 }
