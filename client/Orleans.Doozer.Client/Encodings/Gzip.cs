@@ -10,7 +10,7 @@ internal static class Gzip
     private const int HeaderBytes = 10;
     private const int TrailerBytes = 8;
 
-    // docs/performance.md compares the levels.
+    // tests/Benchmarks/README.md compares the levels.
     private static readonly ZLibCompressionOptions Level = new() { CompressionLevel = 6 };
 
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;

@@ -10,7 +10,7 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
     /// <summary>The maximum size of a decoded value.</summary>
     public const int MaxBytes = 16 << 20;
 
-    // Compressing a smaller value of Orleans' JSON saves next to nothing; see docs/performance.md.
+    // Compressing a smaller value of Orleans' JSON saves next to nothing; see tests/Benchmarks/README.md.
     private const int MinBytesToCompress = 256;
 
     private readonly Lazy<EncryptionKeys?> _keys = new(findKeys, LazyThreadSafetyMode.PublicationOnly);

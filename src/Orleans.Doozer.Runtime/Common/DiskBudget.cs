@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Runtime;
 
 /// <summary>
 /// Divides the journal's room in three equal parts, for all stores together: their snapshots, the next snapshots, and the logs.
-/// The stores are therefore full while the disk still has space for deletes. docs/operations/capacity.md shows the result.
+/// The stores are therefore full while the disk still has space for deletes. docs/reference/resources.md shows the result.
 /// </summary>
 internal sealed class DiskBudget(MemoryBudget memory)
 {

@@ -5,7 +5,7 @@ namespace Orleans.Doozer.Runtime;
 
 /// <summary>
 /// Divides a node's heap among everything that grows with load or with faults, for all its stores together. The files get what
-/// the other shares leave. docs/limits.md shows the result.
+/// the other shares leave. docs/reference/resources.md shows the result.
 /// </summary>
 /// <remarks>
 /// A limit that the application changed keeps its meaning: it replaces the share, and the application must provide the memory.

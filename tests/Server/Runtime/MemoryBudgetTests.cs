@@ -24,7 +24,7 @@ public sealed class MemoryBudgetTests
         }
     }
 
-    /// <summary>These are the figures of docs/limits.md.</summary>
+    /// <summary>These are the figures of src/Orleans.Doozer.Runtime/README.md.</summary>
     [Theory]
     [InlineData(128, 33)]
     [InlineData(1024, 500)]
