@@ -7,4 +7,10 @@ internal sealed record NodeMembership(string? Address, IReadOnlyList<string> Pee
 {
     /// <summary>Gets the directory of the register's votes, or null if they are in the node's journal.</summary>
     public string? Directory { get; init; }
+
+    /// <summary>Gets the name under which the operator configures the peers.</summary>
+    public string ListSetting { get; init; } = Setting.Attach.Variable();
+
+    /// <summary>Gets the amount by which a register's port exceeds the port in that setting.</summary>
+    public int ListOffset { get; init; } = SiloSettings.RegisterOffset;
 }

@@ -273,6 +273,6 @@ internal static class RecoveryCommandLine
 
         return directory is not null && string.IsNullOrWhiteSpace(directory)
             ? throw new SettingsException("--membership-data: the name of the directory is empty")
-            : new(silo, peers) { Directory = directory };
+            : new(silo, peers) { Directory = directory, ListSetting = "silos", ListOffset = 0 };
     }
 }

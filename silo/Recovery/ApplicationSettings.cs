@@ -128,7 +128,7 @@ internal sealed class ApplicationSettings(
             DataDirectory = plan.DataDirectory,
             ClusterName = Given("-c") ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
             OrleansIdentity = plan.Identity is { AsksOthers: true } ? plan.Identity : null,
-            Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)),
+            Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)) { ListSetting = "Peers" },
             Warnings = [.. DoubtfulSettings.Find(section), .. plan.Doubts],
         };
         report($"using the application's settings: Address {plan.Self}, Peers [{string.Join(", ", section.Peers)}]");

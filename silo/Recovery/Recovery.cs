@@ -77,18 +77,29 @@ internal static class Recovery
         await Console.Error.WriteAsync(RecoveryPlan.Describe(settings, survivors, others, Path.Combine(directory, file)));
         await RequireYesAsync(data.Node, settings.Yes, input, cancellationToken);
         var successor = new SuccessorCluster(settings, new(cluster.Text, register, file, isDamaged), loggers);
-        var stores = await successor.CreateAsync(
+        var created = await successor.CreateAsync(
             surviving.ToDictionary(store => store.Name, store => store.View), cancellationToken);
         var result = SuccessorCluster.Describe(
-            stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
+            created.Stores, store => $"a new cluster has the {store.Files} files and continues at revision {store.Revision}");
         if (survivors.LossWarning is { } loss)
         {
             result += $". {loss}";
         }
 
         var names = $": {string.Join(", ", others.Select(other => other.Address))}, and any non-voters";
-        return $"{result}. {successor.DescribeNextStep(stores, names)}. Never start a node with its old data"
-            + (settings.IsOffline ? "" : ". Remove --recover from this node's command");
+        result += $". {successor.DescribeNextStep(created.Stores, names)}";
+        if (RecoveryPlan.DescribeNodeList(settings) is { } list)
+        {
+            result += $". They need the list {list}";
+        }
+
+        result += ". Never start a node with its old data";
+        if (!settings.IsOffline)
+        {
+            result += ". Remove --recover from this node's command";
+        }
+
+        return $"{result}.\n{created.Check}";
     }
 
     private static string DescribeNoData(string directory)

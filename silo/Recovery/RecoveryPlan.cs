@@ -69,8 +69,28 @@ internal static class RecoveryPlan
                 "Required: all silos are stopped, and the membership table is empty. This command cannot check either.\n");
         }
 
+        if (DescribeNodeList(settings) is { } list)
+        {
+            text.Append("Required: the other nodes must list this one, or they can bootstrap an empty cluster. Their list is:\n");
+            text.Append(CultureInfo.InvariantCulture, $"          {list}\n");
+        }
+
         text.Append(CultureInfo.InvariantCulture, $"Old data: stays in {file}, until you delete it.\n");
         return text.ToString();
+    }
+
+    /// <summary>Returns the setting with which empty nodes find this one, or null if they use no list.</summary>
+    /// <remarks>This node's own list does not show whether the others have it, so they always get one.</remarks>
+    public static string? DescribeNodeList(SiloSettings settings)
+    {
+        if (settings.Boot is not null || settings.Membership is not { Address: { } own } membership)
+        {
+            return null;
+        }
+
+        var nodes = membership.Peers.Union([own])
+            .Select(address => HostAddress.Parse(membership.ListSetting, address, 0).Minus(membership.ListOffset));
+        return $"{membership.ListSetting}={string.Join(',', nodes)}";
     }
 
     // Only the default store's tokens are valid.

@@ -42,7 +42,8 @@ internal static class Restoration
         await RequireSiloStoppedAsync(settings, cancellationToken);
         await RequireConfirmationAsync(settings, input, cancellationToken);
         var successor = new SuccessorCluster(settings, replaced: null, loggers);
-        var stores = await successor.CreateAsync(backup, cancellationToken);
+        var created = await successor.CreateAsync(backup, cancellationToken);
+        var stores = created.Stores;
         var result = SuccessorCluster.Describe(stores, store =>
             $"restored {store.Files} files as they were at revision {backup[store.Name].Revision}, now at {store.Revision}");
         if (SuccessorCluster.DescribeMissing(settings, backup.Keys) is { } missing)
@@ -55,7 +56,8 @@ internal static class Restoration
             result += ". WARNING: the backup has no data. If it was taken after the loss, restore an older one instead";
         }
 
-        return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}";
+        return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}"
+            + $".\n{created.Check}";
     }
 
     private static void RequireEmpty(string directory)

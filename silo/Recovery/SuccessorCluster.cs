@@ -24,6 +24,15 @@ internal sealed record ReplacedCluster(string ClusterId, RegisterVotes? Register
 /// <param name="Revision">The revision at which the store continues.</param>
 internal sealed record SuccessorStore(string Name, long Files, Revision Revision);
 
+/// <summary>A cluster that a restore or a recovery has created.</summary>
+/// <param name="Id">The ID that <c>doozer status</c> will show.</param>
+/// <param name="Stores">Its stores.</param>
+internal sealed record CreatedCluster(string Id, IReadOnlyList<SuccessorStore> Stores)
+{
+    /// <summary>Gets the last line of the output. The Kubernetes runbook reads the ID from its end.</summary>
+    public string Check => $"The new cluster has the ID {Id}. Check that it serves with: doozer status --wait --cluster-id {Id}";
+}
+
 /// <summary>
 /// Creates the cluster of a restore or a recovery. Its journal is written beside the node's data and replaces that in one step,
 /// so an interrupted attempt changes no store. The result is the data directory of a stopped bootstrap node.
@@ -42,7 +51,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
     /// <summary>Creates the cluster.</summary>
     /// <param name="stores">The initial files of each store.</param>
     /// <param name="cancellationToken">Cancels the work before the journal is replaced.</param>
-    public async Task<IReadOnlyList<SuccessorStore>> CreateAsync(
+    public async Task<CreatedCluster> CreateAsync(
         IReadOnlyDictionary<string, StoreView> stores, CancellationToken cancellationToken)
     {
         var staging = Path.Combine(settings.DataDirectory!, StagingDirectory);
@@ -57,7 +66,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             DiskSync.SyncParent(settings.DataDirectory!);
         }
 
-        var written = await WriteAsync(staging, stores, cancellationToken);
+        var created = await WriteAsync(staging, stores, cancellationToken);
         if (replaced is { IsDamaged: true })
         {
             JournalFile.KeepIdentity(settings.DataDirectory!, replaced.File);
@@ -65,7 +74,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
         }
 
         JournalFile.Move(staging, settings.DataDirectory!, replaced?.File);
-        return written;
+        return created;
     }
 
     /// <summary>Describes each store with a sentence, which names the store unless it is doozerd's only one.</summary>
@@ -115,7 +124,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
             + $"--stores {string.Join(',', settings.Stores.Concat(unserved))}, or for embedded silos, see 'doozerd restore -h'";
     }
 
-    private async Task<IReadOnlyList<SuccessorStore>> WriteAsync(
+    private async Task<CreatedCluster> WriteAsync(
         string staging, IReadOnlyDictionary<string, StoreView> stores, CancellationToken cancellationToken)
     {
         using var metrics = DoozerMetrics.CreateUnpublished();
@@ -152,7 +161,7 @@ internal sealed class SuccessorCluster(SiloSettings settings, ReplacedCluster? r
 
         await new SuccessorRegister(settings, replaced).WriteAsync(
             journal, identity.Self, cluster, stores.Keys, cancellationToken);
-        return written;
+        return new(cluster.Text, written);
     }
 
     // An embedded silo publishes its real address when it starts, but nothing corrects the cluster's name.

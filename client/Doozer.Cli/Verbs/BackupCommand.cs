@@ -57,7 +57,8 @@ internal sealed class BackupCommand : Verb
 
              For embedded silos, see 'doozerd restore -h'.
           4. Give the restored files the owner of the data directory.
-          5. Start the nodes as usual, and run 'doozer status --wait'.
+          5. Start the nodes as usual, and run the 'doozer status' command that the restore
+             printed, which checks the cluster's ID.
 
           --all     save every store of every node, one after another, in a ZIP archive.
                     Without it, the backup has one store, and the command names the others

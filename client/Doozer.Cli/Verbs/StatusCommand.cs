@@ -10,6 +10,7 @@ internal sealed class StatusCommand : Verb
     private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
     private static readonly VerbOption<bool> Wait = VerbOption.Flag("--wait");
     private static readonly VerbOption<string[]> Except = VerbOption.List("--except");
+    private static readonly VerbOption<string?> ClusterId = VerbOption.Text("--cluster-id");
 
     internal override string Name => "status";
 
@@ -60,15 +61,23 @@ internal sealed class StatusCommand : Verb
                           neither delays nor fails it
           --except STORE  omit another store, which a rolling restart is adding or
                           removing; may be repeated
+          --cluster-id ID fail unless the cluster has this ID, which 'doozerd restore' and
+                          'doozerd recover' print. An empty cluster is healthy too
           --timeout TIME  timeout for each node's response (default 2s), or with --wait
                           for the whole wait (default 10m)
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait, Except];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait, Except, ClusterId];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
+        string? expectedId = context.Get(ClusterId);
+        if (expectedId is "")
+        {
+            throw new UsageException("status: --cluster-id is empty; give the ID that the restore or the recovery printed", Name);
+        }
+
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : ClusterSurvey.AnswerTimeout;
         var omitted = new OmittedStores(context.Get(Except), context.Console);
         ClusterSurvey? survey = null;
@@ -89,6 +98,7 @@ internal sealed class StatusCommand : Verb
                     survey, state, omitted.Names, uri, timeout, context.Console.Time, cancellationToken);
             }
 
+            RequireCluster(stores.Selected.ClusterId, expectedId);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
             context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
 
@@ -104,6 +114,24 @@ internal sealed class StatusCommand : Verb
         {
             survey?.Dispose();
         }
+    }
+
+    private static void RequireCluster(string actual, string? expected)
+    {
+        if (expected is null || actual == expected)
+        {
+            return;
+        }
+
+        if (actual.Length == 0)
+        {
+            throw new CommandException("no node that answered has joined a cluster; 'doozer status' shows what they wait for");
+        }
+
+        throw new CommandException(
+            $"the nodes belong to cluster {ServerError.Printable(actual)}, not to {ServerError.Printable(expected)}. "
+            + "If the ID and the URI are right, they did not find the restored or recovered node; stop them, move their data "
+            + "aside, and start them with that node on their list");
     }
 
     /// <summary>Counts the locks, or returns null if that fails. The failure does not affect the health of the nodes.</summary>

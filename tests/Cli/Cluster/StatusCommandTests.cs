@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Doozer.Cli.Tests.Support;
 using Google.Protobuf;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -20,6 +21,21 @@ public sealed class StatusCommandTests
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
         Assert.All(addresses, address => Assert.Contains(address, result.Output, StringComparison.Ordinal));
         Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Status_WithAClusterId_SucceedsOnlyForThatCluster()
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        string[] status = ["-a", $"doozer:?ca={addresses[0]}", "status", "--json"];
+        string id = (string)JsonNode.Parse((await CommandRun.OfAsync(status)).Output)!["clusterId"]!;
+
+        CommandResult same = await CommandRun.OfAsync([.. status, "--cluster-id", id]);
+        CommandResult other = await CommandRun.OfAsync([.. status, "--cluster-id", $"{id}~7"]);
+        CommandResult unset = await CommandRun.OfAsync([.. status, "--cluster-id", ""]);
+
+        Assert.Equal((0, 2, 2), (same.ExitCode, other.ExitCode, unset.ExitCode));
+        Assert.False((bool)JsonNode.Parse(other.Output)!["healthy"]!);
     }
 
     [Theory]

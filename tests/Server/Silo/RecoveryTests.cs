@@ -65,6 +65,20 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(ClusterIncarnation.Succeeds(Identity().ClusterId!, before.ClusterId!));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(",127.0.0.1:8046")]
+    public async Task Recover_OnItsOwnListOrNot_PrintsAListWithThisNodeAndTheNewClusterId(string own)
+    {
+        var lost = $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}";
+        await MakeSurvivorAsync();
+
+        var done = await RecoverAsync(new StringReader("yes\n"), "-a", lost + own);
+
+        Assert.Contains($"DOOZER_ATTACH={lost},127.0.0.1:8046. ", done, StringComparison.Ordinal);
+        Assert.EndsWith($" --cluster-id {Identity().ClusterId}", done, StringComparison.Ordinal);
+    }
+
     /// <summary>A node that cannot reach its peers because of a wrong secret would bootstrap a second cluster.</summary>
     [Theory]
     [InlineData(null, null, "nothing is lost, a majority is here")]

@@ -10,6 +10,7 @@ public sealed class RunbookTests
 {
     private const string Backups = "docs/operations/backup-restore.md";
     private const string Membership = "docs/operations/membership.md";
+    private string _clusterId = "";
 
     [SkippableFact]
     [Trait(Tier.Name, Tier.Ci)]
@@ -59,6 +60,9 @@ public sealed class RunbookTests
         await RequireRefusalAsync(cluster, 0, steps[2]);
         await RequireRefusalAsync(cluster, 1, steps[3]);
         Assert.Equal("newer", await DoozerAsync(cluster.Uri, "get", "/config/db"));
+
+        await StartEmptyClusterAsync(cluster);
+        Assert.Contains($"not to {_clusterId}", await RequireRefusalAsync(cluster, 0, steps[4]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -71,7 +75,8 @@ public sealed class RunbookTests
         var replacement = BlocksOf(Membership, "Replace a node");
         await RequireRefusalAsync(cluster, 2, replacement[0]);
 
-        var recovery = Assert.Single(BlocksOf("docs/operations/disaster-recovery.md", "Recover from quorum loss"));
+        var steps = BlocksOf("docs/operations/disaster-recovery.md", "Recover from quorum loss");
+        var recovery = steps[0];
         await PasteAsync(cluster, 2, $"cp -r {cluster.DataOf(1)} /var/lib/doozerd.db4");
         var question = await RequireRefusalAsync(cluster, 2, recovery);
         Assert.False(cluster.Nodes[2].IsRunning);
@@ -83,16 +88,31 @@ public sealed class RunbookTests
         foreach (var block in new[] { replacement[0], replacement[0], replacement[1], replacement[1] })
         {
             Assert.Equal(0, (await PasteAsync(cluster, 0, block)).ExitCode);
+            Assert.Equal(0, (await PasteAsync(cluster, 1, block)).ExitCode);
         }
 
-        await cluster.Nodes[0].WaitAsync();
+        await FollowAsync(cluster, steps[1]);
         Assert.Equal("kept", await DoozerAsync(cluster.Nodes[0].Uri, "get", "/config/db"));
+
+        await StartEmptyClusterAsync(cluster);
+        Assert.Contains($"not to {_clusterId}", await RequireRefusalAsync(cluster, 2, steps[1]), StringComparison.Ordinal);
+    }
+
+    private static async Task StartEmptyClusterAsync(DoozerdCluster cluster)
+    {
+        await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
+        for (var index = 0; index < cluster.Nodes.Count; index++)
+        {
+            cluster.Wipe(index);
+        }
+
+        await cluster.StartNodesAsync();
     }
 
     private static string[] BlocksOf(string page, string heading) => [.. Manual.Blocks(Manual.Section(page, heading), "sh")];
 
     /// <summary>Pastes a block that must fail before it moves any data, and returns its errors.</summary>
-    private static async Task<string> RequireRefusalAsync(DoozerdCluster cluster, int host, string block)
+    private async Task<string> RequireRefusalAsync(DoozerdCluster cluster, int host, string block)
     {
         var before = Directory.GetDirectories(cluster.Root, "*.old.*").Length;
         var result = await PasteAsync(cluster, host, block);
@@ -101,7 +121,7 @@ public sealed class RunbookTests
         return result.Error;
     }
 
-    private static async Task FollowAsync(DoozerdCluster cluster, string page, string heading)
+    private async Task FollowAsync(DoozerdCluster cluster, string page, string heading)
     {
         var blocks = BlocksOf(page, heading);
         Assert.NotEmpty(blocks);
@@ -111,7 +131,7 @@ public sealed class RunbookTests
         }
     }
 
-    private static async Task FollowAsync(DoozerdCluster cluster, string block)
+    private async Task FollowAsync(DoozerdCluster cluster, string block)
     {
         int[] hosts = block.Split('\n')[0].Trim() switch
         {
@@ -125,7 +145,7 @@ public sealed class RunbookTests
         Assert.All(results, result => Assert.True(result.ExitCode == 0, $"{block}: {result}"));
     }
 
-    private static async Task<ProgramResult> PasteAsync(DoozerdCluster cluster, int host, string block)
+    private async Task<ProgramResult> PasteAsync(DoozerdCluster cluster, int host, string block)
     {
         var node = cluster.Nodes[host];
         var settings = Path.Combine(cluster.Root, $"n{host}.env");
@@ -138,10 +158,13 @@ public sealed class RunbookTests
         {
             ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin",
             ["DOOZER_URI"] = cluster.Uri,
+            ["CLUSTER_ID"] = _clusterId,
             ["BACKUP"] = Directory.GetFiles(cluster.Root, "doozer-*.backup").Max() ?? "",
         };
         var service = new SystemdHost(() => node.IsRunning, node.Start, async () => Assert.Equal(0, await node.StopAsync()));
-        return await service.PasteAsync(commands, cluster.Root, variables);
+        var result = await service.PasteAsync(commands, cluster.Root, variables);
+        _clusterId = PrintedClusterId.Find(result) ?? _clusterId;
+        return result;
     }
 
     private static async Task<string> DoozerAsync(string uri, params string[] arguments)

@@ -136,13 +136,17 @@ internal sealed class Member(NodePlan plan, string root) : IAsyncDisposable
     public Dictionary<string, string> ListVariables() => new(NodeCommand.VariablesOf(Plan).Concat(Variables));
 
     /// <summary>Runs an operator's program on the member's host, and returns its output. It must succeed.</summary>
-    public async Task<string> RunAsync(string program, string[] arguments, string? uri = null, int seconds = 60)
+    public async Task<string> RunAsync(string program, string[] arguments, string? uri = null, int seconds = 60) =>
+        (await RunForResultAsync(program, arguments, uri, seconds)).Output;
+
+    /// <summary>Does the same as <see cref="RunAsync"/>, and returns both streams.</summary>
+    public async Task<ProgramResult> RunForResultAsync(string program, string[] arguments, string? uri = null, int seconds = 60)
     {
         var settings = ListVariables().Where(variable => variable.Key.Contains("Doozer", StringComparison.OrdinalIgnoreCase));
         var result = await Programs.RunAsync(
             program, arguments, uri: uri, environment: settings.ToDictionary(), seconds: seconds);
         Require.That(result.ExitCode == 0, $"{Path.GetFileName(program)} {string.Join(' ', arguments)} failed: {result}");
-        return result.Output;
+        return result;
     }
 
     public string? FindCrash()

@@ -25,6 +25,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
     // address may be using them, so its grain calls can fail at that moment (docs/guarantees.md).
     private const int OldConnectionSeconds = 11;
     private DrillCluster? _table;
+    private string _clusterId = "";
 
     public Fault[] All =>
     [
@@ -107,6 +108,12 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             }
         }
 
+        if (blocks.Exists(block => block.Contains("$SILO", StringComparison.Ordinal)))
+        {
+            var check = await PasteAsync(run, storage[0], $"CLUSTER_ID=other\n{blocks[^1]}");
+            Require.That(check.ExitCode != 0, $"'{heading}' ends without comparing the cluster's ID: {check}");
+        }
+
         routing.FindAll(silo => silo.IsStopped).ForEach(silo => silo.Start());
     });
 
@@ -134,6 +141,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
 
         var result = await PasteAsync(run, host, block);
         Require.That(result.ExitCode == 0, $"'{block}' failed on {host}: {result}");
+        _clusterId = PrintedClusterId.Find(result) ?? _clusterId;
         if (isOffline || block.Contains(" mv ", StringComparison.Ordinal))
         {
             var repeated = await PasteAsync(run, host, block);
@@ -141,13 +149,14 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
         }
     }
 
-    private static Task<ProgramResult> PasteAsync(DrillRun run, Member host, string block)
+    private Task<ProgramResult> PasteAsync(DrillRun run, Member host, string block)
     {
         var variables = host.ListVariables();
         variables["PATH"] =
             $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(run.Cluster.Setup.Doozerd)}:/usr/bin:/bin";
         variables["SILO"] = string.Join(' ', NodeCommand.LocationOf(host.Plan));
         variables["BACKUP"] = Directory.GetFiles(run.Cluster.Root, "doozer-*.backup").Max() ?? "";
+        variables["CLUSTER_ID"] = _clusterId;
         variables["DOOZER_URI"] = run.Cluster.Uri;
         var service = new SystemdHost(() => !host.IsStopped, () => host.Start(), () => host.StopAsync(TimeSpan.FromSeconds(90)));
         var commands = block.Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)

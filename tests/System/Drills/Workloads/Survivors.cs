@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using Orleans.Doozer.Protocol;
+using Orleans.Doozer.SystemTests.Documentation;
 
 namespace Orleans.Doozer.SystemTests.Drills;
 
@@ -52,15 +54,36 @@ internal sealed class Survivors : Workload
 
         Cluster.Network.Heal();
         var chosen = survivors[0];
-        var location = NodeCommand.LocationOf(chosen.Plan);
-        await chosen.RunAsync(doozerd, ["recover", .. location, "--survivor", survivors[1].Plan.Data, "--yes", reports[0].Node]);
-        Cluster.Storage.FindAll(node => node != chosen).ForEach(node => node.Wipe());
-        await StartAsync();
+        await RecoverUnlistedAsync(chosen, ["--survivor", survivors[1].Plan.Data, "--yes", reports[0].Node]);
 
         var lost = expected.Except(await ListAsync(store => Cluster.RunCliAsync(["--store", store, "dump", "/w/*"]))).Count();
         Require.That(lost == 0 && expected.Count > 0, $"{lost} of {expected.Count} writes are lost");
         Run.Print($"  kept {expected.Count} writes; the recovered node lacked {expected.Except(held[0]).Count()}"
             + $", and its log was {reports[0].AcceptedSlot - reports[1].AcceptedSlot} slots longer");
+    }
+
+    /// <summary>Recovers a node that no list names, as if it had joined later. The others get the list that it prints.</summary>
+    private async Task RecoverUnlistedAsync(Member chosen, string[] options)
+    {
+        var others = Cluster.Storage.FindAll(node => node != chosen);
+        chosen.Plan = chosen.Plan with { Peers = [.. others.Take(3).Select(node => node.Plan.Address)] };
+        var result = await chosen.RunForResultAsync(
+            Cluster.Setup.Doozerd, ["recover", .. NodeCommand.LocationOf(chosen.Plan), .. options]);
+
+        var printed = Regex.Match(result.Error, @"^ +\w+=(\S+)$", RegexOptions.Multiline).Groups[1].Value.Split(',');
+        var listsRegisters = Cluster.Hosts.HasFlag(Hosts.Individual);
+        string[] peers = [.. chosen.Plan.Peers, chosen.Plan.Address];
+        Require.That(
+            printed.SequenceEqual(listsRegisters ? peers.Select(NodePlan.RegisterOf) : peers),
+            $"the recovery did not print the list with {chosen}: {result}");
+        foreach (var node in others)
+        {
+            node.Wipe();
+            node.Plan = node.Plan with { Peers = peers };
+        }
+
+        await Cluster.StartAsync();
+        await Cluster.RunCliAsync(["status", "--wait", "--cluster-id", PrintedClusterId.Find(result) ?? ""]);
     }
 
     private async Task<List<Member>> WriteUntilLossAsync()
