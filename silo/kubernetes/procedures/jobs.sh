@@ -11,6 +11,9 @@ check_job_started() {
   state=$(field "{range .items[*]}{.metadata.name} {.status.phase} $reasons{end}" pods -l "job-name=$1")
   read -r job_pod phase reason <<<"$state"
   [ "${phase:-Pending}" != Pending ] || obstacle="the job $1${2:+ on the volume $2} has not started${reason:+: $reason}"
+  if [[ $2 == data-* ]]; then
+    remedy="if that volume is lost, use 'discard ${2#data-} --force' while the pods are stopped"
+  fi
 }
 
 check_job_exited() {
@@ -45,7 +48,7 @@ follow_job() {
 # start_program CLAIM COMMAND... starts doozer or doozerd.
 start_program() { start_job maintenance "$1" "\"command\": [$(json_list "${@:2}")]," ''; }
 
-# start_beside POD TEMPLATE CONTAINER_FIELDS starts a job on a storage pod's volume.
+# start_beside POD TEMPLATE CONTAINER_FIELDS starts a job on the volume of a storage pod, which should not be running.
 start_beside() {
   local node placement=
   # Only pods on one machine can share a ReadWriteOnce volume.
@@ -59,12 +62,44 @@ open_volume() { start_beside "$1" files ''; }
 # on_volume SCRIPT runs a script in the root of the volume that was opened last.
 on_volume() { kube exec "$job_pod" -- sh -ec "$1"; }
 
+# A second pod must not mount a running pod's volume: some storage drivers refuse that, and with SELinux, the running pod can lose
+# its access. This determines whether a container can be added to the pod instead.
+can_start_inside() {
+  local phase
+  phase=$(field '{.status.phase}' pod "$1") || exit
+  [ "$phase" = Running ] || return 1
+  if ! kube auth can-i update pods --subresource=ephemeralcontainers --quiet; then
+    say "WARNING: you may not update pods/ephemeralcontainers, so a second pod mounts the volume, which can disturb $1"
+    return 1
+  fi
+}
+
+# check_container POD STATES waits for one of the states, and sets container_state.
+check_container() {
+  container_state=$(field '{.status.ephemeralContainerStatuses[?(@.name=="'"$container_name"'")].state}' pod "$1")
+  [[ $container_state =~ \"($2)\": ]] || obstacle="the container $container_name of $1 is not $2: $container_state"
+}
+
+# start_inside POD TEMPLATE COMMAND... adds an ephemeral container with the volume at /volume to a pod, and sets container_name.
+start_inside() {
+  local pod=$1 template='.spec.jobTemplate.spec.template.spec.containers[0]' image context container patch
+  container_name=$2-$run
+  image=$(field "{$template.image}" cronjob "$prefix$2")
+  context=$(field "{$template.securityContext}" cronjob "$prefix$2")
+  container='"name": "'$container_name'", "image": "'$image'", "securityContext": '${context:-null}', "workingDir": "/volume",'
+  container+='"command": ['$(json_list "${@:3}")'], "volumeMounts": [{"name": "data", "mountPath": "/volume"}]'
+  patch='{"metadata": {"resourceVersion": null}, "spec": {"ephemeralContainers": [{'$container'}]}}'
+  kube get pod "$pod" -o json | kube patch --local -f - -p "$patch" -o json |
+    kube replace --raw "/api/v1/namespaces/$namespace/pods/$pod/ephemeralcontainers" -f - >/dev/null
+  wait_for check_container "$pod" 'running|terminated'
+}
+
 delete_own_jobs() {
   [ "$job_count" -gt 0 ] || return 0
   kube delete jobs -l "doozer/run=$run" --wait=false >/dev/null
 }
 
-# A killed script leaves its jobs behind, and one of them could still write to a volume.
+# A killed script leaves its jobs behind, and one of them could still write to a volume, or keep it from another pod.
 delete_all_jobs() {
   kube delete jobs -l doozer/run --wait=false >/dev/null
   wait_for check_gone doozer/run

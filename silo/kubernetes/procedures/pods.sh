@@ -35,14 +35,15 @@ require_pod_name() {
   [[ $1 =~ ^${storage#*/}-[0-9]+$ ]] || fail "'$1' is not a storage pod; use a name such as ${storage#*/}-0"
 }
 
-# wait_for CHECK ARGUMENT... repeats a check until it leaves 'obstacle' empty, and reports the obstacles that last.
+# wait_for CHECK ARGUMENT... repeats a check until it leaves 'obstacle' empty, and reports the obstacles that last. The check may
+# set a 'remedy' for the timeout.
 wait_for() {
-  local started=$SECONDS obstacle reported=
+  local started=$SECONDS obstacle reported='' remedy="see 'kubectl -n $namespace describe pods'"
   while true; do
     obstacle=
     "$@"
     [ -n "$obstacle" ] || return 0
-    [ $((SECONDS - started)) -lt "$timeout" ] || fail "after $timeout s, $obstacle; see 'kubectl -n $namespace describe pods'"
+    [ $((SECONDS - started)) -lt "$timeout" ] || fail "after $timeout s, $obstacle; $remedy"
     if [ "$obstacle" != "$reported" ] && [ $((SECONDS - started)) -ge 5 ]; then
       say "waiting: $obstacle"
       reported=$obstacle
@@ -76,8 +77,6 @@ check_gone() {
 wait_until_healthy() {
   wait_for check_ready
   command_status --wait --timeout "${timeout}s"
-  # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
-  annotate pvc -l "$selector" doozer/lost-
 }
 
 is_machine_ready() {
@@ -102,7 +101,7 @@ require_file_jobs() {
   local ready
   ready=$(ready_pods)
   [ -n "$ready" ] || return 0
-  open_volume "${ready%%$'\n'*}"
+  start_job files '' '"workingDir": "/",' ''
   on_volume true
 }
 
@@ -114,7 +113,7 @@ command_stop() {
     require_machines -l "$pods"
   done
   require_file_jobs
-  advice=" The pods may be stopped. Repeat the command to continue. If no volume is lost, 'start' returns to their data."
+  advice=" The pods may be stopped. Repeat the command to continue. Until data is moved, 'start' returns to their data."
   for workload in $routing $storage; do
     count=$(field '{.spec.replicas}' "$workload")
     if [ "$count" -gt 0 ]; then
@@ -124,6 +123,7 @@ command_stop() {
     pods=$(selector_of "$workload")
     wait_for check_gone "$pods"
   done
+  replicas=0
   delete_all_jobs
 }
 
@@ -138,7 +138,7 @@ resume() {
 start_pods() {
   local routing workload
   advice=" Repeat the command to continue."
-  delete_own_jobs
+  delete_all_jobs
   resume "$storage"
   replicas=$(field '{.spec.replicas}' "$storage")
   [ "$replicas" -gt 0 ] || fail "the number of pods is unknown, because another command stopped them; use 'kubectl scale'"

@@ -46,23 +46,12 @@ require_startable() {
     is_bootstrap_pod "$pod" || continue
     open_volume "$pod"
     if has_file "$evidence"; then
+      delete_all_jobs
       return 0
     fi
   done
   fail "no volume has data among the first three, so those pods would create an empty cluster; use 'recover' or 'restore'." \
     "For an empty cluster, 'discard' each remaining volume, run 'kubectl -n $namespace scale $storage --replicas=3', and 'start'"
-}
-
-# Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
-require_mountable() {
-  local pending volumes pod
-  pending=$(field '{.items[*].metadata.name}' pods -l "$selector" --field-selector=spec.nodeName=)
-  volumes=$(list_volumes)
-  for pod in $pending; do
-    if grep -qx "$pod" <<<"$volumes"; then
-      fail "nothing has changed, because no machine can run $pod; if its volume is lost, first use 'replace' or 'discard'"
-    fi
-  done
 }
 
 create_claim() {
@@ -77,8 +66,12 @@ create_claim() {
 
 # open_staging POD stops the cluster, creates an empty staging directory, and sets staging_pod.
 open_staging() {
-  require_mountable
+  # Every volume must be mounted to move its data aside, so a lost one would stop the procedure halfway.
+  require_mounted
+  [ "$replicas" -eq 0 ] || require_mountable
   command_stop
+  # A disk that worked while it was attached can fail to attach again.
+  require_mountable
   abandon_progress
   create_claim "$1"
   open_volume "$1"
@@ -120,6 +113,7 @@ exchange_data() {
 # replace_cluster OPERATION POD STAGE... performs the phases that the operation has not completed.
 replace_cluster() {
   local operation=$1 target=$2
+  delete_all_jobs
   case "$last_phase $last_operation" in
     "exchanged $operation")
       start_pods

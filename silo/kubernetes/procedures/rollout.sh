@@ -75,7 +75,10 @@ command_switch() {
   require_startable
   program=$(field "$program_field" "$storage")
   next=$(planned "$program_field" "$1")
-  [ "$program" = "$next" ] || command_stop
+  if [ "$program" != "$next" ]; then
+    require_mounted
+    command_stop
+  fi
   kube apply -k "$1"
   start_pods
 }

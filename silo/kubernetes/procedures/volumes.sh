@@ -1,4 +1,4 @@
-# Releases dead machines, and replaces and enlarges the data volumes.
+# Releases dead machines, and checks, replaces and enlarges the data volumes.
 
 # Prints the name of each storage pod that has a volume, whether or not the pod exists.
 list_volumes() {
@@ -9,6 +9,31 @@ require_volume() {
   local volumes
   volumes=$(list_volumes)
   grep -qxF -- "$1" <<<"$volumes" || fail "'$1' has no data volume; these pods have one: ${volumes//$'\n'/ }"
+}
+
+# require_mounted fails if a pod that should run shows no sign that it has mounted its volume. A kubelet mounts the volumes before
+# it pulls the image and configures the container.
+require_mounted() {
+  local volumes pod state
+  volumes=$(list_volumes)
+  for pod in $volumes; do
+    [ "${pod##*-}" -lt "$replicas" ] || continue
+    state=$(field '{.status.phase} {.status.containerStatuses[*].state.waiting.reason}' pod "$pod")
+    [[ $state =~ Running|Image|Error ]] || fail "nothing has changed, because $pod has not mounted its volume; wait until it" \
+      "runs. If the volume is lost, first use 'replace $pod', or 'discard' without a quorum"
+  done
+}
+
+# require_mountable mounts each volume that no pod uses.
+require_mountable() {
+  local volumes pod
+  volumes=$(list_volumes)
+  for pod in $volumes; do
+    [ "${pod##*-}" -ge "$replicas" ] || continue
+    open_volume "$pod"
+    on_volume 'touch .' || fail "the volume of $pod is not writable; if it is lost, use 'stop' and 'discard $pod --force'"
+  done
+  delete_all_jobs
 }
 
 require_quorum() {
@@ -75,22 +100,38 @@ command_replace() {
   wait_until_healthy
 }
 
-# Only a Pending pod shows that its volume is lost. The claim records that for a repeated command, when the pods are stopped.
+# Prints the machines that are ready, and that the node affinity of a pod's volume admits.
+machines_for_volume() {
+  local volume terms term
+  # shellcheck disable=SC2016 # These are the template's variables.
+  local values='{{range $index, $value := .values}}{{if $index}},{{end}}{{$value}}{{end}}'
+  local labels='{{range .matchExpressions}}{{if eq .operator "In"}}{{.key}} in ('$values'),{{end}}{{end}}'
+  local state='{.status.conditions[?(@.type=="Ready")].status}'
+  volume=$(field '{.spec.volumeName}' pvc "data-$1") || exit
+  terms=$(kube get pv "$volume" -o "go-template={{range .spec.nodeAffinity.required.nodeSelectorTerms}}$labels;{{end}}") || exit
+  # A volume without an affinity has one empty term, which selects every machine.
+  while read -r -d ';' term; do
+    field '{range .items[*]}{.metadata.name} '"$state"'{"\n"}{end}' nodes -l "${term%,}" | sed -n 's/ True$//p' || exit
+  done <<<"${terms:-;}"
+}
+
+# A pod is also Pending while its intact volume moves, or while no machine has room. Only the lack of a machine shows a loss.
 require_lost() {
-  local pod=$1 option=$2 phase claim
+  local pod=$1 option=$2 phase claim machines
   require_pod_name "$pod"
   phase=$(field '{.status.phase}' pod "$pod")
   [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
-  claim=$(field '{.status.phase}{.metadata.annotations.doozer/lost}' pvc "data-$pod")
-  if [ "$claim" = Bound ] && [ "$phase" != Pending ] && [ -z "$option" ]; then
-    fail "nothing has changed, because $pod is stopped, and its volume may still have data; if it is lost," \
-      "use 'discard $pod --force'"
+  claim=$(field '{.status.phase}' pvc "data-$pod")
+  if [ "$claim" = Bound ] && [ -z "$option" ]; then
+    machines=$(machines_for_volume "$pod")
+    [ -z "$machines" ] || fail "nothing has changed, because the volume of $pod may still have data, and the machine" \
+      "${machines%%$'\n'*} could mount it; if you know that it is lost, use 'discard $pod --force'"
   fi
 }
 
 # All pods stop first, because pods on empty volumes could bootstrap an empty cluster.
 command_discard() {
-  local pod volumes option=
+  local pod option=
   # The option confirms a single pod, so that it cannot cover a mistyped second one.
   if [ $# -eq 2 ] && [ "$2" = --force ]; then
     option=--force
@@ -100,12 +141,6 @@ command_discard() {
   require_no_quorum
   for pod in "$@"; do
     require_lost "$pod" "$option"
-  done
-  volumes=$(list_volumes)
-  for pod in "$@"; do
-    if grep -qxF "$pod" <<<"$volumes"; then
-      annotate pvc "data-$pod" doozer/lost=true
-    fi
   done
   command_stop
   abandon_progress
@@ -117,14 +152,29 @@ command_discard() {
 
 command_volume() {
   require_volume "$1"
-  open_volume "$1"
-  kube exec "$job_pod" -- "${@:2}"
+  if can_start_inside "$1"; then
+    # An ephemeral container cannot be deleted. This one exits after an hour, and does not delay the stop of its pod.
+    start_inside "$1" files sh -c 'trap exit TERM; sleep 3600 & wait'
+    kube exec "$1" -c "$container_name" -- "${@:2}"
+  else
+    open_volume "$1"
+    kube exec "$job_pod" -- "${@:2}"
+  fi
 }
 
 command_delete_damaged_copy() {
+  local deletion=(doozerd delete-damaged-copy -d "/volume/$directory" "${@:2}")
+  local failure="the copy was not deleted; see the error above"
   require_volume "$1"
-  start_beside "$1" maintenance "\"command\": [$(json_list doozerd delete-damaged-copy -d "/volume/$directory" "${@:2}")],"
-  follow_job "the copy was not deleted; see the error above"
+  if can_start_inside "$1"; then
+    start_inside "$1" maintenance "${deletion[@]}"
+    wait_for check_container "$1" terminated
+    kube logs "$1" -c "$container_name"
+    [[ $container_state == *'"exitCode":0'* ]] || fail "$failure"
+  else
+    start_beside "$1" maintenance "\"command\": [$(json_list "${deletion[@]}")],"
+    follow_job "$failure"
+  fi
 }
 
 command_grow() {
