@@ -149,7 +149,7 @@ start_pods() {
   wait_for_routing
   wait_until_healthy
   read_progress
-  [ "$last_phase" != exchanged ] || annotate "$storage" "doozer/progress=done $last_operation"
+  [ "$last_phase" != exchanged ] || confirm_cluster
 }
 
 wait_for_routing() {

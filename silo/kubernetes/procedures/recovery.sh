@@ -1,6 +1,6 @@
 # A restore and a recovery both write a new data directory below "staging" on one volume, and only then move the old data aside.
 # The annotation doozer/progress has the last completed phase (staged, exchanged or done) and the command, so that a repeated
-# command continues instead of replacing the new data.
+# command continues instead of replacing the new data. Until it is done, doozer/cluster has the ID of the new cluster.
 
 read_progress() {
   local progress
@@ -34,7 +34,7 @@ require_startable() {
   local volumes pod evidence
   read_progress
   require_exchanged
-  [ "$last_phase" != abandoned ] || fail "'$last_operation' has exchanged only a part of the data; use 'restore', or" \
+  [ "$last_phase" != abandoned ] || fail "'$last_operation' has moved data aside, but has not completed; use 'restore', or" \
     "return to the directories replaced-* as \"Delete replaced data\" describes"
   [ "$replicas" -eq 0 ] || return 0
 
@@ -110,6 +110,40 @@ exchange_data() {
   say "each volume keeps its previous data in a directory named replaced-DATE-TIME"
 }
 
+# record_staged OPERATION takes the new cluster's ID from the last job, whose output ends with the command that checks it.
+record_staged() {
+  local created
+  created=$(kube logs "$job_pod" | sed -n 's/.* --cluster-id \([^ ]*\)$/\1/p')
+  annotate "$storage" "doozer/progress=staged $1" "doozer/cluster=$created"
+}
+
+# Pods that do not find the new data bootstrap an empty cluster, which is healthy too.
+confirm_cluster() {
+  local created serving
+  created=$(field '{.metadata.annotations.doozer/cluster}' "$storage")
+  if [ -z "$created" ]; then
+    say "WARNING: an earlier version has not recorded the new cluster's ID, so check that the pods serve your data"
+  else
+    start_program '' doozer status --json
+    wait_for check_job_exited
+    serving=$(kube logs "$job_pod" | sed -n 's/^ *"clusterId": "\(.*\)",$/\1/p')
+    [ -n "$serving" ] || fail "'doozer status' has not reported the cluster's ID"
+    [ "$serving" = "$created" ] || reject_cluster "$serving" "$created"
+    say "the pods serve the new cluster $created"
+  fi
+  annotate "$storage" "doozer/progress=done $last_operation" doozer/cluster-
+}
+
+# The wrong cluster stops, because applications and the nightly backup would take it for the real one.
+reject_cluster() {
+  say "the pods serve the cluster $1, but '$last_operation' has created $2; stopping them"
+  annotate "$storage" "doozer/progress=abandoned $last_operation"
+  command_stop
+  advice=
+  fail "the pods are stopped, because they did not find the new data; use 'restore', or return to the directories replaced-*" \
+    "as \"Delete replaced data\" describes"
+}
+
 # replace_cluster OPERATION POD STAGE... performs the phases that the operation has not completed.
 replace_cluster() {
   local operation=$1 target=$2
@@ -128,12 +162,13 @@ replace_cluster() {
     *)
       require_exchanged
       "${@:3}"
-      annotate "$storage" "doozer/progress=staged $operation"
+      record_staged "$operation"
       say "this script now performs the steps that doozerd has named"
       exchange_data "$target"
       ;;
   esac
   annotate "$storage" "doozer/progress=exchanged $operation"
+  say "starting the pods"
   start_pods
   say "'$operation' is complete"
 }
