@@ -306,3 +306,37 @@ tests:
             exp_annotations:
               summary: "The stream provider audit keeps events that were not delivered."
               description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."
+  # Each namespace is named after its backups. That of "foreign" belongs to another product.
+  - interval: 1h
+    input_series:
+      - { series: 'kube_cronjob_created{namespace="never",cronjob="doozer-backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="never",cronjob="doozer-backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_created{namespace="never",cronjob="doozer-maintenance"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_created{namespace="stopped",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="stopped",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_status_last_successful_time{namespace="stopped",cronjob="backup"}', values: _ 3600+0x29 }
+      - { series: 'kube_cronjob_created{namespace="stopped",cronjob="maintenance"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_created{namespace="daily",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="daily",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_status_last_successful_time{namespace="daily",cronjob="backup"}', values: 0+0x23 86400+0x6 }
+      - { series: 'kube_cronjob_created{namespace="daily",cronjob="maintenance"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_created{namespace="suspended",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="suspended",cronjob="backup"}', values: 1+0x30 }
+      - { series: 'kube_cronjob_created{namespace="suspended",cronjob="maintenance"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_created{namespace="none",cronjob="maintenance"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="none",cronjob="maintenance"}', values: 1+0x30 }
+      - { series: 'kube_cronjob_created{namespace="foreign",cronjob="backup"}', values: 0+0x30 }
+      - { series: 'kube_cronjob_spec_suspend{namespace="foreign",cronjob="backup"}', values: 0+0x30 }
+    alert_rule_test:
+      - { eval_time: 25h, alertname: DoozerBackupOverdue, exp_alerts: [] }
+      - eval_time: 28h
+        alertname: DoozerBackupOverdue
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: never, cronjob: doozer-backup }
+            exp_annotations:
+              summary: "The CronJob never/doozer-backup has taken no backup for over a day."
+              description: "Run 'silo/kubernetes/runbook NAMESPACE backup', and read its warnings and the namespace's events."
+          - exp_labels: { severity: warning, namespace: stopped, cronjob: backup }
+            exp_annotations:
+              summary: "The CronJob stopped/backup has taken no backup for over a day."
+              description: "Run 'silo/kubernetes/runbook NAMESPACE backup', and read its warnings and the namespace's events."

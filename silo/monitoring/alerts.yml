@@ -161,3 +161,16 @@ groups:
         annotations:
           summary: "The stream provider {{ $labels.doozer_stream_provider }} keeps events that were not delivered."
           description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."
+      # This needs kube-state-metrics, and allows for one backup a day. The CronJob "maintenance" identifies Doozer's namespaces.
+      - alert: DoozerBackupOverdue
+        expr: |-
+          time() - max by (namespace, cronjob) (
+              kube_cronjob_status_last_successful_time{cronjob=~"(doozer-)?backup"}
+                or kube_cronjob_created{cronjob=~"(doozer-)?backup"}
+            ) > 26 * 3600
+            and on (namespace, cronjob) kube_cronjob_spec_suspend == 0
+            and on (namespace) kube_cronjob_created{cronjob=~"(doozer-)?maintenance"}
+        labels: { severity: warning }
+        annotations:
+          summary: "The CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} has taken no backup for over a day."
+          description: "Run 'silo/kubernetes/runbook NAMESPACE backup', and read its warnings and the namespace's events."

@@ -41,3 +41,17 @@ patches:
     patch: |-
       - { op: add, path: /spec/resources/requests/storage, value: 10Gi }
       # - { op: add, path: /spec/storageClassName, value: standard }
+  # The second of these three patches reaches all pods, including the nightly backup's. Set pull secrets and tolerations there.
+  # The other two move the jobs' pod templates to that path and back.
+  - target: { kind: CronJob }
+    patch: |-
+      - { op: move, from: /spec/jobTemplate/spec/template, path: /spec/template }
+  - target: { kind: StatefulSet|Deployment|CronJob }
+    patch: |-
+      # - { op: add, path: /spec/template/spec/imagePullSecrets, value: [name: registry] }
+      # - { op: add, path: /spec/template/spec/tolerations, value: [{ key: dedicated, value: storage }] }
+      # A patch cannot be empty, so this operation changes nothing.
+      - { op: copy, from: /kind, path: /kind }
+  - target: { kind: CronJob }
+    patch: |-
+      - { op: move, from: /spec/template, path: /spec/jobTemplate/spec/template }

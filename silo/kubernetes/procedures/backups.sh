@@ -14,8 +14,22 @@ require_same() {
   [ "${here##* }" = "${there%% *}" ] || fail "$3"
 }
 
+# Only this script's jobs inherit these fields, so a manual backup can succeed although the nightly one never starts.
+warn_if_nightly_lacks() {
+  local name=$1 needed nightly item
+  needed=$(field "{range .spec.template.spec.${name}[*]}{@}{\"\\n\"}{end}" "$storage")
+  nightly=$(field "{.metadata.name}{.spec.jobTemplate.spec.template.spec.$name}" cronjob "${prefix}backup")
+  [ -n "$nightly" ] || return 0
+  while read -r item; do
+    [[ $nightly == *"$item"* ]] || say "WARNING: the nightly backup may never start, because its $name lack $item;" \
+      "move that setting to the patch for all pods in kustomization.yaml"
+  done <<<"$needed"
+}
+
 # Only the nightly job rotates, because a backup before a restore must not delete the file that is to be restored.
 command_backup() {
+  warn_if_nightly_lacks imagePullSecrets
+  warn_if_nightly_lacks tolerations
   start_program "${prefix}backups" doozer backup --all --keep 1000000 /volume
   follow_job "no backup was taken; see the error above"
 }
