@@ -147,7 +147,7 @@ command_discard() {
   for pod in "$@"; do
     release_claim "$pod" "--timeout=${timeout}s"
   done
-  say "all pods are stopped; continue with 'recover', or with 'restore' if no volume has survived"
+  say "all pods are stopped; continue with 'recover' if a volume has survived, or with 'restore' to return to a backup"
 }
 
 command_volume() {
