@@ -4,14 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>The command and the environment of a pod's only container, with folders in place of its volumes.</summary>
+/// <summary>The command and the environment of a container, with folders in place of its volumes.</summary>
 internal sealed partial record Container(string[] Command, Dictionary<string, string> Environment, string WorkingDirectory)
 {
     /// <summary>Resolves the pod's references, or returns null while its image or one of its volumes is missing.</summary>
-    public static async Task<Container?> ReadAsync(ControlPlane api, JsonNode pod)
+    public static async Task<Container?> ReadAsync(ControlPlane api, JsonNode pod, JsonNode container)
     {
         var objects = $"/api/v1/namespaces/{pod["metadata"]!["namespace"]}";
-        var container = pod["spec"]!["containers"]!.AsArray().Single()!;
         var environment = await ReadEnvironmentAsync(api, objects, pod, container);
         var image = Image.Find($"{container["image"]}", api.Root);
         if (image is null)
@@ -101,7 +100,7 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
         }
     }
 
-    private static IEnumerable<JsonNode> ItemsOf(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
+    public static IEnumerable<JsonNode> ItemsOf(JsonNode? array) => array?.AsArray().OfType<JsonNode>() ?? [];
 
     private static string Expand(string text, Dictionary<string, string> environment) =>
         Reference().Replace(text, match => environment.GetValueOrDefault(match.Groups[1].Value, match.Value));

@@ -53,21 +53,40 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
             await cluster.Operator.FailAsync(Operator.Block("Install", cluster.Deployment.Page), "does not match");
             cluster.Operator.Edit("namespace: doozer", "namespace: team-a");
             cluster.Operator.Edit("newName: ", "newName: registry.example/");
-            cluster.Operator.Edit("# - { op", "- { op");
-            cluster.Operator.Edit("patches:", """
-                patches:
+            cluster.Operator.Edit("path: /spec/jobTemplate/spec/template }", """
+                path: /spec/jobTemplate/spec/template }
                   - target: { kind: StatefulSet }
                     patch: |-
-                      - { op: add, path: /spec/template/spec/tolerations, value: [{ key: storage, operator: Exists }] }
+                      - { op: add, path: /spec/template/spec/tolerations/-, value: { key: storage, operator: Exists } }
                 """);
             await Maintenance.RunAsync(cluster);
             Assert.Equal(
                 "registry.example/orleans-doozer:local 20Gi standard",
                 await cluster.Operator.KubectlAsync("get sts doozer -o jsonpath='{..image} {..storage} {..storageClassName}'"));
 
-            await cluster.Operator.InterruptAsync($"{Runbook} volume doozer-0 sh -c 'echo open; sleep 600'", "open");
-            Assert.Equal("storage", await cluster.Operator.KubectlAsync("get jobs -o jsonpath={..tolerations..key}"));
+            await RequireInheritedTolerationAsync(cluster);
+            await RequireWarningOfASecondMountAsync(cluster);
         });
+
+    [SkippableFact]
+    public Task Restore_NewDataLostBeforeItServes_RejectsTheEmptyCluster() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Backups.TakeAsync(cluster);
+        await Backups.RestoreOntoEmptiedVolumesAsync(cluster);
+        await cluster.Writes.RequireAllAsync();
+    });
+
+    [SkippableFact]
+    public Task Disks_CannotBeAttached_AreFoundBeforeAnyDataMoves() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Backups.TakeAsync(cluster);
+        await Losses.LoseDisksAsync(cluster);
+        await cluster.Writes.RequireAllAsync();
+    });
 
     [SkippableFact]
     public Task Restore_FailedInterruptedAndRepeated_KeepsTheOldData() => RunAsync(async cluster =>
@@ -123,6 +142,35 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
     {
         cluster.Operator.Edit("count: 3", "count: 5");
         cluster.Operator.Edit("VOTERS=3", "VOTERS=5");
+    }
+
+    /// <summary>Released overlays patch only the StatefulSet. That reaches the script's jobs, but not the nightly one.</summary>
+    private static async Task RequireInheritedTolerationAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var output = await person.PasteAsync(Operator.Block("Back up"));
+        var warning = Assert.Single(output.Split('\n'), line => line.Contains("WARNING", StringComparison.Ordinal));
+        Assert.Matches("tolerations.*storage", warning);
+
+        await person.KubectlAsync("set image cronjob/doozer-files job=busybox:missing");
+        await person.InterruptAsync($"{Runbook} list", "has not started");
+        await person.KubectlAsync("set image cronjob/doozer-files job=busybox:1.37");
+        Assert.Equal("dedicated storage", await person.KubectlAsync("get jobs -l doozer/run -o jsonpath={..tolerations..key}"));
+    }
+
+    /// <summary>The standard roles of a namespace do not allow ephemeral containers.</summary>
+    private static async Task RequireWarningOfASecondMountAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var command = $"{Runbook} volume doozer-0 ls";
+        Assert.Contains("node", (await person.PasteAsync(command)).Split('\n'));
+        foreach (var role in new[] { "view", "edit" })
+        {
+            await person.KubectlAsync($"create rolebinding {role} --clusterrole=system:aggregate-to-{role} --user=editor");
+        }
+
+        await person.PasteAsync("sed 's/{ token:/{ as: editor, token:/' $KUBECONFIG >editor");
+        await person.InterruptAsync($"KUBECONFIG=editor {command}", "a second pod mounts");
     }
 
     private static async Task RunFirstPodOnAnEmptyVolumeAsync(KubernetesCluster cluster)

@@ -21,11 +21,17 @@ internal sealed record RunningPod(string Name, Sandbox Sandbox, Container Contai
 
     /// <summary>Gets whether the pod is never restarted, like that of a job.</summary>
     public bool RunsOnce { get; init; }
+
+    public required IReadOnlyList<string> Claims { get; init; }
+
+    /// <summary>Gets whether the pod's volumes are mounted, which they stay while its container restarts.</summary>
+    public bool HoldsVolumes => !RunsOnce || !Process.HasExited;
 }
 
 /// <summary>
 /// Stands in for the kubelets of one namespace. It runs each scheduled pod as a process in a network namespace with a new
-/// address, and reports its readiness. It enforces no security context, and acts on no liveness probe.
+/// address, and reports its readiness. It enforces no security context, and acts on no liveness probe. Like some storage
+/// drivers, it mounts a volume in only one pod at a time.
 /// </summary>
 internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space) : IDisposable
 {
@@ -34,6 +40,7 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
     private readonly Machines _machines = new(api);
     private readonly ConcurrentDictionary<string, RunningPod> _pods = new();
     private readonly Dictionary<string, Sandbox> _sandboxes = [];
+    private readonly Dictionary<string, Process> _ephemeralContainers = [];
 
 #pragma warning disable CA5359 // A kubelet does not verify the certificate of a probed pod.
     private readonly HttpClient _probes = new(
@@ -82,6 +89,12 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
 
     public void Dispose() => _probes.Dispose();
 
+    private static List<string> ClaimsOf(JsonNode pod) =>
+    [
+        .. Container.ItemsOf(pod["spec"]!["volumes"]).Select(volume => $"{volume["persistentVolumeClaim"]?["claimName"]}")
+            .Where(claim => claim.Length > 0),
+    ];
+
     private async Task SyncAsync(JsonNode pod)
     {
         var (name, id) = ($"{pod["metadata"]!["name"]}", $"{pod["metadata"]!["uid"]}");
@@ -110,12 +123,25 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         }
         else
         {
-            await CreateAsync(pod, name, id);
+            await CreateAsync(pod, name, id, path);
         }
     }
 
-    private async Task CreateAsync(JsonNode pod, string name, string id)
+    private async Task CreateAsync(JsonNode pod, string name, string id, string path)
     {
+        var definition = pod["spec"]!["containers"]!.AsArray().Single()!;
+        if (!ClaimsOf(pod).TrueForAll(CanMount))
+        {
+            await ReportWaitingAsync(definition, path, "ContainerCreating");
+            return;
+        }
+
+        if (Image.Find($"{definition["image"]}", api.Root) is null)
+        {
+            await ReportWaitingAsync(definition, path, "ImagePullBackOff");
+            return;
+        }
+
         if (!_sandboxes.TryGetValue(id, out var sandbox))
         {
             sandbox = network.Add(space);
@@ -124,10 +150,41 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
 
         // The container's variables may refer to its address.
         pod["status"]!["podIP"] = sandbox.Address;
-        if (await Container.ReadAsync(api, pod) is { } container)
+        if (await Container.ReadAsync(api, pod, definition) is { } container)
         {
             _pods[id] = Start(pod, name, sandbox, container);
         }
+    }
+
+    private bool CanMount(string claim) =>
+        !_machines.IsUnattachable(claim) && !_pods.Values.Any(pod => pod.HoldsVolumes && pod.Claims.Contains(claim));
+
+    private Task<JsonNode?> ReportWaitingAsync(JsonNode container, string path, string reason) => api.SendAsync(
+        HttpMethod.Patch, $"{path}/status", $$"""
+            {"status": {"containerStatuses": [{"name": "{{container["name"]}}",
+                                               "state": {"waiting": {"reason": "{{reason}}"} } }] } }
+            """);
+
+    /// <summary>Starts the pod's new ephemeral containers, and returns the status of each.</summary>
+    private async Task<List<string>> SyncEphemeralContainersAsync(JsonNode pod, RunningPod running)
+    {
+        List<string> statuses = [];
+        foreach (var definition in Container.ItemsOf(pod["spec"]!["ephemeralContainers"]))
+        {
+            var name = $"{running.Name}.{definition["name"]}";
+            if (!_ephemeralContainers.TryGetValue(name, out var process))
+            {
+                var container = await Container.ReadAsync(api, pod, definition);
+                Assert.True(container is not null, $"the image of {name} is missing");
+                process = StartProcess(name, running.Sandbox, container);
+                _ephemeralContainers[name] = process;
+            }
+
+            var state = process.HasExited ? $$"""{"terminated": {"exitCode": {{process.ExitCode}} } }""" : """{"running": {} }""";
+            statuses.Add($$"""{"name": "{{definition["name"]}}", "state": {{state}} }""");
+        }
+
+        return statuses;
     }
 
     private RunningPod Start(JsonNode pod, string name, Sandbox sandbox, Container container)
@@ -135,13 +192,22 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         var host = $"{pod["spec"]!["hostname"] ?? name}";
         var fullName = pod["spec"]!["subdomain"] is { } subdomain ? $"{host}.{subdomain}.{space}.svc.cluster.local " : "";
         sandbox.WriteHosts($"{sandbox.Address} {fullName}{host}");
+        return new(name, sandbox, container, StartProcess(name, sandbox, container))
+        {
+            RunsOnce = $"{pod["spec"]!["restartPolicy"]}" == "Never",
+            Claims = ClaimsOf(pod),
+        };
+    }
+
+    private Process StartProcess(string name, Sandbox sandbox, Container container)
+    {
         WriteExecScript(name, sandbox, container);
         var process = Programs.Start(
             "/bin/sh",
             ["-c", $"exec sh {api.Root}/{name}.exec \"$@\" >>{api.Root}/{name}.log 2>&1 </dev/null", "sh", .. container.Command],
             sandbox.Folder);
         File.WriteAllText(Path.Combine(api.Root, $"{name}.pid"), $"{process.Id}");
-        return new(name, sandbox, container, process) { RunsOnce = $"{pod["spec"]!["restartPolicy"]}" == "Never" };
+        return process;
     }
 
     /// <summary>Writes the script that runs its arguments like <c>kubectl exec</c>.</summary>
@@ -222,10 +288,12 @@ internal sealed class Kubelet(ControlPlane api, PodNetwork network, string space
         var address = running.Sandbox.Address;
         var container = pod["spec"]!["containers"]![0]!;
         var state = phase == "Running" ? "running" : "terminated";
+        var ephemeral = string.Join(", ", await SyncEphemeralContainersAsync(pod, running));
         var status = $$"""
             {"status": {"phase": "{{phase}}", "podIP": "{{address}}", "podIPs": [{"ip": "{{address}}"}],
                         "containerStatuses": [{"name": "{{container["name"]}}", "state": {"{{state}}": {} },
                                                "ready": {{(running.IsReady ? "true" : "false")}} }],
+                        "ephemeralContainerStatuses": [{{ephemeral}}],
                         "conditions": [{"type": "Ready", "status": "{{running.IsReady}}"}] } }
             """;
         if (status != running.Status && await api.SendAsync(HttpMethod.Patch, $"{path}/status", status) is not null)

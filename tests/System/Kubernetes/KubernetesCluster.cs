@@ -88,6 +88,20 @@ internal sealed class KubernetesCluster : IDisposable
         return machine;
     }
 
+    /// <summary>Sets whether new pods can mount a storage pod's volume. A pod that runs keeps it.</summary>
+    public Task<string> SetAttachableAsync(int pod, bool isAttachable) =>
+        Operator.KubectlAsync($"annotate pvc data-{Deployment.Pod(pod)} unattachable{(isAttachable ? "-" : "=true")}");
+
+    /// <summary>Restarts a storage pod on its machine, which can no longer attach the pod's volume.</summary>
+    public async Task DetachAsync(int pod)
+    {
+        await SetAttachableAsync(pod, isAttachable: false);
+        await Operator.KubectlAsync($"delete pod {Deployment.Pod(pod)}");
+        var reason = $"get pod {Deployment.Pod(pod)} --ignore-not-found -o jsonpath={{..waiting.reason}}";
+        await Wait.UntilAsync(
+            async () => await Operator.KubectlAsync(reason) == "ContainerCreating", "the pod waits for its volume", stop: Stop);
+    }
+
     /// <summary>Runs a program in the client's pod.</summary>
     public Task<ProgramResult> RunClientAsync(params string[] command) => Programs.RunAsync(
         Client.Wrapper[0], [.. Client.Wrapper[1..], .. command], uri: Deployment.Uri, environment: Credentials, seconds: 120);

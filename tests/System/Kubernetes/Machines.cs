@@ -4,18 +4,22 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 
 /// <summary>
 /// Nine Kubernetes nodes, a1 to c3, in the zones a to c, and their storage driver. A data volume belongs to one machine, and the
-/// backups' volume to one zone. The annotation <c>down=true</c> switches a machine off for good.
+/// backups' volume to one zone. The annotation <c>down=true</c> switches a machine off for good, and <c>unattachable=true</c>
+/// on a claim keeps new pods from mounting its volume.
 /// </summary>
 internal sealed class Machines(ControlPlane api)
 {
     private const string Zone = "topology.kubernetes.io/zone";
     private const string Host = "kubernetes.io/hostname";
     private readonly HashSet<string> _down = [];
+    private readonly HashSet<string> _unattachable = [];
 
     public static string FolderOf(ControlPlane api, string volume) =>
         Directory.CreateDirectory(Path.Combine(api.Root, "volumes", volume)).FullName;
 
     public bool IsDown(string machine) => _down.Contains(machine);
+
+    public bool IsUnattachable(string claim) => _unattachable.Contains(claim);
 
     public async Task CreateAsync()
     {
@@ -47,8 +51,14 @@ internal sealed class Machines(ControlPlane api)
             }
         }
 
+        _unattachable.Clear();
         foreach (var claim in await api.ListAsync("/api/v1/persistentvolumeclaims?resourceVersion=0"))
         {
+            if (claim["metadata"]!["annotations"]?["unattachable"] is not null)
+            {
+                _unattachable.Add($"{claim["metadata"]!["name"]}");
+            }
+
             await ProvisionAsync(claim);
         }
     }

@@ -24,6 +24,7 @@ internal static class PracticeCluster
         await File.WriteAllLinesAsync(file, [.. exports, $"cd {cluster.Root}"], stop);
         Console.WriteLine($"In another shell, run: . {file}");
         Console.WriteLine("To destroy a machine and its data volume, run: kubectl annotate node NAME down=true");
+        Console.WriteLine("To keep new pods off a volume, run: kubectl -n $NAMESPACE annotate pvc NAME unattachable=true");
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -8,6 +8,7 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 [Trait("Kubernetes", "silos")]
 public sealed class SampleDrillTests(ITestOutputHelper output)
 {
+    private const string Runbook = "silo/kubernetes/runbook orders";
     private static readonly string Page = Deployment.Silos.Page;
 
     [SkippableFact]
@@ -20,6 +21,42 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
         await cluster.Operator.PasteAsync(Operator.Block("Update", Page));
         Assert.Equal(processes, cluster.ListProcesses());
         await RequireProbesAsync(cluster);
+    });
+
+    [SkippableFact]
+    public Task Rollout_OverAStoppedRelease_StartsNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
+    {
+        var person = cluster.Operator;
+        await Rollouts.InstallReleasedAsync(cluster);
+        await RequireClientOrderAsync(cluster, 1);
+        await person.KubectlAsync("scale deployment/routing statefulset/storage --replicas=0");
+        await person.KubectlAsync("wait --for=delete pods --all --timeout=2m");
+        await person.FailAsync($"{Runbook} start", "'roll-out'");
+
+        await person.FailAsync(Operator.Block("Update", Page), "the pods are stopped");
+
+        Assert.Equal("0 0", await person.KubectlAsync("get deployments,statefulsets -o jsonpath={.items[*].spec.replicas}"));
+        await person.PasteAsync($"{Runbook} start");
+        Assert.Equal(4, cluster.ListProcesses().Count);
+        await RequireClientOrderAsync(cluster, 2);
+    });
+
+    [SkippableFact]
+    public Task Rollout_OverAnUnhealthyRelease_ChangesNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
+    {
+        var person = cluster.Operator;
+        await person.CopyReleasedFilesAsync("3e069af6");
+        person.Edit("newTag: local", "newTag: missing");
+        await person.KubectlAsync("create namespace $NAMESPACE");
+        await person.KubectlAsync($"apply -k {cluster.Deployment.Files}");
+        await person.CopyCurrentFilesAsync();
+
+        await person.FailAsync($"export RUNBOOK_TIMEOUT=3\n{Operator.Block("Update", Page)}", "timed out");
+
+        Assert.Equal("1", await person.KubectlAsync("get statefulset storage -o jsonpath={.metadata.generation}"));
+        await person.PasteAsync($"{Runbook} list");
+        await person.PasteAsync($"{Runbook} stop");
+        Assert.Equal("0 0", await person.KubectlAsync("get deployments,statefulsets -o jsonpath={.items[*].spec.replicas}"));
     });
 
     [SkippableFact]
@@ -89,6 +126,10 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
         var steps = Operator.Blocks("Serve the volumes without the application", Page);
         await cluster.InstallAsync();
         await RequireClientOrderAsync(cluster, 1);
+        await cluster.DetachAsync(2);
+        await person.FailAsync(steps[0], "has not mounted");
+        await cluster.SetAttachableAsync(2, isAttachable: true);
+        await person.PasteAsync($"{Runbook} status --wait");
 
         await person.InterruptAsync(steps[0], "storage scaled");
         await person.PasteAsync(steps[0]);

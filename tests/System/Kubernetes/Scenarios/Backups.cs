@@ -81,6 +81,27 @@ internal static class Backups
         Assert.Equal("kept", await cluster.DoozerAsync("get", "/newest"));
     }
 
+    /// <summary>Interrupts a restore, and empties the volumes before it continues, as reinstalled machines would.</summary>
+    public static async Task RestoreOntoEmptiedVolumesAsync(KubernetesCluster cluster)
+    {
+        const string Runbook = "silo/kubernetes/runbook $NAMESPACE";
+        var person = cluster.Operator;
+        var restore = Operator.Block("Restore a backup");
+        await person.InterruptAsync(restore, "the new data is in place");
+        await person.InterruptAsync(restore, " scaled");
+        await person.PasteAsync($"{Runbook} stop");
+        for (var pod = 0; pod < 3; pod++)
+        {
+            await person.PasteAsync($"{Runbook} volume {cluster.Deployment.Pod(pod)} rm -rf node doozer");
+        }
+
+        await person.FailAsync(restore, "did not find the new data");
+
+        Assert.Empty(cluster.Kubelet.Pods);
+        await person.FailAsync($"{Runbook} start", "has not completed");
+        Assert.Contains("serve the new cluster", await person.PasteAsync(restore), StringComparison.Ordinal);
+    }
+
     private static Task<string> FindVolumeAsync(KubernetesCluster cluster) =>
         cluster.FindVolumeAsync(cluster.Deployment.IsEmbedded ? "backups" : "doozer-backups");
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
-/// <summary>The runbooks for machines that die with their volumes, on either deployment.</summary>
+/// <summary>The runbooks for lost machines and volumes, on either deployment.</summary>
 internal static class Losses
 {
     private static readonly string Release = Operator.Block("Release a machine that is gone");
@@ -36,7 +36,7 @@ internal static class Losses
         await LoseQuorumAsync(cluster, 0, 1);
         await person.FailAsync($"POD=$LOST1\n{Replace}", "not a majority");
         await person.FailAsync($"LOST2=$SURVIVOR\n{Recovery[0]}", "can still mount");
-        await person.FailAsync(Recovery[1], "no machine can run");
+        await person.FailAsync(Recovery[1], "has not mounted");
 
         await person.InterruptAsync(Recovery[0], $"{cluster.Deployment.Storage} scaled");
         await person.PasteAsync(Recovery[0]);
@@ -54,6 +54,33 @@ internal static class Losses
 
         Assert.Equal(processes, cluster.ListProcesses());
         await cluster.Writes.RequireAllAsync();
+    }
+
+    /// <summary>Loses volumes whose machines keep running. The operator's variable must name a backup.</summary>
+    public static async Task LoseDisksAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var restore = Operator.Block("Restore a backup");
+        var (first, second) = (cluster.Deployment.Pod(1), cluster.Deployment.Pod(2));
+        await cluster.DetachAsync(2);
+        var processes = cluster.ListProcesses();
+        await person.FailAsync($"export RUNBOOK_TIMEOUT=30\n{restore}", $"{second} has not mounted");
+        Assert.Equal(processes, cluster.ListProcesses());
+
+        // The second volume is only slow to attach, and restores the quorum.
+        await cluster.DetachAsync(1);
+        await Wait.UntilAsync(() => !cluster.Kubelet.Pods.Any(pod => pod.IsReady), "no pod is ready", stop: cluster.Stop);
+        await person.FailAsync($"LOST1={first} LOST2={second}\n{Recovery[0]}", "may still have data");
+        await cluster.SetAttachableAsync(1, isAttachable: true);
+        await Wait.UntilAsync(() => cluster.Kubelet.Pods.Count(pod => pod.IsReady) >= 2, "a quorum is ready", stop: cluster.Stop);
+        await person.PasteAsync($"POD={second}\n{Replace}");
+
+        // Nothing shows this loss before the pod has stopped.
+        await cluster.SetAttachableAsync(1, isAttachable: false);
+        await person.FailAsync($"export RUNBOOK_TIMEOUT=30\n{restore}", $"discard {first} --force");
+        Assert.Empty(Directory.GetDirectories(await cluster.FindVolumeAsync($"data-{cluster.Deployment.Pod(0)}"), "replaced-*"));
+        await person.PasteAsync($"silo/kubernetes/runbook $NAMESPACE discard {first} --force");
+        await person.PasteAsync(restore);
     }
 
     /// <summary>Runs both steps of a recovery, and returns the output of the second.</summary>

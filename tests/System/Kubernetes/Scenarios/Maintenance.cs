@@ -5,7 +5,9 @@ internal static class Maintenance
 {
     public static async Task RunAsync(KubernetesCluster cluster)
     {
+        cluster.Operator.Edit("# - { op", "- { op");
         await cluster.InstallAsync();
+        await RequireSettingsInAllPodsAsync(cluster);
         var processes = cluster.ListProcesses();
         await cluster.Operator.PasteAsync(Operator.Block("Check the cluster"));
         await ScrapeAsync(cluster);
@@ -13,6 +15,14 @@ internal static class Maintenance
         await GrowAsync(cluster);
         await cluster.Writes.DuringAsync(RotateSecretAsync(cluster));
         Assert.Equal(processes, cluster.ListProcesses());
+    }
+
+    private static async Task RequireSettingsInAllPodsAsync(KubernetesCluster cluster)
+    {
+        const string Columns = "NAME:.metadata.name,SECRET:..imagePullSecrets[0].name,TOLERATION:..tolerations[0].key";
+        var rows = await cluster.Operator.KubectlAsync($"get sts,deploy,cronjobs --no-headers -o 'custom-columns={Columns}'");
+        Assert.Contains("backup ", rows, StringComparison.Ordinal);
+        Assert.All(rows.Split('\n'), row => Assert.Matches(" registry +dedicated$", row));
     }
 
     private static async Task ScrapeAsync(KubernetesCluster cluster)
