@@ -99,7 +99,7 @@ internal static class Recovery
             result += ". Remove --recover from this node's command";
         }
 
-        return $"{result}.\n{created.Check}";
+        return $"{result}.\n{created.DescribeCheck(settings)}";
     }
 
     private static string DescribeNoData(string directory)

@@ -57,7 +57,7 @@ internal static class Restoration
         }
 
         return $"{result}. /ctl is not restored: create the access tokens again. {successor.DescribeNextStep(stores, "")}"
-            + $".\n{created.Check}";
+            + $".\n{created.DescribeCheck(settings)}";
     }
 
     private static void RequireEmpty(string directory)

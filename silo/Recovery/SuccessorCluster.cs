@@ -29,8 +29,18 @@ internal sealed record SuccessorStore(string Name, long Files, Revision Revision
 /// <param name="Stores">Its stores.</param>
 internal sealed record CreatedCluster(string Id, IReadOnlyList<SuccessorStore> Stores)
 {
-    /// <summary>Gets the last line of the output. The Kubernetes runbook reads the ID from its end.</summary>
-    public string Check => $"The new cluster has the ID {Id}. Check that it serves with: doozer status --wait --cluster-id {Id}";
+    /// <summary>Returns the last line of the output. The Kubernetes runbook reads the ID from its end.</summary>
+    public string DescribeCheck(SiloSettings settings)
+    {
+        var command = "doozer status --wait";
+        if (settings.Boot is null && settings.Membership is { Address: { } own } list && list.Peers.Union([own]).Count() < 3)
+        {
+            // The wait ends only when the cluster can lose a voter.
+            command = "doozer status";
+        }
+
+        return $"The new cluster has the ID {Id}. Check that it serves with: {command} --cluster-id {Id}";
+    }
 }
 
 /// <summary>

@@ -77,6 +77,8 @@ check_gone() {
 wait_until_healthy() {
   wait_for check_ready
   command_status --wait --timeout "${timeout}s"
+  # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
+  annotate pvc -l "$selector" doozer/lost-
 }
 
 is_machine_ready() {

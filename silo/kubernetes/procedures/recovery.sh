@@ -121,13 +121,15 @@ record_staged() {
 confirm_cluster() {
   local created serving
   created=$(field '{.metadata.annotations.doozer/cluster}' "$storage")
+  start_program '' doozer status --json
+  wait_for check_job_exited
+  serving=$(kube logs "$job_pod" | sed -n 's/^ *"clusterId": "\(.*\)",$/\1/p')
+  [ -n "$serving" ] || fail "'doozer status' has not reported the cluster's ID"
   if [ -z "$created" ]; then
+    # An earlier doozerd prints no ID. The ID of a bootstrapped cluster has neither the mark of a restore nor that of a recovery.
+    [[ $serving == *-restored-* || $serving == *~* ]] || reject_cluster "$serving" "another one"
     say "WARNING: an earlier version has not recorded the new cluster's ID, so check that the pods serve your data"
   else
-    start_program '' doozer status --json
-    wait_for check_job_exited
-    serving=$(kube logs "$job_pod" | sed -n 's/^ *"clusterId": "\(.*\)",$/\1/p')
-    [ -n "$serving" ] || fail "'doozer status' has not reported the cluster's ID"
     [ "$serving" = "$created" ] || reject_cluster "$serving" "$created"
     say "the pods serve the new cluster $created"
   fi

@@ -8,9 +8,11 @@ planned() { kube create -k "$2" -l doozer/role=storage --dry-run=client -o "json
 # adopt DIRECTORY NAME REPLICAS gives a StatefulSet from before this script the jobs and labels that the other commands need. It
 # starts and stops no pod, because the deployment may be unhealthy, or stopped on empty volumes.
 adopt() {
-  local files=$1 name=$2 count=$3 role routing deployment found annotations
+  local files=$1 name=$2 count=$3 role routing deployment found annotations command
   role=$(field '{.metadata.labels.doozer/role}' statefulset "$name")
   [ -z "$role" ] || return 0
+  # The sample's component for repairs ran doozerd in the place of the application, and did not mark the StatefulSet.
+  command=$(field '{.spec.template.spec.containers[0].command[0]}' statefulset "$name")
   kube apply -k "$files" -l 'doozer/role notin (storage, routing)'
   routing=$(kube create -k "$files" --dry-run=client -o 'jsonpath={.metadata.labels.doozer/role} {.metadata.name}{"\n"}' |
     sed -n 's/^routing //p')
@@ -18,11 +20,14 @@ adopt() {
     found=$(field '{.spec.replicas}' deployment "$deployment")
     [ -n "$found" ] || continue
     kube label --overwrite deployment "$deployment" doozer/role=routing
-    [ "$count $found" != '0 0' ] || annotate deployment "$deployment" doozer/replicas=1
+    if [ "$count $found" = '0 0' ] && [ "$command" != doozerd ]; then
+      annotate deployment "$deployment" doozer/replicas=1
+    fi
   done
   annotations='doozer/directory={.metadata.annotations.doozer/directory} doozer/prefix={.metadata.annotations.doozer/prefix}'
   [ "$count" -gt 0 ] || annotations+=' doozer/replicas={.spec.replicas}'
   annotations=$(planned "$annotations" "$files")
+  [ "$command" != doozerd ] || annotations+=' doozer/program=doozerd'
   # shellcheck disable=SC2086 # Each word is one annotation.
   annotate statefulset "$name" $annotations
   kube label statefulset "$name" doozer/role=storage
@@ -33,12 +38,13 @@ adopt() {
 apply_files() {
   local name state count strategy program next
   name=$(planned '{.metadata.name}' "$1")
-  state=$(field "{.spec.replicas} {.spec.updateStrategy.type} $program_field" statefulset "$name")
+  state=$(field "{.spec.replicas} {.spec.updateStrategy.type}" statefulset "$name")
   if [ -n "$state" ]; then
-    read -r count strategy program <<<"$state"
+    read -r count strategy <<<"$state"
+    adopt "$1" "$name" "$count"
+    program=$(field "$program_field" statefulset "$name")
     next=$(planned "$program_field" "$1")
     [ "$program" = "$next" ] || fail "these files exchange the application and doozerd, which needs a full stop; use 'switch'"
-    adopt "$1" "$name" "$count"
     [ "$count" -gt 0 ] || fail "the pods are stopped; finish the procedure that stopped them, or use 'start' or 'restore'"
     # A rolling update stops a pod although another one is down.
     [ "$strategy" = OnDelete ] || kube rollout status statefulset "$name" "--timeout=${timeout}s"

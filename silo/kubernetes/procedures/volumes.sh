@@ -12,15 +12,16 @@ require_volume() {
 }
 
 # require_mounted fails if a pod that should run shows no sign that it has mounted its volume. A kubelet mounts the volumes before
-# it pulls the image and configures the container.
+# it pulls an image, configures a container or runs an init container.
 require_mounted() {
   local volumes pod state
+  local signs='{.status.phase} {.status.containerStatuses[*].state.waiting.reason} {.status.initContainerStatuses[*].state}'
   volumes=$(list_volumes)
   for pod in $volumes; do
     [ "${pod##*-}" -lt "$replicas" ] || continue
-    state=$(field '{.status.phase} {.status.containerStatuses[*].state.waiting.reason}' pod "$pod")
-    [[ $state =~ Running|Image|Error ]] || fail "nothing has changed, because $pod has not mounted its volume; wait until it" \
-      "runs. If the volume is lost, first use 'replace $pod', or 'discard' without a quorum"
+    state=$(field "$signs" pod "$pod")
+    [[ $state =~ [Rr]unning|terminated|CrashLoop|Image|Error ]] || fail "nothing has changed, because $pod has not mounted its" \
+      "volume; wait until it runs. If the volume is lost, first use 'replace $pod', or 'discard' without a quorum"
   done
 }
 
@@ -115,14 +116,17 @@ machines_for_volume() {
   done <<<"${terms:-;}"
 }
 
-# A pod is also Pending while its intact volume moves, or while no machine has room. Only the lack of a machine shows a loss.
+# A pod is also Pending while its intact volume moves, or while no machine has room. Only the lack of a machine shows a loss. The
+# claim records that for a repeated command, when the pods are stopped.
 require_lost() {
   local pod=$1 option=$2 phase claim machines
   require_pod_name "$pod"
   phase=$(field '{.status.phase}' pod "$pod")
   [ "$phase" != Running ] || fail "nothing has changed, because $pod can still mount its volume; name only Pending pods"
-  claim=$(field '{.status.phase}' pvc "data-$pod")
+  claim=$(field '{.status.phase}{.metadata.annotations.doozer/lost}' pvc "data-$pod")
   if [ "$claim" = Bound ] && [ -z "$option" ]; then
+    [ "$phase" = Pending ] || fail "nothing has changed, because $pod is stopped, and its volume may still have data; if it is" \
+      "lost, use 'discard $pod --force'"
     machines=$(machines_for_volume "$pod")
     [ -z "$machines" ] || fail "nothing has changed, because the volume of $pod may still have data, and the machine" \
       "${machines%%$'\n'*} could mount it; if you know that it is lost, use 'discard $pod --force'"
@@ -131,7 +135,7 @@ require_lost() {
 
 # All pods stop first, because pods on empty volumes could bootstrap an empty cluster.
 command_discard() {
-  local pod option=
+  local pod volumes option=
   # The option confirms a single pod, so that it cannot cover a mistyped second one.
   if [ $# -eq 2 ] && [ "$2" = --force ]; then
     option=--force
@@ -141,6 +145,12 @@ command_discard() {
   require_no_quorum
   for pod in "$@"; do
     require_lost "$pod" "$option"
+  done
+  volumes=$(list_volumes)
+  for pod in "$@"; do
+    if grep -qxF "$pod" <<<"$volumes"; then
+      annotate pvc "data-$pod" doozer/lost=true
+    fi
   done
   command_stop
   abandon_progress

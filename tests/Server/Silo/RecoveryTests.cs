@@ -76,7 +76,7 @@ public sealed class RecoveryTests : IDisposable
         var done = await RecoverAsync(new StringReader("yes\n"), "-a", lost + own);
 
         Assert.Contains($"DOOZER_ATTACH={lost},127.0.0.1:8046. ", done, StringComparison.Ordinal);
-        Assert.EndsWith($" --cluster-id {Identity().ClusterId}", done, StringComparison.Ordinal);
+        Assert.EndsWith($"doozer status --cluster-id {Identity().ClusterId}", done, StringComparison.Ordinal);
     }
 
     /// <summary>A node that cannot reach its peers because of a wrong secret would bootstrap a second cluster.</summary>

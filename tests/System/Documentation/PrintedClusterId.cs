@@ -8,6 +8,6 @@ internal static partial class PrintedClusterId
     public static string? Find(ProgramResult result) =>
         Check().Match(result.Error) is { Success: true } check ? check.Groups[1].Value : null;
 
-    [GeneratedRegex(@"doozer status --wait --cluster-id (\S+)")]
+    [GeneratedRegex(@"doozer status(?: --wait)? --cluster-id (\S+)")]
     private static partial Regex Check();
 }
