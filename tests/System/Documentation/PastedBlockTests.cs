@@ -25,8 +25,8 @@ public sealed class PastedBlockTests : IAsyncLifetime, IDisposable
     [InlineData("operations/upgrade", "Rolling upgrade", "status", "restart")]
     [InlineData("operations/upgrade", "Rolling upgrade", "-v", "restart")]
     [InlineData("operations/security", "Secret files", "status", "restart")]
-    [InlineData("operations/backup-restore", "Read a backup", "dump", "load")]
-    [InlineData("operations/backup-restore", "Copy part of a store", "dump", "-a")]
+    [InlineData("reference/backups", "Read a backup", "dump", "load")]
+    [InlineData("reference/backups", "Copy part of a store", "dump", "-a")]
     [InlineData("operations/repair-grain-state", "Correct a state", "get", "set")]
     [InlineData("operations/repair-grain-state", "Restore a grain from a backup", "rev", "load")]
     [InlineData("operations/repair-grain-state", "Restore a grain type", "-r", "load")]
@@ -72,7 +72,9 @@ public sealed class PastedBlockTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task SecretRotation_OutOfOrderAndPastedAgain_DropsTheOldSecretLast()
     {
-        var steps = Array.ConvertAll(BlocksOf("operations/embedded-silos", "Rotate the secret"), block => $"NEW=new\n{block}");
+        var steps = Array.ConvertAll(
+            BlocksOf("operations/security", "Secret rotation"),
+            block => $"DOOZER_SECRET_FILE=etc/orders/secret\nNEW=new\n{block}");
         await PasteAsync("printf old >etc/orders/secret");
 
         await FailAsync(steps[0].Replace("NEW=new", "", StringComparison.Ordinal), steps[1], steps[2]);

@@ -76,7 +76,8 @@ public sealed class RunbookTests
         await RequireRefusalAsync(cluster, 2, replacement[0]);
 
         var steps = BlocksOf("docs/operations/disaster-recovery.md", "Recover from quorum loss");
-        var recovery = steps[0];
+        await FollowAsync(cluster, steps[0]);
+        var recovery = steps[1].Replace("recover", "recover --survivor /var/lib/doozerd.db4", StringComparison.Ordinal);
         await PasteAsync(cluster, 2, $"cp -r {cluster.DataOf(1)} /var/lib/doozerd.db4");
         var question = await RequireRefusalAsync(cluster, 2, recovery);
         Assert.False(cluster.Nodes[2].IsRunning);
@@ -85,17 +86,19 @@ public sealed class RunbookTests
         await cluster.Nodes[2].WaitAsync();
         await RequireRefusalAsync(cluster, 2, recovery);
 
-        foreach (var block in new[] { replacement[0], replacement[0], replacement[1], replacement[1] })
+        await FollowAsync(cluster, steps[2]);
+        await RequireRefusalAsync(cluster, 0, steps[2]);
+        await FollowAsync(cluster, steps[3]);
+
+        foreach (var block in new[] { replacement[0], replacement[0], replacement[1], replacement[1], replacement[2] })
         {
             Assert.Equal(0, (await PasteAsync(cluster, 0, block)).ExitCode);
-            Assert.Equal(0, (await PasteAsync(cluster, 1, block)).ExitCode);
         }
 
-        await FollowAsync(cluster, steps[1]);
         Assert.Equal("kept", await DoozerAsync(cluster.Nodes[0].Uri, "get", "/config/db"));
 
         await StartEmptyClusterAsync(cluster);
-        Assert.Contains($"not to {_clusterId}", await RequireRefusalAsync(cluster, 2, steps[1]), StringComparison.Ordinal);
+        Assert.Contains($"not to {_clusterId}", await RequireRefusalAsync(cluster, 2, steps[3]), StringComparison.Ordinal);
     }
 
     private static async Task StartEmptyClusterAsync(DoozerdCluster cluster)
@@ -135,8 +138,9 @@ public sealed class RunbookTests
     {
         int[] hosts = block.Split('\n')[0].Trim() switch
         {
-            "# On every node" => [0, 1, 2],
+            "# On every host" => [0, 1, 2],
             "# On db1" => [0],
+            "# On db1 and db2" => [0, 1],
             "# On db2 and db3" => [1, 2],
             "# On db3" => [2],
             var other => throw new InvalidOperationException($"a block must start with its hosts, not with '{other}'"),
@@ -151,7 +155,8 @@ public sealed class RunbookTests
         var settings = Path.Combine(cluster.Root, $"n{host}.env");
         var attach = string.Join(',', cluster.Nodes.Select(other => other.Address));
         await File.WriteAllLinesAsync(settings, [$"DOOZER_LISTEN={node.Address}", $"DOOZER_ATTACH={attach}", "DOOZER_WEB=false"]);
-        var commands = block.Replace("/var/lib/doozerd", cluster.DataOf(host), StringComparison.Ordinal)
+        var commands = (BlocksOf(Backups, "Set the variables")[0] + block)
+            .Replace("/var/lib/doozerd", cluster.DataOf(host), StringComparison.Ordinal)
             .Replace("/etc/doozerd.env", settings, StringComparison.Ordinal)
             .Replace("/backups", cluster.Root, StringComparison.Ordinal);
         var variables = new Dictionary<string, string>

@@ -13,7 +13,7 @@ public sealed class EmbeddedRunbookTests(PackageFolder folder) : IClassFixture<P
     [Fact]
     public Task Runbooks_FollowedOnTheRecommendedSetup_KeepEveryStore() => FollowAsync("--host recommended");
 
-    /// <summary>Follows the runbooks as their section "With the individual calls" changes them.</summary>
+    /// <summary>Follows the runbooks as the reference's section "With the individual calls" changes them.</summary>
     [Theory]
     [InlineData(Membership.WithTheStore)]
     [InlineData(Membership.OwnDirectory)]

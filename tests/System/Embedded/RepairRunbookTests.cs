@@ -55,11 +55,19 @@ public sealed class RepairRunbookTests : IDisposable
             Assert.Equal(HttpStatusCode.OK, await OrderAsync());
         }
 
-        await FollowAsync("docs/operations/embedded-silos.md", "Rotate the secret", $"NEW={ClusterSecret.Create()}\n");
+        await FollowAsync("docs/operations/security.md", "Secret rotation", $"NEW={ClusterSecret.Create()}\n");
         await ShellAsync("until doozer rev; do sleep 1; done");
         _silo!.Dispose();
         await ShellAsync($"rm -r data; cd /; doozerd restore {_root}/backup --settings {_root}/appsettings.json --all-stopped");
         await StartAsync("restored");
+        Assert.Equal("1", await _http.GetStringAsync(_shop));
+
+        var steps = Manual.Blocks(Manual.Section("docs/operations/backup-restore.md", "One silo on your machine"), "sh").ToList();
+        await ShellAsync(steps[0]);
+        Assert.Equal(HttpStatusCode.OK, await OrderAsync());
+        _silo!.Dispose();
+        await ShellAsync(Adapt(steps[1]));
+        await StartAsync("restored-again");
         Assert.Equal("1", await _http.GetStringAsync(_shop));
     }
 
@@ -101,7 +109,8 @@ public sealed class RepairRunbookTests : IDisposable
             .Replace("cart", "shop", StringComparison.Ordinal)
             .Replace("812", "$(cat good)", StringComparison.Ordinal)
             .Replace("/backups/doozer-20260504-020000.backup", "backup", StringComparison.Ordinal)
-            .Replace("/etc/orders/", "", StringComparison.Ordinal);
+            .Replace("out/doozer-data", "data", StringComparison.Ordinal)
+            .Replace("out/appsettings.json", "appsettings.json", StringComparison.Ordinal);
 
     private async Task<string> ShellAsync(string script)
     {

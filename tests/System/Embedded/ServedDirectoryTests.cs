@@ -36,7 +36,7 @@ public sealed class ServedDirectoryTests
                 + $"{SizeOf(status.MaxMemoryBytes)} of memory",
             log, StringComparison.Ordinal);
 
-        var steps = Manual.Blocks(Manual.Section("docs/operations/embedded-recovery.md", Runbook), "sh")
+        var steps = Manual.Blocks(Manual.Section("docs/operations/repair-grain-state.md", Runbook), "sh")
             .Select(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).ToList();
         Assert.Equal(["# On every host", "systemctl stop orders"], steps[0]);
         await cluster.StopSilosAsync();

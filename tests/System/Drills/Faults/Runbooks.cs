@@ -18,11 +18,14 @@ public enum Membership
 internal sealed partial class Runbooks(PlacedOrders orders, Membership membership, string? application)
 {
     private const string OperationsPage = "docs/operations/embedded-silos.md";
-    private const string RecoveryPage = "docs/operations/embedded-recovery.md";
+    private const string MembershipPage = "docs/operations/membership.md";
+    private const string RecoveryPage = "docs/operations/disaster-recovery.md";
+    private const string BackupPage = "docs/operations/backup-restore.md";
+    private const string PrintedOptions = "--settings /opt/orders/appsettings.json";
     private const int CommandSeconds = 240;
 
     // Orleans closes its connections to a silo 10 s after declaring it dead, and reports no event for that. A successor at the same
-    // address may be using them, so its grain calls can fail at that moment (docs/guarantees.md).
+    // address may be using them, so its grain calls can fail at that moment (docs/reference/failure-modes.md).
     private const int OldConnectionSeconds = 11;
     private DrillCluster? _table;
     private string _clusterId = "";
@@ -38,7 +41,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
         new("one lost disk", async run =>
         {
             await LoseDisksAsync(run.Cluster.Storage[2..]);
-            await FollowAsync(run, RecoveryPage, "Replace one disk");
+            await FollowAsync(run, MembershipPage, "Replace a node");
             await orders.DuringAsync(() => Hold.For(OldConnectionSeconds)(run));
         }),
         new("two lost disks", async run =>
@@ -48,15 +51,15 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             await run.Cluster.RunCliAsync(["rev"], survivor);
             await run.Cluster.RunCliAsync(["--store", NodePlan.SecondStore, "rev"], survivor);
             await LoseDisksAsync(run.Cluster.Storage[..2]);
-            await FollowAsync(run, RecoveryPage, "Recover from the loss of a majority");
+            await FollowAsync(run, RecoveryPage, "Recover from quorum loss");
         }),
-        new("backup", run => orders.AroundBackupAsync(() => FollowAsync(run, OperationsPage, "Back up"))),
+        new("backup", run => orders.AroundBackupAsync(() => FollowAsync(run, BackupPage, "Back up"))),
         new("orders after the backup", _ => orders.DuringAsync(() => Task.CompletedTask)),
         new("all disks lost", async run =>
         {
             await LoseDisksAsync(run.Cluster.Storage);
             orders.ExpectRestore();
-            await FollowAsync(run, RecoveryPage, "Restore a backup");
+            await FollowAsync(run, BackupPage, "Restore");
         }),
     ];
 
@@ -77,6 +80,9 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
     [GeneratedRegex(@"add --yes (\w+)")]
     private static partial Regex Confirmation();
 
+    /// <summary>Returns whether a block runs <c>doozerd</c> on the directory of a stopped silo.</summary>
+    private static bool IsOffline(string block) => block.Contains("${OPTIONS?}", StringComparison.Ordinal);
+
     private static async Task LoseDisksAsync(List<Member> silos)
     {
         await Task.WhenAll(silos.Select(silo => silo.KillAsync()));
@@ -96,10 +102,10 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             List<Member> hosts = lines[0] switch
             {
                 "# On every host" or "# On one host after the other" => [.. routing, .. storage],
-                "# On app1" => storage[..1],
-                "# On app3" => storage[2..],
-                "# On app1 and app2" => storage[..2],
-                "# On app2 and app3" => storage[1..],
+                "# On db1" => storage[..1],
+                "# On db3" => storage[2..],
+                "# On db1 and db2" => storage[..2],
+                "# On db2 and db3" => storage[1..],
                 var other => throw new DrillFailure($"{page}: a block must start with its hosts, not with '{other}'"),
             };
             foreach (var host in hosts)
@@ -108,7 +114,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             }
         }
 
-        if (blocks.Exists(block => block.Contains("$SILO", StringComparison.Ordinal)))
+        if (blocks.Exists(IsOffline))
         {
             var check = await PasteAsync(run, storage[0], $"CLUSTER_ID=other\n{blocks[^1]}");
             Require.That(check.ExitCode != 0, $"'{heading}' ends without comparing the cluster's ID: {check}");
@@ -120,12 +126,12 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
     /// <summary>Pastes a block. One that replaces data is also pasted after a mistake, and a second time.</summary>
     private async Task FollowAsync(DrillRun run, Member host, string block)
     {
-        var isOffline = block.Contains("$SILO", StringComparison.Ordinal);
+        var isOffline = IsOffline(block);
         var isRestore = block.Contains("doozerd restore", StringComparison.Ordinal);
         if (isOffline && _table is not null)
         {
             await _table.RunCliAsync(["rm", "--recursive", "/orleans/local"]);
-            block = isRestore ? $"SILO=\"$SILO --all-stopped\"\n{block}" : block;
+            block = isRestore ? $"OPTIONS=\"$OPTIONS --all-stopped\"\n{block}" : block;
         }
 
         if (isOffline)
@@ -135,14 +141,14 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             Require.That(failed.ExitCode != 0 && host.IsStopped, $"'{block}' continued after a failure on {host}: {failed}");
             if (Confirmation().Match(failed.Error) is { Success: true } question)
             {
-                block = $"SILO=\"$SILO --yes {question.Groups[1].Value}\"\n{block}";
+                block = $"OPTIONS=\"$OPTIONS --yes {question.Groups[1].Value}\"\n{block}";
             }
         }
 
         var result = await PasteAsync(run, host, block);
         Require.That(result.ExitCode == 0, $"'{block}' failed on {host}: {result}");
         _clusterId = PrintedClusterId.Find(result) ?? _clusterId;
-        if (isOffline || block.Contains(" mv ", StringComparison.Ordinal))
+        if (isOffline || block.Contains("is-active", StringComparison.Ordinal))
         {
             var repeated = await PasteAsync(run, host, block);
             Require.That(repeated.ExitCode != 0, $"'{block}' replaced the data of the running {host}: {repeated}");
@@ -154,13 +160,15 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
         var variables = host.ListVariables();
         variables["PATH"] =
             $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(run.Cluster.Setup.Doozerd)}:/usr/bin:/bin";
-        variables["SILO"] = string.Join(' ', NodeCommand.LocationOf(host.Plan));
         variables["BACKUP"] = Directory.GetFiles(run.Cluster.Root, "doozer-*.backup").Max() ?? "";
         variables["CLUSTER_ID"] = _clusterId;
         variables["DOOZER_URI"] = run.Cluster.Uri;
         var service = new SystemdHost(() => !host.IsStopped, () => host.Start(), () => host.StopAsync(TimeSpan.FromSeconds(90)));
-        var commands = block.Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)
-            .Replace("/backups", run.Cluster.Root, StringComparison.Ordinal);
+        var assignments = Manual.Blocks(Manual.Section(BackupPage, "Set the variables"), "sh").Last();
+        var commands = (assignments + block).Replace("/var/lib/orders", host.Plan.Home, StringComparison.Ordinal)
+            .Replace("/backups", run.Cluster.Root, StringComparison.Ordinal)
+            .Replace("/etc/orders.env", "/dev/null", StringComparison.Ordinal)
+            .Replace(PrintedOptions, string.Join(' ', NodeCommand.LocationOf(host.Plan)), StringComparison.Ordinal);
         return service.PasteAsync(commands, run.Cluster.Root, variables);
     }
 }

@@ -36,7 +36,7 @@ public sealed class DamagedFilesTests(ITestOutputHelper output) : IDisposable
     [Trait(Tier.Name, Tier.Scheduled)]
     public Task Start_1000PowerCuts_RaiseNoAlarm() => CutPowerAsync(seeds: 20);
 
-    /// <summary>This is the window that docs/reference/failure-modes.md states for a bound that a power cut has destroyed.</summary>
+    /// <summary>docs/reference/failure-modes.md states this window for a bound that a power cut has destroyed.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Start_FlippedWalBitWithoutBound_LosesAtMostTwoCommits()
