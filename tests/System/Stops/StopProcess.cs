@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests.Stops;
 
-/// <summary>A process of <c>tests/StoppingApplication</c>, and the events that it prints.</summary>
+/// <summary>A process of <c>tests/Support/StoppingApplication</c>, and the events that it prints.</summary>
 internal sealed class StopProcess(string name, string[] command, string directory) : IDisposable
 {
     private const int Terminate = 15;

@@ -1,7 +1,7 @@
 using Orleans.Doozer.CodecCensus;
 
 // Writes silo/Native/Codecs.rd.xml. With --check it only compares, and exits with 1 if the file is stale.
-const string Command = "dotnet run --project tests/CodecCensus -c Release";
+const string Command = "dotnet run --project tests/Support/CodecCensus -c Release";
 if (args is not ([] or ["--check"]))
 {
     Console.Error.WriteLine($"usage: {Command} [-- --check]");

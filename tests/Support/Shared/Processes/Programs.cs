@@ -39,10 +39,10 @@ internal static class Programs
     public static string MigrationSample { get; } = Find("client/Samples/Migration", "carts");
 
     /// <summary>A silo that embeds the store with the individual calls.</summary>
-    public static string Orders { get; } = Find("tests/OrdersSilo", "orders-silo");
+    public static string Orders { get; } = Find("tests/Support/OrdersSilo", "orders-silo");
 
     /// <summary>The application whose stops are compared between releases.</summary>
-    public static string StoppingApplication { get; } = Find("tests/StoppingApplication", "stopping-application");
+    public static string StoppingApplication { get; } = Find("tests/Support/StoppingApplication", "stopping-application");
 
     /// <summary>Runs a program to completion.</summary>
     public static async Task<ProgramResult> RunAsync(
