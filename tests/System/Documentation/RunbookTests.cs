@@ -77,7 +77,8 @@ public sealed class RunbookTests
 
         var steps = BlocksOf("docs/operations/disaster-recovery.md", "Recover from quorum loss");
         await FollowAsync(cluster, steps[0]);
-        var recovery = steps[1].Replace("recover", "recover --survivor /var/lib/doozerd.db4", StringComparison.Ordinal);
+        Assert.Contains("SURVIVORS", await RequireRefusalAsync(cluster, 2, steps[1]), StringComparison.Ordinal);
+        var recovery = steps[1].Replace("db3\n", "db3\nSURVIVORS='--survivor /var/lib/doozerd.db4'\n", StringComparison.Ordinal);
         await PasteAsync(cluster, 2, $"cp -r {cluster.DataOf(1)} /var/lib/doozerd.db4");
         var question = await RequireRefusalAsync(cluster, 2, recovery);
         Assert.False(cluster.Nodes[2].IsRunning);

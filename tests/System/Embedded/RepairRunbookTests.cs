@@ -65,6 +65,7 @@ public sealed class RepairRunbookTests : IDisposable
         var steps = Manual.Blocks(Manual.Section("docs/operations/backup-restore.md", "One silo on your machine"), "sh").ToList();
         await ShellAsync(steps[0]);
         Assert.Equal(HttpStatusCode.OK, await OrderAsync());
+        await ShellAsync($"set +e\n{Adapt(steps[1])}\n[ $? != 0 ] && ! ls -d out.old.*");
         _silo!.Dispose();
         await ShellAsync(Adapt(steps[1]));
         await StartAsync("restored-again");
@@ -104,10 +105,11 @@ public sealed class RepairRunbookTests : IDisposable
         return output;
     }
 
-    private static string Adapt(string block) =>
+    private string Adapt(string block) =>
         block
             .Replace("cart", "shop", StringComparison.Ordinal)
             .Replace("812", "$(cat good)", StringComparison.Ordinal)
+            .Replace(":13046", $":{_port + 5000}", StringComparison.Ordinal)
             .Replace("/backups/doozer-20260504-020000.backup", "backup", StringComparison.Ordinal)
             .Replace("out/doozer-data", "data", StringComparison.Ordinal)
             .Replace("out/appsettings.json", "appsettings.json", StringComparison.Ordinal);

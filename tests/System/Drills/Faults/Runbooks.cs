@@ -162,6 +162,7 @@ internal sealed partial class Runbooks(PlacedOrders orders, Membership membershi
             $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(run.Cluster.Setup.Doozerd)}:/usr/bin:/bin";
         variables["BACKUP"] = Directory.GetFiles(run.Cluster.Root, "doozer-*.backup").Max() ?? "";
         variables["CLUSTER_ID"] = _clusterId;
+        variables["SURVIVORS"] = "";
         variables["DOOZER_URI"] = run.Cluster.Uri;
         var service = new SystemdHost(() => !host.IsStopped, () => host.Start(), () => host.StopAsync(TimeSpan.FromSeconds(90)));
         var assignments = Manual.Blocks(Manual.Section(BackupPage, "Set the variables"), "sh").Last();
