@@ -18,7 +18,8 @@ abandon_progress() {
 }
 
 require_exchanged() {
-  [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command"
+  [ "$last_phase" != staged ] || fail "'$last_operation' has not finished exchanging the data; repeat that command, or" \
+    "give it up as \"Return to the previous data\" in docs/operations/kubernetes-runbooks.md describes"
 }
 
 has_file() {
@@ -35,7 +36,7 @@ require_startable() {
   read_progress
   require_exchanged
   [ "$last_phase" != abandoned ] || fail "'$last_operation' has moved data aside, but has not completed; use 'restore', or" \
-    "return to the directories replaced-* as \"Delete replaced data\" describes"
+    "return to the directories replaced-* as \"Return to the previous data\" describes"
   [ "$replicas" -eq 0 ] || return 0
 
   # A pod creates a journal even on an empty volume, but the identity file only in a cluster. New data gets it at its first start.
@@ -143,7 +144,7 @@ reject_cluster() {
   command_stop
   advice=
   fail "the pods are stopped, because they did not find the new data; use 'restore', or return to the directories replaced-*" \
-    "as \"Delete replaced data\" describes"
+    "as \"Return to the previous data\" describes"
 }
 
 # replace_cluster OPERATION POD STAGE... performs the phases that the operation has not completed.
@@ -164,6 +165,7 @@ replace_cluster() {
     *)
       require_exchanged
       "${@:3}"
+      advice=" The pods are stopped; repeat the command to continue."
       record_staged "$operation"
       say "this script now performs the steps that doozerd has named"
       exchange_data "$target"

@@ -57,14 +57,15 @@ require_no_quorum() {
 
 # The volume outlives its claim, in case the operator has named the wrong pod.
 release_claim() {
-  local volume
+  local volume created=
   volume=$(field '{.spec.volumeName}' pvc "data-$1")
   if [ -n "$volume" ]; then
-    volume=$(field '{.metadata.name}' pv "$volume")
+    created=$(field '{.metadata.creationTimestamp}' pv "$volume")
   fi
-  if [ -n "$volume" ]; then
+  # A repeated command also releases the volume that its first run created, so only the time identifies the original.
+  if [ -n "$created" ]; then
     kube patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}' >/dev/null
-    say "the old volume of $1 remains as the PersistentVolume $volume"
+    say "the volume of $1 that was created at $created remains as the PersistentVolume $volume"
   fi
   kube delete pvc "data-$1" --ignore-not-found "${@:2}"
 }
