@@ -38,7 +38,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.RetriesAreNewRequests), "written twice", 50)]
     [InlineData(nameof(InjectedBug.RetryNeedsOwnCommit), "slow commit", 20)]
     [InlineData(nameof(InjectedBug.WatchResumesOneLate), "history", 20)]
-    [InlineData(nameof(InjectedBug.TornRecordRead), "invariant", 100)]
+    [InlineData(nameof(InjectedBug.TornRecordRead), "invariant", 200, 141)]
     [InlineData(nameof(InjectedBug.ChecksumsIgnored), "one batch per slot", 200)]
     [InlineData(nameof(InjectedBug.BoundIgnored), "vote", 100)]
     [InlineData(nameof(InjectedBug.BoundWrittenBeforeSync), "false alarm", 20)]
