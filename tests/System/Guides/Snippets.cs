@@ -228,7 +228,7 @@ internal sealed class OrderWatcher(IDoozer doozer, ILogger<OrderWatcher> log) : 
                     await doozer.SetAsync("/shop/cursor", change.Revision.Value, Revision.Clobber, stopping);
                 }
             }
-            catch (DoozerTooLateException)    // The cursor has left the history.
+            catch (DoozerTooLateException)    // The store no longer has changes this old, so read all files again.
             {
                 last = await ReadAllAsync(stopping);
             }
