@@ -51,8 +51,9 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             entry = null;
             return place;
         }
-        catch (OperationCanceledException) when (wait.IsCancellationRequested)
+        catch (OperationCanceledException) when (lease.Lost.IsCancellationRequested || cancellationToken.IsCancellationRequested)
         {
+            // The write observes the lease directly, so it can fail before the linked source is canceled.
             cancellationToken.ThrowIfCancellationRequested();
             throw CreateLeaseEnded();
         }
