@@ -83,14 +83,24 @@ internal static class RecoveryPlan
     /// <remarks>This node's own list does not show whether the others have it, so they always get one.</remarks>
     public static string? DescribeNodeList(SiloSettings settings)
     {
+        if (ListNodes(settings) is not { } nodes)
+        {
+            return null;
+        }
+
+        return $"{settings.Membership!.ListSetting}={string.Join(',', nodes)}";
+    }
+
+    /// <summary>Returns the addresses of this node and its listed peers, or null if the nodes use no list.</summary>
+    public static List<string>? ListNodes(SiloSettings settings)
+    {
         if (settings.Boot is not null || settings.Membership is not { Address: { } own } membership)
         {
             return null;
         }
 
-        var nodes = membership.Peers.Union([own])
-            .Select(address => HostAddress.Parse(membership.ListSetting, address, 0).Minus(membership.ListOffset));
-        return $"{membership.ListSetting}={string.Join(',', nodes)}";
+        return [.. membership.Peers.Union([own])
+            .Select(address => HostAddress.Parse(membership.ListSetting, address, 0).Minus(membership.ListOffset).ToString())];
     }
 
     // Only the default store's tokens are valid.

@@ -33,7 +33,7 @@ internal sealed record CreatedCluster(string Id, IReadOnlyList<SuccessorStore> S
     public string DescribeCheck(SiloSettings settings)
     {
         var command = "doozer status --wait";
-        if (settings.Boot is null && settings.Membership is { Address: { } own } list && list.Peers.Union([own]).Count() < 3)
+        if (RecoveryPlan.ListNodes(settings) is { Count: < 3 })
         {
             // The wait ends only when the cluster can lose a voter.
             command = "doozer status";
