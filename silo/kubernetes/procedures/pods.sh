@@ -73,10 +73,32 @@ check_gone() {
   [ -z "$pods" ] || obstacle="these pods have not stopped: $pods"
 }
 
+# Reads the summary of the last status job, which follows the reasons for waiting and the lines of the stores.
+are_all_voters_reachable() {
+  kube logs "$job_pod" | grep 'voters reachable' | tail -n 1 | grep -q '\([0-9][0-9]*\) of \1 voters reachable'
+}
+
+# A new pod is ready before its name resolves, because name servers cache their answers, usually for 5 to 30 s. With five voters,
+# the status succeeds without that pod. This wait only warns at its limit, because a rollout may be the remedy for a lasting fault.
+wait_for_voters() {
+  local deadline
+  command_status --wait --timeout "${timeout}s"
+  deadline=$((SECONDS + 60))
+  until are_all_voters_reachable; do
+    if [ $SECONDS -ge $deadline ]; then
+      say "WARNING: a voter is still unreachable, although all pods are ready; continuing, because the others tolerate a failure"
+      return
+    fi
+    say "waiting: not every voter is reachable"
+    sleep 5
+    command_status --wait --timeout "${timeout}s"
+  done
+}
+
 # With five voters, the status alone would allow a stop while one pod is still down.
 wait_until_healthy() {
   wait_for check_ready
-  command_status --wait --timeout "${timeout}s"
+  wait_for_voters
   # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
   annotate pvc -l "$selector" doozer/lost-
 }

@@ -30,13 +30,15 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
             await RequireRealAddressesAsync(cluster);
         });
 
+    /// <summary>With the long cache, each new pod is ready before its name resolves.</summary>
     [SkippableFact]
-    public Task Rollout_OverFiveReleasedVoters_FailsNoCall() => RunAsync(async cluster =>
-    {
-        await Rollouts.InstallReleasedAsync(cluster, () => ChooseFiveVoters(cluster));
-        ChooseFiveVoters(cluster);
-        await Rollouts.RollOutAsync(cluster, voters: 5);
-    });
+    public Task Rollout_OverFiveReleasedVoters_FailsNoCall() => KubernetesCluster.RunAsync(
+        Deployment.Doozerd with { NameSeconds = 30 }, output.WriteLine, async cluster =>
+        {
+            await Rollouts.InstallReleasedAsync(cluster, () => ChooseFiveVoters(cluster));
+            ChooseFiveVoters(cluster);
+            await Rollouts.RollOutAsync(cluster, voters: 5);
+        });
 
     [SkippableFact]
     public Task Rollout_FromThreeToFiveVoters_FailsNoCall() => RunAsync(async cluster =>
@@ -44,6 +46,19 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
         await cluster.InstallAsync();
         ChooseFiveVoters(cluster);
         await Rollouts.RollOutAsync(cluster, voters: 5);
+    });
+
+    [SkippableFact]
+    public Task Start_OneOfFiveVotersHasNoPod_WarnsAndSucceeds() => RunAsync(async cluster =>
+    {
+        ChooseFiveVoters(cluster);
+        await cluster.InstallAsync();
+        await cluster.Operator.KubectlAsync("scale statefulset doozer --replicas=4");
+        await cluster.Operator.KubectlAsync("wait --for=delete pod/doozer-4 --timeout=2m");
+
+        var output = await cluster.Operator.PasteAsync($"{Runbook} start");
+
+        Assert.Matches("(?s)4 of 5 voters reachable.*waiting: not every voter.*WARNING", output);
     });
 
     [SkippableFact]
