@@ -114,6 +114,16 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    public Task Restore_RolledBackAfterAReplacement_ServesThePreviousData() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await cluster.Writes.DuringAsync(Task.CompletedTask);
+        await Backups.TakeAsync(cluster);
+        await Backups.RestoreAndRollBackAsync(cluster);
+        await cluster.Writes.RequireAllAsync();
+    });
+
+    [SkippableFact]
     public Task Machines_OneAndThenTwoDie_LoseNoWrite() => RunAsync(async cluster =>
     {
         await cluster.InstallAsync();

@@ -60,6 +60,23 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    public Task Rollout_OverAReleaseThatRunsDoozerd_RestartsNoPodButEnablesTheSwitch() => RunAsync(async cluster =>
+    {
+        var person = cluster.Operator;
+        await Rollouts.InstallReleasedAsync(cluster, () => person.Edit("# components:", "components:"));
+        await cluster.DoozerAsync("put", "/repaired", "yes");
+        var processes = cluster.ListProcesses();
+
+        await person.FailAsync(Operator.Block("Update", Page), "needs a full stop");
+
+        Assert.Equal(processes, cluster.ListProcesses());
+        await person.PasteAsync(Operator.Blocks("Serve the volumes without the application", Page)[1]);
+        Assert.Equal(4, cluster.ListProcesses().Count);
+        Assert.Equal("yes", await cluster.DoozerAsync("get", "/repaired"));
+        await RequireClientOrderAsync(cluster, 1);
+    });
+
+    [SkippableFact]
     public Task Pods_ScaledKilledAndAllDeleted_LoseNoOrder() => RunAsync(async cluster =>
     {
         var person = cluster.Operator;
@@ -99,6 +116,16 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
         await Wait.UntilAsync(
             async () => (await cluster.RunClientAsync(Programs.Doozer, "get", "/orders/north")).Output.Trim() == "1",
             "the reminder has reported the order", TimeSpan.FromMinutes(2), cluster.Stop);
+        await RequireClientOrderAsync(cluster, 2);
+    });
+
+    [SkippableFact]
+    public Task Restore_RolledBackAfterAReplacement_ServesThePreviousData() => RunAsync(async cluster =>
+    {
+        await cluster.InstallAsync();
+        await Backups.TakeAsync(cluster);
+        await RequireClientOrderAsync(cluster, 1);
+        await Backups.RestoreAndRollBackAsync(cluster);
         await RequireClientOrderAsync(cluster, 2);
     });
 

@@ -102,6 +102,36 @@ internal static class Backups
         Assert.Contains("serve the new cluster", await person.PasteAsync(restore), StringComparison.Ordinal);
     }
 
+    /// <summary>Restores the backup that was taken last, replaces one volume, and returns to the data before the restore.</summary>
+    public static async Task RestoreAndRollBackAsync(KubernetesCluster cluster)
+    {
+        var person = cluster.Operator;
+        var steps = Operator.Blocks("Return to the previous data");
+        await cluster.DoozerAsync("put", "/later", "kept");
+        var previous = Regex.Match(await cluster.DoozerAsync("status"), @"cluster .*\(.+\)").Value;
+        await person.PasteAsync(Operator.Block("Restore a backup"));
+        await cluster.DoozerAsync("put", "/newest", "discarded");
+        await person.PasteAsync($"silo/kubernetes/runbook $NAMESPACE replace {cluster.Deployment.Pod(2)} --force");
+
+        await person.PasteAsync(steps[0]);
+        person.Variables["DATA"] = cluster.Deployment.IsEmbedded ? "doozer" : "node";
+        foreach (var pod in new[] { 0, 1 })
+        {
+            person.Variables["POD"] = cluster.Deployment.Pod(pod);
+            person.Variables["OLD"] = Regex.Match(await person.PasteAsync(steps[1]), @"replaced-[\d-]+").Value;
+            await person.FailAsync($"OLD=replaced-wrong\n{steps[2]}", "No such file");
+            await person.PasteAsync(steps[2]);
+            await person.FailAsync(steps[2], "No such file");
+        }
+
+        await person.PasteAsync($"POD={cluster.Deployment.Pod(2)}\n{steps[3]}");
+        var report = await person.PasteAsync(steps[4]);
+
+        Assert.Matches($"(?s){Regex.Escape(previous)}, revision.*3 of 3 voters", report);
+        Assert.Equal("kept", await cluster.DoozerAsync("get", "/later"));
+        Assert.DoesNotContain("newest", await cluster.DoozerAsync("ls", "/"), StringComparison.Ordinal);
+    }
+
     private static Task<string> FindVolumeAsync(KubernetesCluster cluster) =>
         cluster.FindVolumeAsync(cluster.Deployment.IsEmbedded ? "backups" : "doozer-backups");
 }
