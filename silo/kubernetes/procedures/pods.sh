@@ -73,32 +73,28 @@ check_gone() {
   [ -z "$pods" ] || obstacle="these pods have not stopped: $pods"
 }
 
-# Reads the summary of the last status job, which follows the reasons for waiting and the lines of the stores.
-are_all_voters_reachable() {
-  kube logs "$job_pod" | grep 'voters reachable' | tail -n 1 | grep -q '\([0-9][0-9]*\) of \1 voters reachable'
+# Prints the summaries of the last status job's stores that lack a voter. The job's reasons for waiting start with "doozer:".
+incomplete_stores() {
+  kube logs "$job_pod" | sed -n '/^doozer: /d; /\([0-9][0-9]*\) of \1 voters reachable/d; /voters reachable/p'
 }
 
-# A new pod is ready before its name resolves, because name servers cache their answers, usually for 5 to 30 s. With five voters,
-# the status succeeds without that pod. This wait only warns at its limit, because a rollout may be the remedy for a lasting fault.
-wait_for_voters() {
-  local deadline
-  command_status --wait --timeout "${timeout}s"
-  deadline=$((SECONDS + 60))
-  until are_all_voters_reachable; do
-    if [ $SECONDS -ge $deadline ]; then
+# With five voters, the status alone would allow a stop while one pod is still down. It would also allow one while a new pod is
+# ready but has no name yet, because name servers cache their answers, usually for 5 to 30 s. The wait for the name only warns at
+# its limit, because a rollout may be the remedy for a voter that stays unreachable.
+wait_until_healthy() {
+  local deadline=
+  while true; do
+    wait_for check_ready
+    command_status --wait --timeout "${timeout}s"
+    [ -n "$(incomplete_stores)" ] || break
+    deadline=${deadline:-$((SECONDS + 60))}
+    if [ $SECONDS -ge "$deadline" ]; then
       say "WARNING: a voter is still unreachable, although all pods are ready; continuing, because the others tolerate a failure"
-      return
+      break
     fi
     say "waiting: not every voter is reachable"
     sleep 5
-    command_status --wait --timeout "${timeout}s"
   done
-}
-
-# With five voters, the status alone would allow a stop while one pod is still down.
-wait_until_healthy() {
-  wait_for check_ready
-  wait_for_voters
   # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
   annotate pvc -l "$selector" doozer/lost-
 }

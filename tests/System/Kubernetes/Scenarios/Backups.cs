@@ -115,14 +115,17 @@ internal static class Backups
 
         await person.PasteAsync(steps[0]);
         person.Variables["DATA"] = cluster.Deployment.IsEmbedded ? "doozer" : "node";
-        foreach (var pod in new[] { 0, 1 })
-        {
-            person.Variables["POD"] = cluster.Deployment.Pod(pod);
-            person.Variables["OLD"] = Regex.Match(await person.PasteAsync(steps[1]), @"replaced-[\d-]+").Value;
-            await person.FailAsync($"OLD=replaced-wrong\n{steps[2]}", "No such file");
-            await person.PasteAsync(steps[2]);
-            await person.FailAsync(steps[2], "No such file");
-        }
+        await ChooseVolumeAsync(0);
+        await person.FailAsync($"OLD=replaced-wrong\n{steps[2]}", "No such file");
+        await person.FailAsync($"DATA=wrong\n{steps[2]}", "No such file");
+        await person.PasteAsync(steps[2]);
+        await person.FailAsync(steps[2], "No such file");
+
+        // This volume was fenced, and its exchange was interrupted after the first move.
+        await ChooseVolumeAsync(1);
+        var volume = await cluster.FindVolumeAsync($"data-{cluster.Deployment.Pod(1)}");
+        await person.PasteAsync($"cd {volume} && echo fenced >$OLD/cluster-is-over.txt && mv $DATA $OLD-undone");
+        await person.PasteAsync(steps[2]);
 
         await person.PasteAsync($"POD={cluster.Deployment.Pod(2)}\n{steps[3]}");
         var report = await person.PasteAsync(steps[4]);
@@ -130,6 +133,12 @@ internal static class Backups
         Assert.Matches($"(?s){Regex.Escape(previous)}, revision.*3 of 3 voters", report);
         Assert.Equal("kept", await cluster.DoozerAsync("get", "/later"));
         Assert.DoesNotContain("newest", await cluster.DoozerAsync("ls", "/"), StringComparison.Ordinal);
+
+        async Task ChooseVolumeAsync(int pod)
+        {
+            person.Variables["POD"] = cluster.Deployment.Pod(pod);
+            person.Variables["OLD"] = Regex.Match(await person.PasteAsync(steps[1]), @"replaced-[\d-]+").Value;
+        }
     }
 
     private static Task<string> FindVolumeAsync(KubernetesCluster cluster) =>

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Orleans.Doozer.SystemTests.Kubernetes;
 
 /// <summary>Rolls the current files out over those of a release, on either deployment.</summary>
@@ -28,7 +30,13 @@ internal static class Rollouts
         Assert.Empty(await cluster.Writes.DuringAsync(rollout));
 
         Assert.Empty(cluster.ListProcesses().Intersect(processes));
-        var summary = (await rollout).Split('\n').Last(line => line.Contains("voters reachable", StringComparison.Ordinal));
-        Assert.Matches($@"{voters} of {voters} voters reachable, leader \w+, quorum ok$", summary);
+        var output = await rollout;
+        Assert.All(
+            Regex.Split(output, "pod \"[^\"]+\" deleted"),
+            beforeRestart => Assert.Matches(@"^(\d) of \1 voters reachable", FindLastSummary(beforeRestart)));
+        Assert.Matches($@"{voters} of {voters} voters reachable, leader \w+, quorum ok$", FindLastSummary(output));
     }
+
+    private static string FindLastSummary(string output) =>
+        output.Split('\n').Last(line => line.Contains("voters reachable", StringComparison.Ordinal));
 }
