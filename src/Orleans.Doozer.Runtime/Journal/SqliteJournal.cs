@@ -73,7 +73,8 @@ public sealed class SqliteJournal : IJournal
                 JournalLog.OnNetworkVolume(logger, directory.Path);
             }
 
-            var cluster = directory.ClusterId ?? "none yet; if this node had data before, start it with that data directory";
+            var cluster = directory.ClusterId
+                ?? "none yet, which is normal for a new or restored node; otherwise, start it with its earlier data directory";
             JournalLog.Opened(logger, directory.Path, directory.Node.Value, cluster);
         }
         catch (Exception error)
