@@ -21,6 +21,7 @@ public sealed class RepairRunbookTests : IDisposable
     private Dictionary<string, string> Variables => new()
     {
         ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin",
+        ["APP"] = "out",
         ["DOOZER_SECRET_FILE"] = Path.Combine(_root, "secret"),
         ["Orleans__Doozer__Address"] = $"127.0.0.1:{_port}",
     };
@@ -111,8 +112,8 @@ public sealed class RepairRunbookTests : IDisposable
             .Replace("812", "$(cat good)", StringComparison.Ordinal)
             .Replace(":13046", $":{_port + 5000}", StringComparison.Ordinal)
             .Replace("/backups/doozer-20260504-020000.backup", "backup", StringComparison.Ordinal)
-            .Replace("out/doozer-data", "data", StringComparison.Ordinal)
-            .Replace("out/appsettings.json", "appsettings.json", StringComparison.Ordinal);
+            .Replace("$APP/doozer-data", "data", StringComparison.Ordinal)
+            .Replace("$APP/appsettings.json", "appsettings.json", StringComparison.Ordinal);
 
     private async Task<string> ShellAsync(string script)
     {
