@@ -82,18 +82,19 @@ incomplete_stores() {
 # ready but has no name yet, because name servers cache their answers, usually for 5 to 30 s. The wait for the name only warns at
 # its limit, because a rollout may be the remedy for a voter that stays unreachable.
 wait_until_healthy() {
-  local deadline=
+  local pauses=0 incomplete
   while true; do
     wait_for check_ready
     command_status --wait --timeout "${timeout}s"
-    [ -n "$(incomplete_stores)" ] || break
-    deadline=${deadline:-$((SECONDS + 60))}
-    if [ $SECONDS -ge "$deadline" ]; then
+    incomplete=$(incomplete_stores) || say "WARNING: without the job's log, it is unknown whether every voter is reachable"
+    [ -n "$incomplete" ] || break
+    if [ $pauses -eq 12 ]; then
       say "WARNING: a voter is still unreachable, although all pods are ready; continuing, because the others tolerate a failure"
       break
     fi
     say "waiting: not every voter is reachable"
     sleep 5
+    pauses=$((pauses + 1))
   done
   # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
   annotate pvc -l "$selector" doozer/lost-

@@ -64,7 +64,7 @@ public sealed class RepairRunbookTests : IDisposable
         Assert.Equal("1", await _http.GetStringAsync(_shop));
 
         var steps = Manual.Blocks(Manual.Section("docs/operations/backup-restore.md", "One silo on your machine"), "sh").ToList();
-        await ShellAsync(steps[0]);
+        await ShellAsync(Adapt(steps[0]));
         Assert.Equal(HttpStatusCode.OK, await OrderAsync());
         await ShellAsync($"set +e\n{Adapt(steps[1])}\n[ $? != 0 ] && ! ls -d out.old.*");
         _silo!.Dispose();
@@ -112,6 +112,7 @@ public sealed class RepairRunbookTests : IDisposable
             .Replace("812", "$(cat good)", StringComparison.Ordinal)
             .Replace(":13046", $":{_port + 5000}", StringComparison.Ordinal)
             .Replace("/backups/doozer-20260504-020000.backup", "backup", StringComparison.Ordinal)
+            .Replace("${APP:?}/doozer-data", "data", StringComparison.Ordinal)
             .Replace("$APP/doozer-data", "data", StringComparison.Ordinal)
             .Replace("$APP/appsettings.json", "appsettings.json", StringComparison.Ordinal);
 

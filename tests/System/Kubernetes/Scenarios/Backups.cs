@@ -113,8 +113,7 @@ internal static class Backups
         await cluster.DoozerAsync("put", "/newest", "discarded");
         await person.PasteAsync($"silo/kubernetes/runbook $NAMESPACE replace {cluster.Deployment.Pod(2)} --force");
 
-        await person.PasteAsync(steps[0]);
-        person.Variables["DATA"] = cluster.Deployment.IsEmbedded ? "doozer" : "node";
+        person.Variables["DATA"] = (await person.PasteAsync($"{steps[0].TrimEnd()} && echo $DATA")).Split('\n')[^1];
         await ChooseVolumeAsync(0);
         await person.FailAsync($"OLD=replaced-wrong\n{steps[2]}", "No such file");
         await person.FailAsync($"DATA=wrong\n{steps[2]}", "No such file");
