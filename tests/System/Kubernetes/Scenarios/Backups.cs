@@ -109,6 +109,7 @@ internal static class Backups
         var steps = Operator.Blocks("Return to the previous data");
         await cluster.DoozerAsync("put", "/later", "kept");
         var previous = Regex.Match(await cluster.DoozerAsync("status"), @"cluster .*\(.+\)").Value;
+        Assert.NotEmpty(previous);
         await person.PasteAsync(Operator.Block("Restore a backup"));
         await cluster.DoozerAsync("put", "/newest", "discarded");
         await person.PasteAsync($"silo/kubernetes/runbook $NAMESPACE replace {cluster.Deployment.Pod(2)} --force");
