@@ -50,11 +50,7 @@ public sealed class StateMachine
         SnapshotCandidate = view.Position;
         _slots = new(StateNow, options);
         Checksums.Add(Applied, Checksum);
-        foreach (var (path, file) in leased)
-        {
-            Leases.Add(path, file);
-        }
-
+        Leases.AddRange(leased);
         foreach (var (path, file) in Coordination.Directories.SelectMany(view.WalkFiles))
         {
             CountCoordination(path, MemoryCost.OfCoordination(path, file));

@@ -9,8 +9,9 @@ public sealed partial class DoozerTestStore
     public TimeProvider Clock => Replicas.Clock;
 
     /// <summary>
-    /// Advances the store's wall clock, so that jobs and their retries become due. Elections, leases, timeouts and Orleans'
-    /// reminders are unaffected. Call <see cref="WaitForJobAsync"/> first, because a job ignores times before its registration.
+    /// Advances the store's wall clock, so that jobs and their retries become due, and expiring files are deleted. Elections,
+    /// leases, timeouts and Orleans' reminders are unaffected. Call <see cref="WaitForJobAsync"/> first, because a job ignores
+    /// times before its registration.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative, or leads beyond the year 9998.</exception>
     public Task AdvanceTimeAsync(TimeSpan time, CancellationToken cancellationToken = default)
@@ -53,6 +54,7 @@ public sealed partial class DoozerTestStore
     }
 
     /// <summary>Rewrites each job's state. Applications watch it, and notice the jump by its timestamp.</summary>
+    /// <remarks>It then waits until the leader has deleted the files that have expired.</remarks>
     internal async Task AnnounceTimeAsync(CancellationToken cancellationToken)
     {
         if (!Replicas.HasQuorum || Interlocked.Exchange(ref _hasUnannouncedTime, 0) == 0)
@@ -66,5 +68,13 @@ public sealed partial class DoozerTestStore
         {
             await Client.If(file.Path).IsAt(file.Revision).Set(file.Path, file.Value).CommitAsync(cancellationToken);
         }
+
+        var nowMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        await WaitAsync(
+            () => View is { } view && !view.Walk(Glob.Everything).Any(file => HasExpired(view.LeaseOf(file.Path), nowMs)),
+            () => "the expired files were not deleted; check that the store has a quorum",
+            cancellationToken);
     }
+
+    private static bool HasExpired(LeaseId lease, long nowMs) => Expiry.Contains(lease) && Expiry.TimeOf(lease) <= nowMs;
 }

@@ -2,12 +2,13 @@ namespace Orleans.Doozer;
 
 /// <summary>
 /// Clears grain state by writing a tombstone that stays for at least an hour. This rejects a write from a stale activation that
-/// found no state before it was first written. The tombstone then expires with its lease, which is never renewed; otherwise
-/// short-lived streams would fill the store.
+/// found no state before it was first written. The tombstone then expires; otherwise short-lived grains would fill the store.
 /// </summary>
 internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider time)
 {
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
+
+    // Only a store that rejects expiring files gets a group. The next attempt to write one follows when the group is closed.
     private volatile LeaseGroup? _last;
 
     /// <summary>Clears a state if its file is at the expected revision. A name record expires with the tombstone.</summary>
@@ -45,17 +46,20 @@ internal sealed class StateTombstones(IDoozer doozer, string owner, TimeProvider
     private async Task<TransactionResult> MarkAsync(
         string path, Revision expected, NameRecord? names, CancellationToken cancellationToken)
     {
+        var lease = LeaseId.ExpiringAfter(Retention);
         if (_last is { } last && last.TryAdd(names is null ? 1 : 2, time))
         {
-            try
-            {
-                return await Mark(doozer.If(path).IsAt(expected), path, names, last.Lease)
-                    .CommitAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)
-            {
-                // The lease was revoked, the transaction that grants it is still in flight, or the store was restored.
-            }
+            lease = last.Lease;
+        }
+
+        try
+        {
+            return await Mark(doozer.If(path).IsAt(expected), path, names, lease)
+                .CommitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LeaseEnded)
+        {
+            // The store's format has no expiring files yet, or the group's lease was revoked or lost in a restore.
         }
 
         var next = new LeaseGroup(LeaseId.Create(), time.GetTimestamp());

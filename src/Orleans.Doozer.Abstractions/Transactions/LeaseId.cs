@@ -26,6 +26,27 @@ public readonly record struct LeaseId([property: Id(0)] long Value)
     /// <summary>Creates a random id.</summary>
     public static LeaseId Create() => new(Random.Shared.NextInt64(1, long.MaxValue));
 
+    /// <summary>
+    /// Returns an ID that makes a file expire a fixed time after it is written. Pass it as the lease of any write in a
+    /// transaction.
+    /// </summary>
+    /// <remarks>
+    /// The file expires by the store's clock (<see cref="IDoozer.GetTimeAsync"/>), regardless of restarts and changes of leader.
+    /// The ID has no lease file, so it cannot be renewed or revoked. Until all nodes support such files, the write fails with
+    /// <see cref="DoozerErrorCode.LeaseEnded"/>.
+    /// </remarks>
+    /// <param name="ttl">The TTL, from 1 ms to 3,650 days.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
+    public static LeaseId ExpiringAfter(TimeSpan ttl)
+    {
+        if (!Expiry.IsValid(ttl))
+        {
+            throw new ArgumentOutOfRangeException(nameof(ttl), ttl, $"The TTL must be {Expiry.Range}.");
+        }
+
+        return Expiry.After((long)Math.Ceiling(ttl.TotalMilliseconds));
+    }
+
     /// <summary>Parses the 16 hexadecimal digits that <see cref="ToString"/> returns.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out LeaseId lease)
     {

@@ -62,9 +62,14 @@ internal static class CommandRules
 
         if (error == DoozerErrorCode.None && !command.IsLegacy)
         {
-            error = write.Kind == WriteKind.Delete ? DoozerErrorCode.None : LeaseRules.Check(view, write, path, leases);
-            error = error == DoozerErrorCode.None
-                ? ControlRules.Check(view, write, path, byNode: command.Request is null) : error;
+            var byNode = command.Request is null;
+            error = write.Kind == WriteKind.Delete
+                ? LeaseRules.CheckDelete(write, byNode, stamp.TimeMs)
+                : LeaseRules.Check(view, ref write, path, leases, stamp.TimeMs);
+            if (error == DoozerErrorCode.None)
+            {
+                error = ControlRules.Check(view, write, path, byNode);
+            }
         }
 
         if (error == DoozerErrorCode.None)

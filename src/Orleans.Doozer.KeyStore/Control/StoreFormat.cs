@@ -57,8 +57,13 @@ public static class StoreFormat
     /// <summary>The first format in which a command may contain <see cref="WriteKind.Add"/>.</summary>
     public const int AtomicAdd = Handover;
 
+    /// <summary>
+    /// The first format in which a file can expire by the store's clock, and in which every node hides a purged history.
+    /// </summary>
+    public const int ExpiringFiles = Expiry.Format;
+
     /// <summary>The newest format that this version reads.</summary>
-    public const int Newest = Handover;
+    public const int Newest = ExpiringFiles;
 
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;

@@ -32,7 +32,7 @@ internal sealed class LeaseManager(NodeId self)
     /// <summary>
     /// The approximate limit of ephemeral files deleted in one batch, which delays other writes by a few milliseconds.
     /// </summary>
-    private const int FilesPerBatch = 1_000;
+    public const int FilesPerBatch = 1_000;
 
     /// <summary>
     /// How long a confirmed request waits for a slot before its sender must retry. A forwarding node that gets no reply for two

@@ -13,14 +13,24 @@ internal sealed class LeaseTable
     /// <summary>Gets all leases, in unspecified order.</summary>
     public IEnumerable<LeaseId> All => _leases.Keys;
 
+    /// <summary>Gets the files that have a deadline instead of a lease.</summary>
+    public ExpiringFiles Expiring { get; } = new();
+
     /// <summary>Finds a live lease.</summary>
     public Lease? Find(LeaseId id) => _leases.GetValueOrDefault(id);
 
     /// <summary>Counts the files attached to a lease.</summary>
     public int CountFiles(LeaseId id) => Find(id)?.Files.Count ?? 0;
 
-    /// <summary>Indexes a file from a snapshot.</summary>
-    public void Add(string path, StoredFile file) => Replace(path, default, file);
+    /// <summary>Indexes the lease files and ephemeral files of a snapshot.</summary>
+    public void AddRange(IEnumerable<KeyValuePair<string, StoredFile>> files)
+    {
+        // The leases come first, because a file without one is taken for an expiring file.
+        foreach (var (path, file) in files.OrderBy(static found => !found.Value.Lease.IsNone))
+        {
+            Replace(path, default, file);
+        }
+    }
 
     /// <summary>Updates the index for a change.</summary>
     public void Apply(HistoryRecord change) => Replace(change.Path, change.Previous, change.File);
@@ -30,9 +40,15 @@ internal sealed class LeaseTable
         if (!before.Lease.IsNone)
         {
             Find(before.Lease)?.Files.Remove(path);
+            Expiring.Remove(before.Lease, path);
         }
 
-        if (!after.Lease.IsNone)
+        // Before format 7, a lease could have any ID.
+        if (Expiry.Contains(after.Lease) && Find(after.Lease) is null)
+        {
+            Expiring.Add(after.Lease, path);
+        }
+        else if (!after.Lease.IsNone)
         {
             GetOrAdd(after.Lease).Files.Add(path);
         }
@@ -55,7 +71,6 @@ internal sealed class LeaseTable
     {
         if (!_leases.TryGetValue(id, out var lease))
         {
-            // In a snapshot a bound file may come before its lease.
             _leases.Add(id, lease = new());
         }
 

@@ -102,6 +102,13 @@ public sealed partial class Replica
                 _commands.AddOwn([limit]);
             }
 
+            // This comes last, so that a backlog of expired files cannot starve the leader's other commands.
+            var storeMs = StampClock.Next(_machine.TimeMs, WallMs);
+            if (_commands.OwnCount == 0 && _machine.Leases.Expiring.IsAnyDue(storeMs))
+            {
+                _commands.AddOwn(_machine.Leases.Expiring.PlanDeletions(storeMs));
+            }
+
             if (_leadership.IsHeartbeatDue(nowMs))
             {
                 SendHeartbeat(nowMs, effects);

@@ -393,7 +393,7 @@ public sealed partial class Replica
         };
         var shortestMs = _election.IsFastElection(nowMs) && IsVoter && CanLead ? 1 : TickMs;
         var longestMs = Math.Max(_options.Times.HeartbeatMs, IsLeading ? _leadership.IdleHeartbeatMs : _election.IdleHeartbeatMs);
-        if (IsLeading && _machine!.Leases.All.Any())
+        if (IsLeading && (_machine!.Leases.All.Any() || !_machine.Leases.Expiring.IsEmpty))
         {
             longestMs = Math.Min(longestMs, LeaseManager.TickMs);
         }

@@ -81,8 +81,6 @@ public abstract class EtagTests(StateStore store)
     public async Task WriteAndClear_AfterAnotherActivationWrote_ChangeNothing(Route route)
     {
         Use(route);
-
-        // The first clear grants the lease that later ones share.
         var cleared = New(0);
         await ClearAsync(cleared);
         var writer = New(5, cleared.ETag);

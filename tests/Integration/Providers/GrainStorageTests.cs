@@ -26,25 +26,10 @@ public sealed class GrainStorageTests(SingleNode shared) : IClassFixture<SingleN
         foreach (var (i, state) in states.Index())
         {
             await storage.ClearStateAsync(Name, GrainId.Parse($"cart/{i}"), state);
-            _time.Advance(TimeSpan.FromMinutes(40));
         }
 
-        // The first two share a lease; the third was cleared too late to use it.
         var files = new StateFiles(_service, "carts");
-        var leases = new List<DoozerEntry>();
-        await foreach (var lease in shared.Client.WalkAsync(LeaseId.Directory + "/*"))
-        {
-            if (lease.Text == $"7200000 cleared state in {files.Root}")
-            {
-                leases.Add(lease);
-            }
-        }
-
-        Assert.Equal(2, leases.Count);
-        foreach (var lease in leases)
-        {
-            await shared.Client.DeleteAsync(lease.Path, lease.Revision);
-        }
+        await shared.ExpireFilesAsync(files.Root);
 
         Assert.False((await shared.Client.StatAsync(files.Root)).Exists);
         await storage.WriteStateAsync(Name, GrainId.Parse("cart/0"), states[0]);

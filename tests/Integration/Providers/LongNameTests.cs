@@ -60,7 +60,7 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
         Assert.Empty(await storage.ListAsync(default).ToListAsync());
         Assert.NotNull(await ReadRecordAsync());
 
-        await RevokeTombstonesAsync();
+        await shared.ExpireFilesAsync(_files.Root);
 
         Assert.Empty(await shared.Client.WalkAsync($"{_files.Root}/**").ToListAsync());
     }
@@ -73,7 +73,7 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
         await storage.ClearStateAsync("cart", LongGrain, state);
         await storage.WriteStateAsync("cart", LongGrain, state);
 
-        await RevokeTombstonesAsync();
+        await shared.ExpireFilesAsync(_files.Root);
 
         Assert.Equal(LongGrain, (await storage.ListAsync(default).SingleAsync()).Grain);
     }
@@ -115,13 +115,6 @@ public sealed class LongNameTests(SingleNode shared) : IClassFixture<SingleNode>
 
     private Task<DoozerEntry?> ReadRecordAsync() =>
         shared.Client.GetAsync(OrleansFiles.FindNameRecord(_files.Of(LongGrain, "cart"))!);
-
-    private async Task RevokeTombstonesAsync()
-    {
-        var lease = await shared.Client.WalkAsync($"{LeaseId.Directory}/*")
-            .SingleAsync(file => file.Text.Contains(_files.Root, StringComparison.Ordinal));
-        await shared.Client.Transaction().Delete(lease.Path).CommitAsync();
-    }
 
     private DoozerGrainStorage Storage(bool encrypt = false) => new(
         shared.Client, _files, new CartSerializer(), shared.Cluster.GetService<IActivatorProvider>(0), new FakeTimeProvider())

@@ -17,11 +17,19 @@ public class ScriptedCommits : DispatchProxy
 
     public bool Succeeds { get; set; } = true;
 
+    /// <summary>Gets or sets whether the store has the format for expiring files.</summary>
+    public bool HasExpiringFiles { get; set; } = true;
+
     public static ScriptedCommits Create() => (ScriptedCommits)Create<IDoozer, ScriptedCommits>();
 
     protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         Commits.Add((DoozerTransaction)args![0]!);
+        if (!HasExpiringFiles && Commits[^1].Then.Any(write => Expiry.Contains(write.Lease)))
+        {
+            return Task.FromException<TransactionResult>(DoozerException.From(DoozerErrorCode.LeaseEnded, null));
+        }
+
         if (Failures.TryDequeue(out var failure))
         {
             return Task.FromException<TransactionResult>(failure);

@@ -19,6 +19,16 @@ public sealed class SingleNode : IAsyncLifetime
     /// <summary>A name that no other test uses.</summary>
     public string NewName() => $"test-{_fixture}-{Interlocked.Increment(ref _names)}";
 
+    /// <summary>Deletes the expiring files below a directory, without advancing the clock that other tests share.</summary>
+    public async Task ExpireFilesAsync(string directory)
+    {
+        var view = await Cluster.Nodes[0].Store.ReadAsync(DoozerRead.Linearizable, CancellationToken.None);
+        foreach (var file in view.Walk(Glob.Parse($"{directory}/**")).Where(file => Expiry.Contains(view.LeaseOf(file.Path))))
+        {
+            await Client.DeleteAsync(file.Path, file.Revision);
+        }
+    }
+
     public async Task InitializeAsync() => Cluster = await TestCluster.OneNode.Value;
 
     public Task DisposeAsync() => Task.CompletedTask;

@@ -2,14 +2,31 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Tests which tombstones share a lease.</summary>
+/// <summary>Tests how tombstones expire, and which of them share a lease in a store that rejects expiring files.</summary>
 public sealed class TombstoneLeaseTests
 {
     private readonly ScriptedCommits _store = ScriptedCommits.Create();
     private readonly FakeTimeProvider _time = new();
     private readonly StateTombstones _tombstones;
 
-    public TombstoneLeaseTests() => _tombstones = new(_store.Client, "owner", _time);
+    public TombstoneLeaseTests()
+    {
+        _store.HasExpiringFiles = false;
+        _tombstones = new(_store.Client, "owner", _time);
+    }
+
+    [Fact]
+    public async Task Clear_StoreIsUpgraded_WritesExpiringFilesWithinAnHour()
+    {
+        await ClearAsync();
+        _store.HasExpiringFiles = true;
+        _time.Advance(TimeSpan.FromHours(1));
+
+        await ClearAsync(new NameRecord("/names", default));
+
+        var hour = LeaseId.ExpiringAfter(TimeSpan.FromHours(1));
+        Assert.Equal([hour, hour], _store.Commits[^1].Then.Select(write => write.Lease));
+    }
 
     [Fact]
     public async Task Clear_LeaseHasOnlyAnHourLeft_GrantsAnother()

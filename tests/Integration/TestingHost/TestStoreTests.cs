@@ -12,6 +12,17 @@ namespace Orleans.Doozer.Integration.Tests.TestingHost;
 public sealed class TestStoreTests : IsolatedStoreTest
 {
     [Fact]
+    public async Task AdvanceTime_BeyondTheTtlOfOneFile_DeletesOnlyThatFile()
+    {
+        await Store.Client.TrySetExpiringAsync("/cooldown/hour", "", Revision.Clobber, TimeSpan.FromHours(1));
+        await Store.Client.TrySetExpiringAsync("/cooldown/day", "", Revision.Clobber, TimeSpan.FromDays(1));
+
+        await Store.AdvanceTimeAsync(TimeSpan.FromHours(2));
+
+        Assert.Equal(["day"], await Store.Client.ListAsync("/cooldown"));
+    }
+
+    [Fact]
     public async Task Stores_InParallel_ShareNeitherDataNorFaultsNorTime()
     {
         await Store.Client.SetAsync("/file", "first", Revision.Missing);

@@ -6,7 +6,7 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Simulation;
 
 /// <summary>Checks that, within a bounded time after the faults, writes and reads succeed and all nodes converge.</summary>
-internal sealed class Liveness(World world, Operator @operator)
+internal sealed class Liveness(World world, Operator @operator, Expirer? expirer = null)
 {
     private const long StepUs = 100_000;
 
@@ -25,6 +25,7 @@ internal sealed class Liveness(World world, Operator @operator)
 
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
+        expirer?.Finish();
         EndLeases(boundUs);
         if (world.Options.AutomaticVoters > 0)
         {

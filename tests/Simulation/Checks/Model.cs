@@ -147,7 +147,7 @@ internal sealed class Model
             }
 
             var path = write.Kind == WriteKind.Append ? $"{write.Path}/{Revision + changes.Count + 1:d16}" : write.Path;
-            var error = tree.Validate(write, path, byNode: isOwn);
+            var error = tree.Validate(write, path, byNode: isOwn, _timeMs);
             if (error != DoozerErrorCode.None)
             {
                 return new(error, new(Revision), false);
@@ -182,9 +182,17 @@ internal sealed class Model
             var value = kind == WriteKind.Set ? Encoding.UTF8.GetString(write.Value.Span) : "";
             var change = new ModelEvent(Revision + changes.Count + 1, kind, kind == WriteKind.Nop ? "/" : write.Path, value, isOwn, stamp);
             changes.Add(change);
+            if (isOwn && tree.Get(write.Path) is { } file && DoozerPath.IsAtOrBelow(write.Path, Expirer.Directory))
+            {
+                SimFailure.Require(
+                    Expiry.Contains(file.Lease) && _timeMs >= Expiry.TimeOf(file.Lease),
+                    "early expiry", $"the leader deleted {write.Path} at {_timeMs}, although its lease is {file.Lease}");
+            }
+
             if (kind != WriteKind.Nop)
             {
-                tree.Put(write.Path, kind == WriteKind.Set ? new(change.Revision, value, write.Lease) : null);
+                var lease = Expiry.Contains(write.Lease) ? Expiry.Resolve(write.Lease, _timeMs) : write.Lease;
+                tree.Put(write.Path, kind == WriteKind.Set ? new(change.Revision, value, lease) : null);
             }
         }
     }

@@ -111,7 +111,7 @@ internal sealed class ModelTree
     }
 
     /// <summary>Validates a write against the current state.</summary>
-    public DoozerErrorCode Validate(DoozerWrite write, string path, bool byNode)
+    public DoozerErrorCode Validate(DoozerWrite write, string path, bool byNode, long timeMs)
     {
         if (write.Kind == WriteKind.Nop)
         {
@@ -128,7 +128,13 @@ internal sealed class ModelTree
             return DoozerErrorCode.IsDirectory;
         }
 
-        return write.Kind == WriteKind.Delete || write.Lease.IsNone || _files.ContainsKey(write.Lease.Path)
+        if (write.Kind == WriteKind.Delete && Expiry.Contains(write.Lease) && timeMs < Expiry.TimeOf(write.Lease))
+        {
+            return DoozerErrorCode.BadLease;
+        }
+
+        var mayExpire = Expiry.Contains(write.Lease) && StoreFormat() >= 7;
+        return write.Kind == WriteKind.Delete || write.Lease.IsNone || _files.ContainsKey(write.Lease.Path) || mayExpire
             ? ValidateControl(write, path, byNode)
             : DoozerErrorCode.LeaseEnded;
     }
@@ -155,8 +161,7 @@ internal sealed class ModelTree
 
         var (isAddress, isFormat) = (parts is [_, _, _, _, "addr"], parts is [_, _, _, _, "format"]);
         if (byNode && (isFormat || (isAddress && !isDelete)) && (isAddress || IsMember(node))
-            && (isFormat ? (isDelete ? 2 : ToFormat(Encoding.UTF8.GetString(write.Value.Span))) : FormatOf(node)) < Below("/ctl/node")
-                .Where(file => file.Key.EndsWith("/addr", StringComparison.Ordinal)).Select(file => FormatOf(file.Key.Split('/')[3])).DefaultIfEmpty(2).Min())
+            && (isFormat ? (isDelete ? 2 : ToFormat(Encoding.UTF8.GetString(write.Value.Span))) : FormatOf(node)) < StoreFormat())
         {
             return DoozerErrorCode.Other;
         }
@@ -165,6 +170,12 @@ internal sealed class ModelTree
             ? (isAddress && isDelete && Below("/ctl/cal").Any(vote => vote.Value.Value == node) ? DoozerErrorCode.VoteNeeded : DoozerErrorCode.None)
             : (isAddress || isFormat || !(isDelete || _files.ContainsKey($"/ctl/node/{node}/addr")) ? DoozerErrorCode.Reserved : DoozerErrorCode.None);
     }
+
+    private int StoreFormat() => Below("/ctl/node")
+        .Where(file => file.Key.EndsWith("/addr", StringComparison.Ordinal))
+        .Select(file => FormatOf(file.Key.Split('/')[3]))
+        .DefaultIfEmpty(2)
+        .Min();
 
     private bool IsMember(string node) => _files.ContainsKey($"/ctl/node/{node}/addr");
 

@@ -133,6 +133,9 @@ internal enum InjectedBug
     /// <summary>A leader checks its leases only when it sends a heartbeat, however rarely that is.</summary>
     LeasesCheckedOnlyAtHeartbeat,
 
+    /// <summary>A replica's timer does not advance its wall clock, so files expire only when other writes arrive.</summary>
+    ClockNotReadAtTicks,
+
     /// <summary>The simulated client measures the TTL from the reply instead of from before the request.</summary>
     LeaseCountedFromReply,
 

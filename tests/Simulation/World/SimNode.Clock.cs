@@ -1,4 +1,5 @@
 using Orleans.Doozer.Consensus;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -16,7 +17,7 @@ internal sealed partial class SimNode
     /// <summary>Returns whether the clock showed this time during the current step.</summary>
     public bool HasShown(long wallMs) => _shown.Contains(wallMs);
 
-    private long WallMs
+    public long WallMs
     {
         get
         {
@@ -28,6 +29,16 @@ internal sealed partial class SimNode
 
             return Start2027Ms + (_world.Queue.NowUs / 1000) + _wallOffsetMs;
         }
+    }
+
+    private void TickReplica(Replica replica, long nowMs, Effects effects)
+    {
+        if (_world.InjectedBug == InjectedBug.ClockNotReadAtTicks)
+        {
+            replica.WallMs = replica.Machine?.TimeMs ?? 0;
+        }
+
+        replica.Tick(nowMs, effects);
     }
 
     private void ReadClock()

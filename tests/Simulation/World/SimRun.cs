@@ -132,12 +132,14 @@ internal static class SimRun
         var mistakes = world.Options.Mistakes ? new Mistakes(world, world.Fork(), @operator) : null;
         var faulty = world.Options.HasFaultyMember ? new FaultyMember(world, world.Fork()) : null;
         var bulk = world.Options.HasLimitedResources ? new BulkWriter(world, world.Fork()) : null;
+        var expirer = world.HasExpiringFiles ? new Expirer(world, world.Fork()) : null;
         world.Queue.RunUntil(world.Options.DurationUs);
         world.Trace.Add("heal", 0);
         nemesis.Heal();
         @operator.Stopped = true;
         mistakes?.Stopped = true;
         faulty?.Stopped = true;
+        expirer?.Stopped = true;
         clients.ForEach(client => client.Stopped = true);
         readers.ForEach(reader => reader.Stopped = true);
         committers.ForEach(committer => committer.Stopped = true);
@@ -147,6 +149,6 @@ internal static class SimRun
             new LinkTrials(world, world.Fork()).Run(bulk);
         }
 
-        new Liveness(world, @operator).Check(LivenessUs);
+        new Liveness(world, @operator, expirer).Check(LivenessUs);
     }
 }

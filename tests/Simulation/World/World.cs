@@ -37,6 +37,9 @@ internal sealed class World
 
     public ulong Seed { get; }
 
+    /// <summary>Gets whether a client writes expiring files.</summary>
+    public bool HasExpiringFiles => Seed % 5 == 4 || InjectedBug == InjectedBug.ClockNotReadAtTicks;
+
     public InjectedBug InjectedBug { get; }
 
     public SimOptions Options { get; }

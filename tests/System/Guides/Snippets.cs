@@ -165,12 +165,8 @@ internal static class Snippets
 
     public static async Task<bool> CreateExpiringAsync(IDoozer doozer, string path, TimeSpan ttl)
     {
-        var lease = LeaseId.Create();
-        var created = await doozer.If(path).IsMissing()
-            .Set(lease.Path, LeaseFile.Format(ttl, owner: "shop"))
-            .Set(path, "seen", lease)
-            .CommitAsync();
-        return created.Succeeded;    // false while the file exists
+        var created = await doozer.TrySetExpiringAsync(path, "seen", Revision.Missing, ttl);
+        return created is not null;    // false while the file exists
     }
 
     public static void AddDraining(WebApplicationBuilder builder)
