@@ -29,7 +29,7 @@ internal sealed class VersionsCommand : Verb
 
           add <path>     version a directory, or change its limits
           remove <path>  stop versioning a directory, and erase its versions
-          purge <path>   erase the versions of a file or directory; its files stay
+          purge <path>   erase the old values of any file or directory; its files stay
 
           --days N      the age limit (default 30); each file's last ten versions are exempt
           --size SIZE   the limit for each child, such as /config/shop (default 4MiB)
@@ -145,17 +145,40 @@ internal sealed class VersionsCommand : Verb
 
     private async Task PurgeAsync(VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
+        RequireForce(context, "purge");
         (VersionList list, _) = await ReadAsync(session, cancellationToken);
-        if (list.Find(path) is null && !list.Directories.Any(directory => DoozerPath.IsAtOrBelow(directory.Path, path)))
+        bool isVersioned = list.Find(path) is not null
+            || list.Directories.Any(directory => DoozerPath.IsAtOrBelow(directory.Path, path));
+        bool isKnown = isVersioned || await IsKnownAsync(session, path, cancellationToken);
+
+        // Another node may have a longer history, so even an unknown path is purged.
+        await WriteAsync(session, ControlPaths.PurgedVersions, ByteString.CopyFromUtf8(path), null, cancellationToken);
+        if (await NodeFormats.IsAnyBelowAsync(session, Expiry.Format, cancellationToken))
         {
-            throw new ExitException(
-                $"{path} has no versions; 'doozer versions' lists the versioned directories", ExitCode.NoFile);
+            throw new CommandException(
+                $"the old values of {path} are still readable, because some nodes run an older version; upgrade all nodes");
         }
 
-        RequireForce(context, "purge");
-        await WriteAsync(session, ControlPaths.PurgedVersions, ByteString.CopyFromUtf8(path), null, cancellationToken);
-        context.Console.WriteError(
-            $"purged the versions of {path}; its old values remain in earlier backups, and in the history until it is compacted");
+        if (!isKnown)
+        {
+            throw new ExitException($"{path} does not exist, and has no history to purge; check its spelling", ExitCode.NoFile);
+        }
+
+        context.Console.WriteError($"purged the old values of {path}; earlier backups still have them");
+    }
+
+    /// <summary>Determines whether a path exists, or whether the history has a change at or below it.</summary>
+    private static async Task<bool> IsKnownAsync(Session session, string path, CancellationToken cancellationToken)
+    {
+        Response stat = await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken);
+        return stat.Rev != DoozerRevision.Missing || await HasChangesAsync(path) || await HasChangesAsync($"{path}/**");
+
+        async Task<bool> HasChangesAsync(string glob)
+        {
+            var request = new Request { Verb = DoozerVerb.History, Path = glob, Offset = 1 };
+            Response response = await session.ReadAsync(request, cancellationToken);
+            return HistoryAnswer.Parser.ParseFrom(response.Value).Changes.Count > 0;
+        }
     }
 
     private void RequireForce(VerbContext context, string action)

@@ -36,7 +36,7 @@ internal static class ControlPaths
     /// <summary>The file that lists the versioned directories and their limits; see <see cref="VersionList"/>.</summary>
     public const string VersionedDirectories = Root + "/versions/directories";
 
-    /// <summary>Writing a path to this file removes the versions at and below that path.</summary>
+    /// <summary>Writing a path to this file removes the versions and the history at and below that path.</summary>
     public const string PurgedVersions = Root + "/versions/purge";
 
     /// <summary>The leader's limit on the size of the versions, which exists only while its memory is short.</summary>

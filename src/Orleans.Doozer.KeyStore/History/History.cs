@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using System.Text;
 
 namespace Orleans.Doozer.KeyStore;
 
@@ -23,6 +24,7 @@ public sealed class History
     private readonly RecentPaths _paths;
     private StoreView _current;
     private StoreView? _rebuilt;
+    private PurgedPaths _purged = PurgedPaths.None;
     private long _head;
     private long _floor;        // revisions up to this one are no longer retained
     private long _written;      // the writer's own head: a slot's revisions become visible together
@@ -108,6 +110,15 @@ public sealed class History
         Revision from, int limit, ICollection<(Revision Revision, string Path)> changes) =>
         Scan(from, limit, changes, static record => (record.Revision, record.Path));
 
+    /// <summary>
+    /// Determines whether a change was purged. The other methods still return it, and their callers must withhold it from
+    /// clients.
+    /// </summary>
+    public bool IsPurged(string path, Revision change) => Volatile.Read(ref _purged).Hides(path, change);
+
+    /// <summary>Returns the last purged change from a revision on that may lie at or below a path, or null for none.</summary>
+    public Revision? FindLastPurged(string scope, Revision from) => Volatile.Read(ref _purged).FindLast(scope, from);
+
     /// <summary>Returns the last revision before <paramref name="next"/> that ends a transaction; 0 if none is known.</summary>
     public Revision LastTransactionEndBefore(Revision next)
     {
@@ -146,6 +157,11 @@ public sealed class History
             Whole = keepsState ? view : null,
             Trail = view.Versions.Trail,
         });
+        if (record.Path == ControlPaths.PurgedVersions)
+        {
+            Purge(Encoding.UTF8.GetString(record.File.Value.Span));
+        }
+
         return keepsState;
     }
 
@@ -179,6 +195,25 @@ public sealed class History
         if (Volatile.Read(ref _rebuilt)?.Revision.Value <= floor)
         {
             Volatile.Write(ref _rebuilt, null);
+        }
+    }
+
+    /// <summary>Hides the changes at and below a path. Earlier states stay readable if there are none.</summary>
+    private void Purge(string path)
+    {
+        if (!DoozerPath.IsValid(path))
+        {
+            return;
+        }
+
+        var oldest = OldestAt(_floor);
+        for (var revision = _written - 1; revision >= oldest && _ring[revision] is { } record; revision--)
+        {
+            if (DoozerPath.IsAtOrBelow(record.Path, path))
+            {
+                Volatile.Write(ref _purged, _purged.Add(path, record.Revision, new(oldest)));
+                return;
+            }
         }
     }
 

@@ -5,7 +5,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Directories;
 
 /// <summary>The changes that a watch finds in a range of the history.</summary>
-/// <param name="TooLate">Whether the range begins before the retained history.</param>
+/// <param name="TooLate">Whether the range begins before the retained history, or reaches a purged change first.</param>
 /// <param name="Events">The matching changes.</param>
 /// <param name="Next">The revision to continue from.</param>
 internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerEvent> Events, Revision Next)
@@ -40,7 +40,8 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
             {
                 if (matches(path))
                 {
-                    if (machine.History.Read(revision, 1).Events is not [var change])
+                    if (machine.History.IsPurged(path, revision)
+                        || machine.History.Read(revision, 1).Events is not [var change])
                     {
                         return new(events.Count == 0, events, next);
                     }
@@ -71,8 +72,16 @@ internal readonly record struct HistoryRange(bool TooLate, IReadOnlyList<DoozerE
         TooLate ? StatusOf(machine, DoozerErrorCode.TooLate, TooLateDetail(machine, from)) : StatusOf(machine);
 
     /// <summary>Returns the error message for a revision that is no longer in the history.</summary>
-    public static string TooLateDetail(StateMachine machine, Revision from) =>
-        $"revision {from} is no longer in the history, which starts at revision {machine.History.Oldest}";
+    public static string TooLateDetail(StateMachine machine, Revision from)
+    {
+        var oldest = machine.History.Oldest;
+        if (from < oldest)
+        {
+            return $"revision {from} is no longer in the history, which starts at revision {oldest}";
+        }
+
+        return $"changes since revision {from} were purged from the history; read the files, and watch from their revision";
+    }
 
     /// <summary>Returns a reply's status, with the store's revision and position and an optional error.</summary>
     public static ReadStatus StatusOf(

@@ -16,7 +16,7 @@ public static class ChangeLog
     /// <param name="glob">The pattern of the files.</param>
     /// <param name="first">The first revision.</param>
     /// <param name="last">The last revision, which the node must have applied.</param>
-    /// <param name="skipCompacted">Whether to skip revisions that have left the history, rather than fail.</param>
+    /// <param name="skipCompacted">Whether to skip revisions that have left the history or were purged, rather than fail.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <exception cref="DoozerTooLateException">A revision has left the history, and may not be skipped.</exception>
     /// <exception cref="DoozerException">The node cannot serve the history.</exception>
@@ -33,7 +33,7 @@ public static class ChangeLog
             var reply = await node.WatchAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), cancellationToken);
             if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
             {
-                next = Revision.Max(next.Next, node.Status.OldestRevision);
+                next = Revision.Max(Revision.Max(next, reply.Next).Next, node.Status.OldestRevision);
                 continue;
             }
 
@@ -89,7 +89,7 @@ public static class ChangeLog
         ArgumentNullException.ThrowIfNull(view);
         ArgumentNullException.ThrowIfNull(glob);
         var versions = new StoreVersions(view);
-        var oldest = node.Status.OldestRevision;
+        var oldest = CompleteFrom(node, glob.Scope);
         var usesHistory = !versions.IsCompleteSince(glob.Scope, timeMs)
             && await ReachesAsync(node, oldest, view.Revision, timeMs, cancellationToken);
         var changes = usesHistory
@@ -100,13 +100,21 @@ public static class ChangeLog
 
         // The history may have been compacted during the scan.
         var isComplete = usesHistory
-            ? await ReachesAsync(node, node.Status.OldestRevision, view.Revision, timeMs, cancellationToken)
+            ? await ReachesAsync(node, CompleteFrom(node, glob.Scope), view.Revision, timeMs, cancellationToken)
             : versions.IsCompleteSince(glob.Scope, timeMs);
         return isComplete
             ? new(first?.Revision.Value - 1 ?? view.Revision.Value)
             : throw new DoozerTooLateException(
                 $"the state of {glob.Scope} at that time is not known, because its history and versions start later; "
                 + "choose a later time, or a revision from 'doozer log'");
+    }
+
+    /// <summary>Returns the revision from which the history has every change at and below a path.</summary>
+    public static Revision CompleteFrom(IStoreNode node, string scope)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        var oldest = node.Status.OldestRevision;
+        return node.FindLastPurged(scope, oldest)?.Next ?? oldest;
     }
 
     /// <summary>Determines whether the history contains every change after a time.</summary>

@@ -74,6 +74,11 @@ public interface IStoreNode
     /// </summary>
     internal ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes);
 
+    /// <summary>
+    /// Returns the last purged change from a revision on that may lie at or below a path, or null if there is none.
+    /// </summary>
+    internal Revision? FindLastPurged(string scope, Revision from);
+
     /// <summary>Lazily encodes a backup of a view that this node has returned, and verifies its checksum.</summary>
     internal IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
         Backup.Encode(view, glob, withVersions);

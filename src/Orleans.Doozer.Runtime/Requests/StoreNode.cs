@@ -152,6 +152,8 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
         return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
+    public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
+
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 
@@ -179,6 +181,12 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
         // As in the original Doozer, a revision below 1 is treated as 1.
         var at = revision < new Revision(1) ? new Revision(1) : revision;
         await WaitToReadAsync(at, cancellationToken);
+        if (FindLastPurged(scope, at.Next) is { } purged)
+        {
+            throw new DoozerTooLateException(
+                $"cannot read {scope} at revision {at}, because old values were purged; use revision {purged} or a later one");
+        }
+
         if (Machine.History.TryGetView(at, out var view))
         {
             return view;
@@ -250,7 +258,8 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
         }
 
         var machine = await host.GetMachineAsync(cancellationToken).ConfigureAwait(false);
-        return machine.History.TryGetView(revision, out var view)
+        var isPurged = Array.Exists(paths, path => machine.History.IsPurged(path, revision.Next));
+        return !isPurged && machine.History.TryGetView(revision, out var view)
             ? Array.ConvertAll(paths, path => new DoozerFound(path, view.Stat(path), view.Get(path).Value))
             : null;
     }

@@ -39,6 +39,8 @@ internal sealed class ServedStores(TestReplica replica, WriteFaults writes) : IS
         public Task<WriteReply> WriteAsTokenAsync(string token, WriteRequest request) =>
             writes.SendAsync(request, () => store.WriteAsTokenAsync(token, request));
 
+        public Revision? FindLastPurged(string scope, Revision from) => store.FindLastPurged(scope, from);
+
         public RequestId NewRequestId() => store.NewRequestId();
 
         public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>

@@ -89,6 +89,29 @@ public sealed class WatchDeliveryTests(RoutedCluster routed) : IAsyncLifetime
         await Assert.ThrowsAsync<DoozerTooLateException>(ReceiveAsync);
     }
 
+    [Theory]
+    [MemberData(nameof(RoutedCluster.Routes), MemberType = typeof(RoutedCluster))]
+    public async Task WatchAndRead_BeforeAPurge_FailInsteadOfReturningAnOldValue(Route route)
+    {
+        var (client, path) = (routed.Cluster.Client, $"{_directory}/secret");
+        var plain = await client.CreateAsync(path, "plain");
+        var cipher = await client.SetAsync(path, "cipher", plain);
+        var purge = await client.SetAsync(ControlPaths.PurgedVersions, _directory, Revision.Clobber);
+        await Wait.UntilAsync(() => routed.Stores.All(store => store.Node.Current.Revision >= purge), "all nodes have the purge");
+
+        // The second change has the old value as its previous one.
+        _watching = WatchAsync(route, cipher);
+
+        await Assert.ThrowsAsync<DoozerTooLateException>(ReceiveAsync);
+        client = route == Route.Directory ? client : routed.ClientOf(route);
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => client.GetAsync(path, DoozerRead.At(plain)));
+        await Assert.ThrowsAsync<DoozerTooLateException>(
+            () => client.WalkAsync("/**", DoozerRead.At(plain)).CountAsync().AsTask());
+        await Assert.ThrowsAsync<DoozerTooLateException>(() => client.WaitAsync(path, plain));
+        Assert.Equal("cipher", (await client.GetAsync(path, DoozerRead.At(cipher)))?.Text);
+        Assert.Null(await client.GetAsync($"{_directory}-other", DoozerRead.At(plain)));
+    }
+
     private IEnumerable<MemoryBudget> Budgets() => routed.Stores.Select(store => store.Watches.Directories.Services.Memory);
 
     /// <summary>Starts the watch in the middle of a past transaction.</summary>

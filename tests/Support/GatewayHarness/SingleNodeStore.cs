@@ -139,6 +139,8 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
     public IEnumerable<byte[]> EncodeBackup(StoreView view, Glob glob, bool withVersions) =>
         _store.Node.EncodeBackup(view, glob, withVersions);
 
+    public Revision? FindLastPurged(string scope, Revision from) => _store.Node.FindLastPurged(scope, from);
+
     public ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes) =>
         _store.Node.HasRoomAsync(transaction, bytes);
 

@@ -1,0 +1,62 @@
+using Doozer.Cli.Tests.Support;
+using Orleans.Doozer.Gateway.Tests.Support;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Tests what the commands show after <c>doozer versions purge</c>.</summary>
+public sealed class PurgeTests : IAsyncLifetime
+{
+    private GatewayHost _host = null!;
+    private long _plain;
+
+    private SingleNodeStore Store => _host.Store;
+
+    public async Task InitializeAsync()
+    {
+        _host = await GatewayHost.StartAsync();
+        Store.WallMs = new DateTimeOffset(2026, 6, 1, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Store.Set("/app/port", "1");
+        _plain = Store.Set("/app/secret/db", "hunter2");
+        Store.WallMs += 120_000;
+        Store.Delete("/app/secret/db");
+        Store.Set("/app/port", "2");
+    }
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    [Theory]
+    [InlineData("-r REV get /app/secret/db")]
+    [InlineData("-r REV dump /**")]
+    [InlineData("-r REV export /app")]
+    [InlineData("-r REV wait /app/secret/*")]
+    [InlineData("rollback /app --to REV")]
+    [InlineData("rollback /app --to 2026-06-01T12:01Z")]
+    public async Task Command_BeforeThePurgeOfADeletedFile_FailsAndChangesNothing(string command)
+    {
+        Assert.Equal(0, (await RunAsync("versions purge /app/secret --force")).ExitCode);
+        var purged = Store.Current.Revision;
+
+        CommandResult result = await RunAsync(command.Replace("REV", $"{_plain}", StringComparison.Ordinal));
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.DoesNotContain("hunter2", result.Output + result.Error, StringComparison.Ordinal);
+        Assert.Equal(purged, Store.Current.Revision);
+    }
+
+    [Fact]
+    public async Task Log_AfterAPurge_ListsOnlyTheOtherFiles()
+    {
+        await RunAsync("versions purge /app/secret/db --force");
+
+        CommandResult log = await RunAsync("log /app/**");
+
+        Assert.Equal(["/app/port", "/app/port"], log.Output.TrimEnd().Split('\n').Select(line => line.Split(' ')[4]));
+    }
+
+    [Fact]
+    public async Task Purge_MistypedPath_Fails() =>
+        Assert.Equal(ExitCode.NoFile, (await RunAsync("versions purge /app/secrets --force")).ExitCode);
+
+    private Task<CommandResult> RunAsync(string command) =>
+        CommandRun.OfAsync(["-a", $"doozer:?ca={_host.Address}", .. command.Split(' ')]);
+}
