@@ -25,7 +25,6 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
 
         Await(boundUs, "the change of voters takes effect", IsVoterChangeInForce);
         Serve(boundUs, "after healing");
-        expirer?.Finish();
         EndLeases(boundUs);
         if (world.Options.AutomaticVoters > 0)
         {
@@ -120,6 +119,7 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
         world.Holders.WatchExpirations();
         world.Holders.Processes.ForEach(process => process.Die());
         Await(boundUs, "all leases have expired", () => !world.Holders.IsAnyLeft);
+        expirer?.Finish();
         world.Holders.RequireNothingLeft();
     }
 

@@ -55,7 +55,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     [InlineData(nameof(InjectedBug.LeaseDeadlinesInherited), "early expiry", 20)]
     [InlineData(nameof(InjectedBug.LeaderPauseShortensLeases), "early expiry", 200)]
     [InlineData(nameof(InjectedBug.LeasesCheckedOnlyAtHeartbeat), "late expiry", 200)]
-    [InlineData(nameof(InjectedBug.ClockNotReadAtTicks), "late expiry", 50)]
+    [InlineData(nameof(InjectedBug.DeadlinesKnownOnlyToLeader), "late expiry", 200)]
     [InlineData(nameof(InjectedBug.LeaseCountedFromReply), "late loss detection", 50)]
     [InlineData(nameof(InjectedBug.LeaseLostWithoutMargin), "late loss detection", 200)]
     [InlineData(nameof(InjectedBug.ForeignMembersCopied), "voters", 50)]

@@ -133,8 +133,8 @@ internal enum InjectedBug
     /// <summary>A leader checks its leases only when it sends a heartbeat, however rarely that is.</summary>
     LeasesCheckedOnlyAtHeartbeat,
 
-    /// <summary>A replica's timer does not advance its wall clock, so files expire only when other writes arrive.</summary>
-    ClockNotReadAtTicks,
+    /// <summary>Only the leader tracks the deadlines of files, so a new leader never deletes the earlier ones.</summary>
+    DeadlinesKnownOnlyToLeader,
 
     /// <summary>The simulated client measures the TTL from the reply instead of from before the request.</summary>
     LeaseCountedFromReply,

@@ -26,6 +26,14 @@ internal sealed class LeaseMangler(World world, SimNode node)
             (_toSkipMs, AheadMs) = (_toSkipMs - StepMs, AheadMs + StepMs);
         }
 
+        if (world.InjectedBug == InjectedBug.DeadlinesKnownOnlyToLeader && replica is { IsLeading: false, Machine: { } machine })
+        {
+            foreach (var deletion in machine.Leases.Expiring.PlanDeletions(long.MaxValue))
+            {
+                machine.Leases.Expiring.Remove(deletion.Transaction.Then[0].Lease, deletion.Transaction.Then[0].Path);
+            }
+        }
+
         if (world.InjectedBug == InjectedBug.LeaderPauseShortensLeases && replica.IsLeading && _tickedMs > 0)
         {
             for (var passedMs = Math.Max(_tickedMs, nowMs - 5_000) + StepMs; passedMs < nowMs; passedMs += StepMs)

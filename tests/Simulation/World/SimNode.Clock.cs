@@ -1,5 +1,4 @@
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -29,16 +28,6 @@ internal sealed partial class SimNode
 
             return Start2027Ms + (_world.Queue.NowUs / 1000) + _wallOffsetMs;
         }
-    }
-
-    private void TickReplica(Replica replica, long nowMs, Effects effects)
-    {
-        if (_world.InjectedBug == InjectedBug.ClockNotReadAtTicks)
-        {
-            replica.WallMs = replica.Machine?.TimeMs ?? 0;
-        }
-
-        replica.Tick(nowMs, effects);
     }
 
     private void ReadClock()

@@ -518,7 +518,7 @@ internal sealed partial class SimNode
         ReadClock();
         _mangler.Ticks(Replica!, NowMs, _driver!.Effects);
         var life = Life;
-        Step(TickReplica);
+        Step(static (replica, nowMs, effects) => replica.Tick(nowMs, effects));
         if (life == Life)
         {
             _world.Checker.Rebalancing.Ticked(this, NowMs);

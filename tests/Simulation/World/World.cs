@@ -38,7 +38,7 @@ internal sealed class World
     public ulong Seed { get; }
 
     /// <summary>Gets whether a client writes expiring files.</summary>
-    public bool HasExpiringFiles => Seed % 5 == 4 || InjectedBug == InjectedBug.ClockNotReadAtTicks;
+    public bool HasExpiringFiles => Seed % 5 == 4 || InjectedBug == InjectedBug.DeadlinesKnownOnlyToLeader;
 
     public InjectedBug InjectedBug { get; }
 

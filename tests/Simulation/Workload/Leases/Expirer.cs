@@ -14,7 +14,7 @@ internal sealed class Expirer
     private const long LateUs = 2_000_000;
     private const long StepUs = 20_000;
     private const long TrialUs = 3 * LateUs;
-    private static readonly string[] Paths = [$"{Directory}/1", $"{Directory}/2", $"{Directory}/3"];
+    private static readonly string[] Paths = [.. Enumerable.Range(1, 6).Select(number => $"{Directory}/{number}")];
     private readonly World _world;
     private readonly DeterministicRandom _random;
     private readonly Guid _id;
