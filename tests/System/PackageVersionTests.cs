@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Xml.Linq;
-using Orleans.Doozer.SystemTests.Released;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -53,8 +52,8 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
             Console.WriteLine((await doozer.GetAsync("/packages/greeting"))?.Text);
             """;
         const string ThirdParty = "Orleans.Doozer.Client.Contrib";
-        AddReleased(Aspire);
-        AddThirdParty(ThirdParty, (Client, folder.OlderVersion));
+        AddStub(Aspire);
+        AddStub(ThirdParty, (Client, folder.OlderVersion));
         folder.WriteProject("matching", [.. Coupled.Select(Current), Older(Aspire), Older(ThirdParty)], Code);
 
         var (build, program) = await folder.TryBuildAsync("matching", "-warnaserror");
@@ -65,9 +64,9 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     }
 
     [Fact]
-    public async Task Build_ReleasedClientBesideNewDataProtection_FailsWithTheVersionsAndTheRemedy()
+    public async Task Build_OlderClientBesideNewDataProtection_FailsWithTheVersionsAndTheRemedy()
     {
-        AddReleasedClient();
+        AddOlderClient();
         folder.WriteProject("direct", [Older(Client), Current(DataProtection)]);
 
         var error = await BuildMixAsync("direct");
@@ -84,9 +83,9 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     [Trait(Tier.Name, Tier.Scheduled)]
     public async Task Build_MixOnlyThroughLibrariesAndAProjectReference_Fails()
     {
-        AddReleasedClient();
-        AddThirdParty("Orleans.Doozer.OlderLibrary", (Client, folder.OlderVersion));
-        AddThirdParty("Orleans.Doozer.NewerLibrary", (DataProtection, folder.Version));
+        AddOlderClient();
+        AddStub("Orleans.Doozer.OlderLibrary", (Client, folder.OlderVersion));
+        AddStub("Orleans.Doozer.NewerLibrary", (DataProtection, folder.Version));
         folder.WriteProject("library", [Older("Orleans.Doozer.NewerLibrary")]);
         folder.WriteProject(
             "indirect", [Older("Orleans.Doozer.OlderLibrary"), """<ProjectReference Include="../library/library.csproj" />"""]);
@@ -99,10 +98,10 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
 
     /// <summary>This test also fails if a new package is missing from the list in src/RequireOneVersion.targets.</summary>
     [Fact]
-    public async Task Build_ReleasedAbstractionsWithTheDowngradeErrorSuppressed_FailsAndNamesEveryPackage()
+    public async Task Build_OlderAbstractionsWithTheDowngradeErrorSuppressed_FailsAndNamesEveryPackage()
     {
         var others = Coupled.Where(id => id != Abstractions).ToList();
-        AddReleased(Abstractions);
+        AddStub(Abstractions);
         folder.WriteProject("downgrade", [Older(Abstractions), .. others.Select(Current)]);
 
         var error = await BuildMixAsync("downgrade", "-p:NoWarn=NU1605");
@@ -139,25 +138,17 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         return error;
     }
 
-    /// <summary>Adds the client as it was released: it accepts every later version of its dependency.</summary>
-    private void AddReleasedClient()
+    /// <summary>Adds an older client that accepts every later version of its dependency, so that NuGet allows a mix.</summary>
+    private void AddOlderClient()
     {
-        AddReleased(Abstractions);
-        AddReleased(Client, (Abstractions, folder.OlderVersion));
+        AddStub(Abstractions);
+        AddStub(Client, (Abstractions, folder.OlderVersion));
     }
 
-    /// <summary>Repacks a recorded assembly, because the recorded packages have no dependencies.</summary>
-    private void AddReleased(string id, params (string Id, string Range)[] dependencies)
-    {
-        using var recorded = ZipFile.OpenRead(Baseline.PathOf("ed083da", $"packages/{id}.nupkg"));
-        using var assembly = recorded.GetEntry($"lib/net10.0/{id}.dll")!.Open();
-        folder.AddPackage(id, assembly, dependencies);
-    }
-
-    /// <summary>Adds another publisher's package. Its code never runs, so any assembly serves as its content.</summary>
-    private void AddThirdParty(string id, (string Id, string Range) dependency)
+    /// <summary>Adds a package with the older version. Its code never runs, so any assembly serves as its content.</summary>
+    private void AddStub(string id, params (string Id, string Range)[] dependencies)
     {
         using var assembly = File.OpenRead(typeof(Xunit.Abstractions.ITest).Assembly.Location);
-        folder.AddPackage(id, assembly, dependency);
+        folder.AddPackage(id, assembly, dependencies);
     }
 }

@@ -7,6 +7,7 @@ namespace Orleans.Doozer.SystemTests.Released;
 /// <summary>Records the packages, names and sample application of a release, for later builds to be compared with.</summary>
 internal static class Baseline
 {
+    public const string Application = "application.zip";
     private const string ApiFolder = "Api";
 
     private static readonly string[] Projects =
@@ -18,10 +19,13 @@ internal static class Baseline
         "src/Orleans.Doozer.KeyStore", "src/Orleans.Doozer.Migration", "client/Orleans.Doozer.Streaming",
     ];
 
-    /// <summary>Gets the released commits. Each has a folder of that name.</summary>
+    /// <summary>Gets the commits whose data is recorded. Each has a folder of that name.</summary>
     public static IEnumerable<string> Commits =>
         new DirectoryInfo(PublicTypes.Folder).GetDirectories().Select(folder => folder.Name)
             .Where(name => name != ApiFolder).Order(StringComparer.Ordinal);
+
+    /// <summary>Gets the commit of the release, which is the only one with a recorded application.</summary>
+    public static string Release => Commits.Single(commit => File.Exists(PathOf(commit, Application)));
 
     public static Command CreateCommand()
     {
@@ -32,7 +36,7 @@ internal static class Baseline
         return command;
     }
 
-    /// <summary>Gets the path of a file of the API baseline, which all releases share.</summary>
+    /// <summary>Gets the path of a file of the API baseline.</summary>
     public static string ApiPathOf(string name) => PathOf(ApiFolder, name);
 
     /// <summary>Gets the path of a file that was recorded for a release.</summary>
@@ -43,11 +47,12 @@ internal static class Baseline
     public static IEnumerable<string> Assemblies(string root) =>
         Projects.Select(project => Path.Combine(root, project, "obj", Programs.Configuration, "net10.0/ref", $"{Path.GetFileName(project)}.dll"));
 
-    /// <summary>Adds a release to the API baseline, and records its sample application.</summary>
+    /// <summary>Replaces the API baseline and the sample application with those of a release.</summary>
     /// <param name="root">A built copy of the release, with its sample.</param>
     /// <param name="commit">The name of the release's folder.</param>
     public static void Keep(string root, string commit)
     {
+        File.Delete(PathOf(Release, Application));
         Directory.CreateDirectory(Path.Combine(PublicTypes.Folder, commit));
         foreach (var file in Assemblies(root))
         {
@@ -58,7 +63,7 @@ internal static class Baseline
             Add(package, $"lib/net10.0/{name}.dll", PublicTypes.Strip(file));
         }
 
-        using (var application = Create(PathOf(commit, "application.zip")))
+        using (var application = Create(PathOf(commit, Application)))
         {
             var sample = Path.Combine(root, "client/Samples/Shop/bin", Programs.Configuration, "net10.0");
             var libraries = Directory.GetFiles(sample, "Orleans.Doozer.*.dll").Order(StringComparer.Ordinal);
@@ -70,8 +75,7 @@ internal static class Baseline
 
         foreach (var (file, read) in Names.ByFile)
         {
-            var earlier = File.ReadAllLines(ApiPathOf(file));
-            File.WriteAllLines(ApiPathOf(file), earlier.Union(read()).Order(StringComparer.Ordinal));
+            File.WriteAllLines(ApiPathOf(file), read().Distinct().Order(StringComparer.Ordinal));
         }
     }
 

@@ -3,10 +3,12 @@ using System.Xml.Linq;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
-/// <summary>The scripts, settings, programs and data of every release work with this build.</summary>
+/// <summary>The scripts, settings and programs of the release, and the data of every version, work with this build.</summary>
 public sealed class ReleasedTests : IAsyncLifetime
 {
-    private const string Remedy = "Keep the old one and add the new one beside it; see tests/System/Released/README.md.";
+    private const string Remedy = "Restore each one that the release's manual shows, or that its nodes and clients exchange. "
+        + "To record an intended break, see tests/System/Released/README.md.";
+
     private readonly string _root = Directory.CreateTempSubdirectory("doozer-released-").FullName;
     private DoozerdProcess? _node;
 
@@ -48,7 +50,7 @@ public sealed class ReleasedTests : IAsyncLifetime
 
         Assert.True(
             unexplained.Count == 0,
-            "These entries of tests/System/Released/exceptions.xml lack a comment that explains why no program breaks:\n  "
+            "These entries of tests/System/Released/exceptions.xml lack a comment that gives the reason:\n  "
             + string.Join("\n  ", unexplained));
     }
 
@@ -76,26 +78,50 @@ public sealed class ReleasedTests : IAsyncLifetime
         Assert.Equal(transcript, string.Concat(answers));
     }
 
-    [Theory]
-    [MemberData(nameof(Commits))]
+    [Fact]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Application_WithTheReleasedClient_WorksWithThisNode(string commit)
+    public async Task Streams_WithTheDataOfPreview12_DeliverTheQueuedAndTheFailedEvents()
     {
+        // In each stream, that version failed to deliver event 1, and was killed before it delivered 2 and 3.
+        string[] streams = ["explicit/north", "implicit/north", "stored/north"];
+        string[] Events(params int[] numbers) => [.. streams.SelectMany(_ => numbers, (stream, number) => $"{stream}/{number}")];
+        var node = await StartAsync("e7b5c49c");
+        await using var doozer = DoozerClient.Connect(node.Uri);
+
+        using var silo = new StreamsSiloProcess(node.Uri, _root);
+
+        await silo.WaitForAsync(Events(2, 3));
+        Assert.Equal(Events(1), (await silo.ListFailedAsync()).Order(StringComparer.Ordinal));
+
+        // That version's guide delivers failed batches again by moving them back into their queues.
+        foreach (var file in await doozer.WalkAsync("/orleans-stream/orders/events/failed/*/*").ToListAsync())
+        {
+            await doozer.SetAsync(file.Path.Replace("/failed/", "/", StringComparison.Ordinal), file.Value, Revision.Clobber);
+            await doozer.DeleteAsync(file.Path, file.Revision);
+        }
+
+        await silo.WaitForAsync(Events(1));
+        Assert.Equal(Events(2, 3, 1), silo.Delivered.OrderBy(id => id[..id.LastIndexOf('/')], StringComparer.Ordinal));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Application_WithTheReleasedClient_WorksWithThisNode()
+    {
+        var commit = Baseline.Release;
         var node = await StartAsync(commit);
         await using var doozer = DoozerClient.Connect(node.Uri);
         await doozer.SetAsync("/config/shop/Price", "7.50", Revision.Clobber);
         await doozer.SetAsync("/shop/stock/tea", "1", Revision.Clobber);
 
-        // The recorded data holds the lock "import". From 838bbce on, the names of the shop's lock and job start with "shop/".
         await using var importing = await doozer.AcquireLockAsync("shop/import");
-        var job = commit is "ed083da" or "dc1c24c" ? "nightly-report" : "shop/report";
         var program = Directory.CreateDirectory(Path.Combine(_root, "shop")).FullName;
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(Programs.Shop)!))
         {
             File.Copy(file, Path.Combine(program, Path.GetFileName(file)));
         }
 
-        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, "application.zip"), program, overwriteFiles: true);
+        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, Baseline.Application), program, overwriteFiles: true);
         using var shop = new ShopProcess(node.Uri, Path.Combine(program, "shop"));
         var answers = new List<string>();
         try
@@ -108,12 +134,7 @@ public sealed class ReleasedTests : IAsyncLifetime
             answers.Add(await shop.PostAsync("import", default));
             answers.Add(await shop.PostAsync("rename/tea/coffee", default));
             answers.Add((await doozer.GetAsync("/shop/stock/coffee"))?.Text ?? "not renamed");
-            if (commit != "63f64b3")
-            {
-                // The report is a scheduled job. In the first release it ran as soon as the shop was elected.
-                await Wait.UntilAsync(() => TriggerReportAsync(node, job), "the shop has registered its job");
-            }
-
+            await Wait.UntilAsync(() => TriggerReportAsync(node), "the shop has registered its job");
             await Wait.UntilAsync(() => Task.FromResult(shop.Writes), "the shop writes its report");
         }
         catch (Exception exception) when (exception is TimeoutException or InvalidOperationException or HttpRequestException)
@@ -126,8 +147,8 @@ public sealed class ReleasedTests : IAsyncLifetime
             $"The application of {commit} received unexpected responses from this node: {string.Join("; ", answers)}");
     }
 
-    private static async Task<bool> TriggerReportAsync(DoozerdProcess node, string job) =>
-        (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", job], uri: node.Uri)).ExitCode == 0;
+    private static async Task<bool> TriggerReportAsync(DoozerdProcess node) =>
+        (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", "shop/report"], uri: node.Uri)).ExitCode == 0;
 
     /// <summary>Starts this build on the data of a released node that was killed. The settings come from the environment.</summary>
     private async Task<DoozerdProcess> StartAsync(string commit)

@@ -41,6 +41,9 @@ internal static class Programs
     /// <summary>A silo that embeds the store with the individual calls.</summary>
     public static string Orders { get; } = Find("tests/Support/OrdersSilo", "orders-silo");
 
+    /// <summary>A silo with streams and each kind of subscription.</summary>
+    public static string StreamsSilo { get; } = Find("tests/Support/StreamsSilo", "streams-silo");
+
     /// <summary>The application whose stops are compared between releases.</summary>
     public static string StoppingApplication { get; } = Find("tests/Support/StoppingApplication", "stopping-application");
 

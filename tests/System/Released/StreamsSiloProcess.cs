@@ -1,0 +1,62 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Json;
+
+namespace Orleans.Doozer.SystemTests.Released;
+
+/// <summary>One instance of tests/Support/StreamsSilo, whose events and subscriptions are in a separate cluster.</summary>
+internal sealed class StreamsSiloProcess : IDisposable
+{
+    private readonly HttpClient _client = new() { BaseAddress = new Uri($"http://127.0.0.1:{TestPorts.Take()}") };
+    private readonly ConcurrentQueue<string> _lines = new();
+    private readonly ChildProcess _process;
+
+    public StreamsSiloProcess(string cluster, string directory)
+    {
+        string[] arguments = [$"--urls={_client.BaseAddress}", $"--cluster={cluster}", $"--silo-port={TestPorts.Take()}"];
+        _process = ChildProcess.Start(
+            Programs.StartInfo(Programs.StreamsSilo, arguments, directory), (_, line) => _lines.Enqueue(line), _lines.Enqueue);
+    }
+
+    /// <summary>Gets the events as <c>NAMESPACE/KEY/NUMBER</c>, in the order of their first deliveries.</summary>
+    public IEnumerable<string> Delivered =>
+        _lines.Select(line => line.Split(' ')).Where(words => words is ["delivered", _]).Select(words => words[1]).Distinct();
+
+    public async Task WaitForAsync(string[] events)
+    {
+        try
+        {
+            await _process.UntilAsync(() => !events.Except(Delivered).Any(), "the events are delivered");
+        }
+        catch (TimeoutException)
+        {
+            var missing = string.Join(' ', events.Except(Delivered));
+            Assert.Fail($"These events did not arrive: {missing}\n{string.Join('\n', _lines)}");
+        }
+    }
+
+    /// <summary>Returns the events of the failed batches, which the silo decodes.</summary>
+    public async Task<string[]> ListFailedAsync()
+    {
+        string[]? events = null;
+        await Wait.UntilAsync(async () => (events = await TryListFailedAsync()) is not null, "the silo listens");
+        return events!;
+    }
+
+    public void Dispose()
+    {
+        _process.Dispose();
+        _client.Dispose();
+    }
+
+    private async Task<string[]?> TryListFailedAsync()
+    {
+        try
+        {
+            return await _client.GetFromJsonAsync<string[]>(new Uri("failed", UriKind.Relative));
+        }
+        catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
+        {
+            return null;
+        }
+    }
+}
