@@ -17,7 +17,7 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
     public Task Rollout_OverTheReleasedFilesAfterAWrongTag_FailsNoCall() => KubernetesCluster.RunAsync(
         Deployment.Doozerd with { NameSeconds = 30 }, output.WriteLine, async cluster =>
         {
-            await Rollouts.InstallReleasedAsync(cluster);
+            await Rollouts.InstallReleasedAsync(cluster, commit: Rollouts.BeforeTheRunbook);
             var processes = cluster.ListProcesses();
             cluster.Operator.Edit("newTag: local", "newTag: missing");
             var rollout = Operator.Block(cluster.Deployment.Rollout, cluster.Deployment.Page);

@@ -27,7 +27,7 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
     public Task Rollout_OverAStoppedRelease_StartsNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
     {
         var person = cluster.Operator;
-        await Rollouts.InstallReleasedAsync(cluster);
+        await Rollouts.InstallReleasedAsync(cluster, commit: Rollouts.BeforeTheRunbook);
         await RequireClientOrderAsync(cluster, 1);
         await person.KubectlAsync("scale deployment/routing statefulset/storage --replicas=0");
         await person.KubectlAsync("wait --for=delete pods --all --timeout=2m");
@@ -45,7 +45,7 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
     public Task Rollout_OverAnUnhealthyRelease_ChangesNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
     {
         var person = cluster.Operator;
-        await person.CopyReleasedFilesAsync("3e069af6");
+        await person.CopyReleasedFilesAsync(Rollouts.BeforeTheRunbook);
         person.Edit("newTag: local", "newTag: missing");
         await person.KubectlAsync("create namespace $NAMESPACE");
         await person.KubectlAsync($"apply -k {cluster.Deployment.Files}");
@@ -63,7 +63,8 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
     public Task Rollout_OverAReleaseThatRunsDoozerd_RestartsNoPodButEnablesTheSwitch() => RunAsync(async cluster =>
     {
         var person = cluster.Operator;
-        await Rollouts.InstallReleasedAsync(cluster, () => person.Edit("# components:", "components:"));
+        await Rollouts.InstallReleasedAsync(
+            cluster, () => person.Edit("# components:", "components:"), Rollouts.BeforeTheRunbook);
         await cluster.DoozerAsync("put", "/repaired", "yes");
         var processes = cluster.ListProcesses();
 

@@ -33,7 +33,7 @@ internal static partial class Catalog
         Fault[] compression = compresses ? [steps.DeployCompression(isOn: true), steps.DeployCompression(isOn: false)] : [];
         return drill with
         {
-            // The sample has its own settings, and that of an early release has no client port for the watches.
+            // The sample has its own settings, and lacks the loads of the drills' application.
             Hosts = Hosts.Individual,
             Start = steps.StartRelease(last),
             Workloads = [orders],

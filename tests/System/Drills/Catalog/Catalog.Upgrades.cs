@@ -8,13 +8,11 @@ internal static partial class Catalog
         var files = new Files();
         var callers = new Callers(16);
         var upgrades = new Upgrades(options.RequiredFile("--last", "The doozerd of the last version."), files, callers);
-        var lacksGrains = options.Value<bool>("--no-watches", "Omits the watches, for a version without directory grains.");
-        Workload[] watches = lacksGrains ? [] : [new Watches()];
         return new("upgrade", "Upgrades three nodes one after the other, while applications write.")
         {
             Hosts = Hosts.Doozerd,
             Start = upgrades.StartAsync,
-            Workloads = [callers, new Registers(), files, .. watches],
+            Workloads = [callers, new Registers(), files, new Watches()],
             Faults = upgrades.All,
             Recovery = Hold.None,
         };
@@ -22,18 +20,18 @@ internal static partial class Catalog
 
     public static Drill Migrate(DrillOptions options)
     {
-        var old = options.RequiredFile("--old", "The doozerd of commit e18b6ce.");
+        var old = options.RequiredFile("--old", "The doozerd of any earlier version.");
         var files = new Files { WritesPerRound = 250 };
-        return new("migrate", "Kills three nodes with journal format 3 under load, and restarts them as this version.")
+        return new("migrate", "Kills three nodes of an earlier version under load, and restarts them as this version.")
         {
             Hosts = Hosts.Doozerd,
             Start = StartOldAsync,
             Workloads = [new Registers(), files],
             Faults = [new("kill the old nodes", RestartAsync), new("kill the new nodes", RestartAsync)],
-            Recovery = Hold.None,
+            Recovery = Upgrades.WaitForNewestFormatAsync,
         };
 
-        // In the old version, the first node bootstraps the cluster, and the others attach to it.
+        // In the oldest version, the first node must bootstrap the cluster, and the others attach to it.
         async Task StartOldAsync(DrillRun run)
         {
             foreach (var (index, node) in run.Cluster.Storage.Index())
@@ -42,6 +40,8 @@ internal static partial class Catalog
                 node.Plan = node.Plan with { Peers = node.Plan.Peers[..1], History = 100 << index };
                 await node.StartAsync();
             }
+
+            run.Print($"the recorded store format is {await Upgrades.WaitForFormatAsync(run)}");
         }
 
         async Task RestartAsync(DrillRun run)
@@ -74,6 +74,27 @@ internal static partial class Catalog
 
             // The additional restart shows what a storage silo of the new version logs while it stops.
             Order = (run, faults) => run.Shuffle(faults).Append(faults[0]),
+            Recovery = Hold.None,
+        };
+    }
+
+    public static Drill UpgradeStreams(DrillOptions options)
+    {
+        var events = new UpgradedStreams(
+            options.RequiredFile("--last", "StreamsSilo with the last version's packages."),
+            options.RequiredFile("--next", "The same with this version's packages."));
+        return new("streams upgrade", "Upgrades three silos one after the other, while they publish and subscribe.")
+        {
+            Hosts = Hosts.Embedded,
+            Start = Hold.None,
+            Workloads = [events],
+
+            // Both versions first deliver each other's events. The new version then inherits a backlog that both have written.
+            Faults =
+            [
+                events.Replace(0, isNew: true), events.Replace(0, isNew: false), events.Replace(1, isNew: true),
+                events.Hold, events.Replace(0, isNew: true), events.Replace(2, isNew: true), events.Release,
+            ],
             Recovery = Hold.None,
         };
     }

@@ -28,9 +28,6 @@ internal sealed class Member(NodePlan plan, string root) : IAsyncDisposable
     /// <summary>Gets the environment variables beside those of the plan.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
-    /// <summary>Gets or sets whether an exit is no failure, because the program is a release with that known fault.</summary>
-    public bool MayExit { get; set; }
-
     /// <summary>Gets or sets the node's report when the cluster last agreed.</summary>
     public StatusReport? Status { get; set; }
 
@@ -157,7 +154,7 @@ internal sealed class Member(NodePlan plan, string root) : IAsyncDisposable
             return $"{this} ran out of memory: {line}";
         }
 
-        return HasExited && !MayExit ? $"{this} exited with {Process.Process.ExitCode}: {log.LastOrDefault()}" : null;
+        return HasExited ? $"{this} exited with {Process.Process.ExitCode}: {log.LastOrDefault()}" : null;
     }
 
     // Every process is killed even if the log of one fails its check.

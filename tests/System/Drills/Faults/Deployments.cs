@@ -23,9 +23,6 @@ internal sealed class Deployments(Orders orders)
             silo.Program = program;
             silo.Arguments = ["--silo", $"{number}", "--base-port", $"{ReleasedBasePort}"];
             silo.Plan = silo.Plan with { Port = ReleasedBasePort + 300 + number, HttpPort = ReleasedBasePort + 200 + number };
-
-            // A released silo can declare itself dead while others join.
-            silo.MayExit = true;
         }
 
         return StartAsync(run);
@@ -60,7 +57,6 @@ internal sealed class Deployments(Orders orders)
         foreach (var silo in run.Shuffle(run.Cluster.Silos))
         {
             await silo.StopAsync(Orders.Limit);
-            silo.MayExit = false;
             change?.Invoke(silo);
             await LaunchAsync(run, [silo]);
             await Pause(run);
@@ -86,18 +82,7 @@ internal sealed class Deployments(Orders orders)
 
         foreach (var silo in order)
         {
-            await run.UntilAsync(() => AcceptsOrdersAsync(run, silo), $"{silo} accepts orders", Orders.Limit);
+            await run.UntilAsync(() => orders.TryOrderAsync(silo, run.Stop), $"{silo} accepts orders", Orders.Limit);
         }
-    }
-
-    private Task<bool> AcceptsOrdersAsync(DrillRun run, Member silo)
-    {
-        if (silo.MayExit && silo.HasExited)
-        {
-            run.Print($"  the released {silo} exited during its startup, and is restarted");
-            silo.Start();
-        }
-
-        return orders.TryOrderAsync(silo, run.Stop);
     }
 }
