@@ -82,12 +82,12 @@ build() {
   finish tools || fail "a required tool is missing; see above"
 }
 
-# Packing compares each package with every release.
+# Packing compares each package with that of the release.
 export DOOZER_TEST_PACKAGES="$work/packages"
 pack() {
   dotnet pack Orleans.Doozer.sln -c Release --no-build -o "$DOOZER_TEST_PACKAGES" -v q && return
-  echo "If an error above begins with CP, released programs would no longer compile or run. Keep the old member and add the new"
-  echo "one beside it: an overload, an init property or a member with a default body. See tests/System/Released/README.md."
+  echo "If an error above begins with CP, the public API differs from that of the release. Restore each member that the release's"
+  echo "manual shows. To record an intended break, see tests/System/Released/README.md."
   return 1
 }
 
