@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.DataProtection.KeyManagement.Internal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 using Orleans.Doozer;
 
 #pragma warning disable IDE0130 // The method belongs in the namespace of the other PersistKeysTo methods.
@@ -10,43 +9,60 @@ using Orleans.Doozer;
 namespace Microsoft.AspNetCore.DataProtection;
 
 /// <summary>Stores ASP.NET Core Data Protection keys in a Doozer cluster.</summary>
-public static partial class DoozerDataProtectionExtensions
+public static class DoozerDataProtectionExtensions
 {
     /// <summary>Shares one key ring among all instances of an application, so that each can read the cookies and tokens that
     /// the others protect. New and revoked keys reach all instances through a watch. Requires a registered
     /// <see cref="IDoozer"/>.</summary>
     /// <param name="builder">The result of <c>AddDataProtection</c>.</param>
     /// <param name="application">The name under <c>/keys</c> that holds the keys. It is also the Data Protection application
-    /// name, unless <c>SetApplicationName</c> is called after this method.</param>
+    /// name, unless <c>SetApplicationName</c> is called after this method. An earlier call with another name fails the
+    /// host's start.</param>
+    /// <remarks>New keys are encrypted if a Doozer grain storage of the silo encrypts, or if the ring has an encrypted
+    /// key.</remarks>
     public static IDataProtectionBuilder PersistKeysToDoozer(this IDataProtectionBuilder builder, string application)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var directory = KeyFiles.DirectoryOf(application);
         var services = builder.Services;
-        services.AddSingleton(provider =>
-            new KeyFiles(RequireClient(provider), directory, TimeOf(provider), provider.GetService<IServiceLifecycle>()));
+        services.AddSingleton(provider => new KeyFiles(
+            RequireClient(provider), directory, new(provider.GetServices<StorageEncryption>()), TimeOf(provider),
+            provider.GetService<IServiceLifecycle>()));
         services.AddOptions<KeyManagementOptions>()
             .Configure<IServiceProvider>((options, provider) => options.XmlRepository = provider.GetRequiredService<KeyFiles>());
-        services.AddOptions<DataProtectionOptions>()
-            .Configure<IServiceProvider>((options, provider) => SetApplicationName(options, application, provider));
+        SetApplicationName(services, application);
         AddRefresher(services);
         KeyRingPreload.AddTo(services);
         return builder;
     }
 
     // The default name is the content root, which can differ between instances.
-    private static void SetApplicationName(DataProtectionOptions options, string application, IServiceProvider provider)
+    private static void SetApplicationName(IServiceCollection services, string application)
     {
-        // Existing data was protected under the name given here, so an earlier explicit name cannot take precedence.
-        if (options.ApplicationDiscriminator is { } earlier
-            && earlier != application
-            && earlier != provider.GetApplicationUniqueIdentifier()
-            && provider.GetService<ILogger<KeyFiles>>() is { } logger)
-        {
-            LogNameReplaced(logger, application, earlier);
-        }
-
-        options.ApplicationDiscriminator = application;
+        // Existing data may be protected under either name, so only a later call of SetApplicationName can settle a conflict.
+        string? conflicting = null;
+        services.AddOptions<DataProtectionOptions>()
+            .Configure<IServiceProvider>((options, provider) =>
+            {
+                var earlier = options.ApplicationDiscriminator;
+                options.ApplicationDiscriminator = application;
+                if (earlier is not null && earlier != application && earlier != provider.GetApplicationUniqueIdentifier())
+                {
+                    conflicting = earlier;
+                    options.ApplicationDiscriminator = null;
+                }
+            })
+            .PostConfigure(options =>
+            {
+                if (conflicting is not null && options.ApplicationDiscriminator is null)
+                {
+                    throw new InvalidOperationException(
+                        $"PersistKeysToDoozer(\"{application}\") would replace the application name '{conflicting}', and data "
+                        + $"protected under that name would be unreadable. To keep '{conflicting}', move SetApplicationName "
+                        + $"after PersistKeysToDoozer. To use '{application}', delete the call of SetApplicationName.");
+                }
+            })
+            .ValidateOnStart();
     }
 
     // Only the key ring provider gets the wrapper: the application still resolves its own IKeyManager.
@@ -72,9 +88,4 @@ public static partial class DoozerDataProtectionExtensions
         ?? throw new InvalidOperationException(
             "PersistKeysToDoozer needs a client of the cluster, but none is registered. "
             + "Call services.AddDoozerClient(\"doozer:?ca=host:8046\") with the address of the cluster.");
-
-    [LoggerMessage(2, LogLevel.Warning,
-        "PersistKeysToDoozer(\"{Application}\") replaces the application name '{Earlier}', so data "
-        + "protected under that name cannot be read. To keep that name, call SetApplicationName after PersistKeysToDoozer.")]
-    private static partial void LogNameReplaced(ILogger logger, string application, string earlier);
 }

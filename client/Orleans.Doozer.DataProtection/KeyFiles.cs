@@ -1,4 +1,3 @@
-using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
@@ -8,7 +7,8 @@ namespace Orleans.Doozer;
 /// <summary>Stores each key and each revocation of an application in its own file.</summary>
 /// <remarks><see cref="IXmlRepository"/> is synchronous. Calls run on the thread pool, so that the caller's synchronization
 /// context cannot deadlock them.</remarks>
-internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider time, IServiceLifecycle? orleans) : IXmlRepository
+internal sealed class KeyFiles(
+    IDoozer doozer, string directory, KeyEncryption encryption, TimeProvider time, IServiceLifecycle? orleans) : IXmlRepository
 {
     private const string Root = "/keys";
 
@@ -56,7 +56,7 @@ internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider ti
     public void StoreElement(XElement element, string friendlyName)
     {
         var path = DoozerPath.Combine(directory, DoozerPath.Escape(friendlyName));
-        var value = Encoding.UTF8.GetBytes(element.ToString(SaveOptions.DisableFormatting));
+        var value = encryption.Encode(path, element);
         Task.Run(() => doozer.SetAsync(path, value, Revision.Clobber)).GetAwaiter().GetResult();
     }
 
@@ -90,22 +90,22 @@ internal sealed class KeyFiles(IDoozer doozer, string directory, TimeProvider ti
         }
 
         _outage = null;
-        return files.ConvertAll(Parse);
+        return encryption.Decode(files).ConvertAll(file => Parse(file.Path, file.Xml));
     }
 
-    private static XElement Parse(DoozerEntry file)
+    private static XElement Parse(string path, ReadOnlyMemory<byte> xml)
     {
         try
         {
             // Key files copied from PersistKeysToFileSystem start with a byte order mark.
-            using var text = new StreamReader(new MemoryStream(file.Value.ToArray()), detectEncodingFromByteOrderMarks: true);
+            using var text = new StreamReader(new MemoryStream(xml.ToArray()), detectEncodingFromByteOrderMarks: true);
             return XElement.Load(text);
         }
         catch (XmlException exception)
         {
             // The file may be a revocation, so skipping it could make a revoked key valid again.
             throw new XmlException(
-                $"Cannot read the Data Protection file {file.Path}: {exception.Message} Restore or delete the file.", exception);
+                $"Cannot read the Data Protection file {path}: {exception.Message} Restore or delete the file.", exception);
         }
     }
 

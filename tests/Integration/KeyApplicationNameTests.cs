@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Doozer.Integration.Tests;
@@ -9,23 +8,37 @@ namespace Orleans.Doozer.Integration.Tests;
 public sealed class KeyApplicationNameTests
 {
     [Theory]
-    [InlineData(null, null, "web", false)]
-    [InlineData("web", null, "web", false)]
-    [InlineData("cookies", null, "web", true)]
-    [InlineData(null, "cookies", "cookies", false)]
-    public void ApplicationName_SetBeforeOrAfter_IsTheLastOneAndWarnsIfReplaced(
-        string? before, string? after, string name, bool warns)
+    [InlineData(null, null, "web")]
+    [InlineData("web", null, "web")]
+    [InlineData(null, "cookies", "cookies")]
+    [InlineData("cookies", "cookies", "cookies")]
+    [InlineData("cookies", "web", "web")]
+    public void ApplicationName_WithoutAConflict_IsTheLastOne(string? before, string? after, string name)
     {
-        using var log = new LogLines();
+        using var services = Build(before, after);
+
+        services.GetRequiredService<IStartupValidator>().Validate();
+
+        Assert.Equal(name, services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator);
+    }
+
+    [Fact]
+    public void Start_AnotherNameWasSetEarlier_FailsWithBothRemedies()
+    {
+        using var services = Build(before: "cookies", after: null);
+
+        var error = Assert.Throws<InvalidOperationException>(services.GetRequiredService<IStartupValidator>().Validate);
+
+        Assert.Matches("'cookies', move .* 'web', delete", error.Message);
+    }
+
+    private static ServiceProvider Build(string? before, string? after)
+    {
         var builder = WebApplication.CreateBuilder();
-        builder.Logging.ClearProviders().AddProvider(log);
         var keys = builder.Services.AddDataProtection();
         _ = before is null ? keys : keys.SetApplicationName(before);
         keys.PersistKeysToDoozer("web");
         _ = after is null ? keys : keys.SetApplicationName(after);
-        using var services = builder.Services.BuildServiceProvider();
-
-        Assert.Equal(name, services.GetRequiredService<IOptions<DataProtectionOptions>>().Value.ApplicationDiscriminator);
-        Assert.Equal(warns, log.Of("Orleans.Doozer.KeyFiles").Any(line => line.Contains("'cookies'", StringComparison.Ordinal)));
+        return builder.Services.BuildServiceProvider();
     }
 }

@@ -134,6 +134,11 @@ public static class DoozerProviderExtensions
             name,
             provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>(),
             provider.GetRequiredService<ILogger<DoozerGrainStorage>>()));
+        builder.Services.AddSingleton(provider =>
+        {
+            var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name);
+            return new StorageEncryption(options.Encrypt, options.EncryptionKeys);
+        });
         builder.Services.AddGrainStorage(name, (provider, storage) =>
         {
             var options = provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(storage);
