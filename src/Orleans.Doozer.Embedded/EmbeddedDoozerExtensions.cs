@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Orleans.Doozer;
 using Orleans.Doozer.Embedded;
 using Orleans.Providers;
 using Orleans.Storage;
@@ -29,7 +31,11 @@ public static class EmbeddedDoozerExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(sectionName);
         var hasStore = EmbeddedNode.AddTo(builder, sectionName);
-        if (!hasStore)
+        if (hasStore)
+        {
+            builder.Services.AddHealthChecks().Add(new("doozer-settings", CheckSettings, failureStatus: null, ["ready"]));
+        }
+        else
         {
             builder.Services.AddHealthChecks().AddDoozer("doozer-ready", tags: ["ready"]);
         }
@@ -39,6 +45,9 @@ public static class EmbeddedDoozerExtensions
         AddStorageDefaults(builder, sectionName);
         return builder;
     }
+
+    private static SettingsHealthCheck CheckSettings(IServiceProvider silo) =>
+        new(DoozerConfigurationProvider.FindAll(silo.GetService<IConfiguration>()));
 
     private static void AddStorageDefaults(ISiloBuilder builder, string sectionName)
     {

@@ -30,12 +30,16 @@ internal sealed class DoozerConfigurationProvider(
     private volatile IDoozer? _client;
     private volatile string? _problem;
     private volatile bool _isReloading;
+    private volatile bool _hasSettings;
 
     /// <summary>Gets whether the settings may have changed without all listeners having been notified yet.</summary>
     public bool IsReloading => _isReloading;
 
     /// <summary>Gets a task that completes when changes no longer arrive, because the provider or its host has stopped.</summary>
     public Task Following { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Gets whether the application was allowed to start first only because its own host carries the calls.</summary>
+    public bool LoadsAfterHostStart { get; private set; }
 
     /// <summary>Returns the providers in a configuration, including those of chained configurations.</summary>
     public static IEnumerable<DoozerConfigurationProvider> FindAll(IConfiguration? configuration) =>
@@ -57,6 +61,10 @@ internal sealed class DoozerConfigurationProvider(
 
         return SettingDecoder.DescribeWithoutValues(failure, providers.SelectMany(provider => provider.Data.Keys));
     }
+
+    /// <summary>Describes why no settings have arrived yet, from the cluster or a last copy. Returns null if some have.</summary>
+    public string? DescribeUnloaded() =>
+        _client is null || _hasSettings ? null : $"the settings below {source.Directory} are missing: {_problem}";
 
     public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
@@ -112,6 +120,7 @@ internal sealed class DoozerConfigurationProvider(
         // .NET loads configuration synchronously, so the calling thread has to block.
         var timeout = source.GetStartupTimeout(copy is not null);
         var isHostUnstarted = IsHostUnstarted(doozer);
+        LoadsAfterHostStart = isHostUnstarted;
         if (isHostUnstarted && copy is null && !source.Optional)
         {
             Dispose();
@@ -179,6 +188,7 @@ internal sealed class DoozerConfigurationProvider(
         try
         {
             Data = _decoder.Decrypt(source.Directory, copy);
+            _hasSettings = true;
         }
         catch (ValueCodecException exception)
         {
@@ -362,6 +372,7 @@ internal sealed class DoozerConfigurationProvider(
         lock (_lock)
         {
             Data = settings;
+            _hasSettings = true;
             _problem = problem;
             isInitialLoad = _initialLoad.TrySetResult();
         }

@@ -19,6 +19,20 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> getClient, TimeSpan timeou
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        var result = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
+        var settings = new SettingsHealthCheck(workers.OfType<DoozerConfigurationProvider>());
+
+        // The lowest status is the worst.
+        if (settings.FindFailure(context.Registration.FailureStatus) is { } unloaded && unloaded.Status < result.Status)
+        {
+            return unloaded;
+        }
+
+        return result;
+    }
+
+    private async Task<HealthCheckResult> CheckClusterAsync(HealthCheckContext context, CancellationToken cancellationToken)
+    {
         var doozer = getClient();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);

@@ -126,7 +126,7 @@ public static class DoozerHostingExtensions
     /// while, pass <see cref="HealthStatus.Degraded"/> as <paramref name="failure"/>. The check is degraded, with the reason,
     /// while a job, an election, an announcement, discovery or the settings cannot work, for example because an access token
     /// lacks a permission or has exhausted its quota. It is also degraded while options configured with <c>KeepLastValid</c> have
-    /// an invalid configuration.
+    /// an invalid configuration. It fails until each configuration source has loaded once.
     /// </summary>
     public static IHealthChecksBuilder AddDoozer(
         this IHealthChecksBuilder builder, string name = "doozer", HealthStatus? failure = null,
