@@ -13,11 +13,11 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
 
     [Fact]
     public Task Application_MovedFromBlobsAndBack_KeepsEveryStateReminderAndSubscription() =>
-        RoundTrip.RunAsync(servers.DeployOnBlobs(_serviceId) with { AmbiguousKinds = 1 }, servers.Doozer);
+        RoundTrip.RunAsync(servers.DeployOnBlobs(_serviceId) with { HasAmbiguousIds = true }, servers.Doozer);
 
     [Fact]
     public Task Application_MovedFromTablesAndBack_KeepsEveryStateReminderAndSubscription() =>
-        RoundTrip.RunAsync(servers.DeployOnTables(_serviceId) with { AmbiguousKinds = 1 }, servers.Doozer);
+        RoundTrip.RunAsync(servers.DeployOnTables(_serviceId) with { HasAmbiguousIds = true }, servers.Doozer);
 
     [Fact]
     public async Task Finish_OldSiloRunsOrClusterIdIsWrong_Fails()
@@ -48,7 +48,8 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
     }
 
     [Fact]
-    public Task SingleCall_Blobs_KeepsEveryAnswer() => SingleCallTrip.RunAsync(servers.DeployOnBlobs(_serviceId), servers.Doozer);
+    public Task SingleCall_Blobs_KeepsEveryAnswer() =>
+        SingleCallTrip.RunAsync(servers.DeployOnBlobs(_serviceId), servers.Doozer, hasAmbiguousKeys: true);
 
     [Fact]
     public async Task SingleCall_BlobNamesDoNotShowTheKeys_MovesThemAfterTheirAnswers()
@@ -57,7 +58,7 @@ public sealed class AzureMoveTests(AzuriteFixture servers) : IClassFixture<Azuri
         var app = new MovingShop(servers.DeployOnBlobs(_serviceId), servers.Doozer.ConnectionString);
         await app.RunOnOldAsync(shop => Task.WhenAll(carts.Select(cart => shop.Cart(cart).SetAsync(cart))));
 
-        await app.SucceedsAsync("in rehearse", "backslash", "'CORP/bob'");
+        await app.FailsAsync("in rehearse", CopyProblemKind.AmbiguousKey, "backslash", "'CORP/bob'");
         app.Configure = move => move.Identify = record => record.WithSeparator("cart", '\\');
         app.Configure += move => move.ExtraGrains.Add(GrainId.Create("cart", carts[1]));
         await app.SucceedsAsync("in finish", "2 removed");

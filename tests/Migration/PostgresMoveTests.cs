@@ -23,7 +23,7 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
         var keys = StateKeys.FromGrainIds(token => rows.ListAsync(token).Concat(others.ToAsyncEnumerable()), rows.CountAsync);
 
         return RoundTrip.RunAsync(
-            Sql.WithKeys(keys) with { AmbiguousKinds = 3 },
+            Sql.WithKeys(keys) with { HasAmbiguousIds = true },
             servers.Doozer,
             shop => others.AddRange([shop.Account.GetGrainId(), .. shop.OtherGrains.Select(grain => grain.GetGrainId())]));
     }
@@ -106,13 +106,14 @@ public sealed class PostgresMoveTests(PostgresFixture servers) : IClassFixture<P
     [Theory]
     [InlineData("cart/007", "cart/7")]
     [InlineData("voucher/7", "wallet/7")]
-    public async Task Pass_ListGuessesAnId_Warns(string real, string listed)
+    public async Task Pass_ListGuessesAnId_Fails(string real, string listed)
     {
         await Sql.RunAsync(shop => shop.Grains.GetGrain<IText>(GrainId.Parse(real)).SetAsync("text"));
 
         var report = await Sql.WithKeys(ListOf(listed)).CopyTo(Doozer).FinishAsync();
 
-        Assert.Contains(report.Warnings, warning => warning.Contains(listed, StringComparison.Ordinal));
+        var ambiguous = report.Problems.Where(problem => problem.Kind == CopyProblemKind.AmbiguousKey);
+        Assert.Contains(ambiguous, problem => problem.Message.Contains(listed, StringComparison.Ordinal));
     }
 
     [Fact]

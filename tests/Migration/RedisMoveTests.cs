@@ -109,7 +109,7 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
     }
 
     [Fact]
-    public async Task Pass_OtherSerializerDatabaseAndExpiry_WarnsOfEach()
+    public async Task Pass_OtherSerializerDatabaseAndExpiry_ReportsEach()
     {
         var old = WithOptions("named", redis =>
         {
@@ -121,12 +121,12 @@ public sealed class RedisMoveTests(RedisFixture servers) : RedisTest(servers)
             "named", Servers.Doozer.ConnectionString, storage => storage.GrainStorageSerializer = new NamingSerializer(null)));
         await FillRedisAsync("ann");
 
-        var report = await old.CopyTo(target).FinishAsync().SucceedsAsync();
+        var report = await old.CopyTo(target).FinishAsync().FailsAsync(CopyProblemKind.Configuration);
 
         string[] topics = ["not a database", "expire", "serializer"];
         Assert.All(topics, topic => Assert.Contains(
             "'named'",
-            Assert.Single(report.Warnings, warning => warning.Contains(topic, StringComparison.Ordinal)),
+            Assert.Single(report.Problems, problem => problem.Message.Contains(topic, StringComparison.Ordinal)).Message,
             StringComparison.Ordinal));
     }
 }

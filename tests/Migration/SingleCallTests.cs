@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
@@ -32,12 +33,49 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
             var failure = await Assert.ThrowsAsync<OrleansException>(
                 () => storage.WriteStateAsync("order", GrainId.Parse("order/1"), new GrainState<Text>(new())));
             await app.FailsAsync("out rehearse overwrite", CopyProblemKind.UnfinishedSource);
-            await Servers.Doozer.Client.DeleteAsync(failure.Message.Split(' ')[^2], Revision.Clobber);
 
+            Assert.Matches("is unfinished.*StartWithoutCopy", failure.Message);
+            Assert.Equal(HealthStatus.Unhealthy, await CheckAsync(shop));
+        });
+
+        app.Settings["StartWithoutCopy"] = "true";
+        await app.RunOnDoozerAsync(async shop =>
+        {
             Assert.Equal("ann", await shop.Cart("ann").GetAsync());
-            Assert.Single(app.Log.All, line => line.Contains("no marker", StringComparison.Ordinal));
+            Assert.Equal(HealthStatus.Healthy, await CheckAsync(shop));
         });
         await app.FailsAsync("in finish", CopyProblemKind.TargetInUse);
+    }
+
+    [Theory]
+    [InlineData(null, "no marker")]
+    [InlineData("{", "cannot be read")]
+    public async Task Silo_MarkerIsMissingOrInvalid_ServesOnlyOnceItIsBack(string? marker, string cause)
+    {
+        await FillRedisAsync("ann");
+        var app = Move(Redis);
+        await app.SucceedsAsync("in finish");
+        var store = Servers.Doozer.Client;
+        var file = await store.WalkAsync($"/grain/{ServiceId}/**/doozer-copy").SingleAsync();
+        await store.DeleteAsync(file.Path, Revision.Clobber);
+        if (marker is not null)
+        {
+            await store.CreateAsync(file.Path, marker);
+        }
+
+        await app.RunOnDoozerAsync(async shop =>
+        {
+            var storage = shop.Services.GetRequiredKeyedService<IGrainStorage>("Default");
+            var failure = await Assert.ThrowsAsync<OrleansException>(
+                () => storage.ReadStateAsync("cart", GrainId.Parse("cart/ann"), new GrainState<Text>(new())));
+            Assert.Matches($"{cause}.*StartWithoutCopy", failure.Message);
+            Assert.Equal(HealthStatus.Unhealthy, await CheckAsync(shop));
+
+            await store.SetAsync(file.Path, file.Value, Revision.Clobber);
+
+            await Wait.UntilAsync(async () => await CheckAsync(shop) == HealthStatus.Healthy, "the silo is ready");
+            Assert.Equal("ann", await shop.Cart("ann").GetAsync());
+        });
     }
 
     [Fact]
@@ -188,6 +226,10 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
             move.Progress = TextWriter.Null;
         }
     }
+
+    private static async Task<HealthStatus> CheckAsync(Shop shop) =>
+        (await shop.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Tags.Contains("ready")))
+        .Status;
 
     private MovingShop Move(Deployment old) => new(old, Servers.Doozer.ConnectionString);
 }

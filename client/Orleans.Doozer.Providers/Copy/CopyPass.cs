@@ -103,16 +103,16 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
         var states = new StateCopier(scope, sourceLists, marker, stores, log, cancellationToken);
         await states.CopyAsync(finder.Combine([.. sourceLists, .. targetLists])).ConfigureAwait(false);
         RequireData(scope.Storages.Count > 0 ? states.HasFoundState : reminders is { SourceHasReminders: true });
-        var warnings = new SourceWarnings(scope, log, cancellationToken);
+        var checks = new SourceChecks(scope, log, cancellationToken);
         foreach (var list in sourceLists)
         {
             await states.CheckSourceAsync(list).ConfigureAwait(false);
-            await warnings.CheckListAsync(list, states.Present).ConfigureAwait(false);
+            await checks.CheckListAsync(list, states.Present).ConfigureAwait(false);
         }
 
         foreach (var storage in scope.Storages)
         {
-            warnings.CheckOptions(storage);
+            checks.CheckOptions(storage);
             await states.RemoveAsync(storage).ConfigureAwait(false);
         }
 

@@ -11,7 +11,8 @@ public enum CopyProblemKind
     /// <summary>A provider, or a function that lists or counts keys, failed.</summary>
     ProviderFailed,
 
-    /// <summary>A side lacks a provider or a list of keys, or has a provider that cannot be copied.</summary>
+    /// <summary>A side lacks a provider or a list of keys, or has a provider that cannot be copied. Or the sides differ in a
+    /// storage's serializer or expiry.</summary>
     Configuration,
 
     /// <summary>A silo of the application runs, or has started during the pass.</summary>

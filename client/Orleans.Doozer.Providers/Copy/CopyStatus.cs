@@ -26,6 +26,9 @@ public enum CopyStage
 /// <param name="Message">The finding and any remedy, for people.</param>
 public sealed record CopyStatus(CopyStage Stage, string Message)
 {
+    /// <summary>Gets the command that deletes the marker of an unfinished copy, or null.</summary>
+    internal string? DeleteCommand { get; private init; }
+
     /// <summary>Reads the marker from the Doozer storages of a silo.</summary>
     /// <exception cref="DoozerException">A store did not answer.</exception>
     public static async Task<CopyStatus> ReadAsync(IServiceProvider silo, CancellationToken cancellationToken = default)
@@ -76,8 +79,10 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
         return new(
             CopyStage.Unfinished,
             "The copy to Doozer is unfinished: no last pass has succeeded, so states may be outdated or missing. Stop all silos, "
-                + "and repeat the passes, the first with overwrite, which discards what these silos wrote. To accept the data "
-                + $"as it is, as in a test environment, run: doozer --store {doozer.Store} del {path} {file.Revision}");
+                + "and repeat the passes, the first with overwrite, which discards what these silos wrote.")
+        {
+            DeleteCommand = $"doozer --store {doozer.Store} del {path} {file.Revision}",
+        };
     }
 }
 

@@ -58,8 +58,7 @@ public sealed class ProviderCopy
     public ISet<string> LeftBehind { get; } = new HashSet<string>(StringComparer.Ordinal);
 
     /// <summary>Gets the function that returns the grain of a record that fits several IDs, or null if it cannot tell. It is
-    /// called for one record at a time. A row without an answer that fits is a problem. A blob whose key has a
-    /// slash causes a warning, and keeps that key.</summary>
+    /// called for one record at a time. A record without an answer that fits is a problem.</summary>
     public Func<AmbiguousRecord, GrainId?>? Identify { get; init; }
 
     /// <summary>Gets the number of records that are copied at once, which also bounds the states in memory. The default is 64.

@@ -33,8 +33,15 @@ internal sealed partial class UnfinishedCopyCheck(IServiceProvider silo, ILogger
             try
             {
                 var status = await CopyStatus.ReadAsync(silo, stopping).ConfigureAwait(false);
-                var level = status.Stage == CopyStage.Unfinished ? LogLevel.Error : LogLevel.Debug;
-                LogStatus(logger, level, status.Message);
+                if (status.Stage == CopyStage.Unfinished)
+                {
+                    LogUnfinished(logger, status.Message, status.DeleteCommand);
+                }
+                else
+                {
+                    LogStatus(logger, status.Message);
+                }
+
                 return;
             }
             catch (Exception exception) when (exception is not OutOfMemoryException)
@@ -46,8 +53,11 @@ internal sealed partial class UnfinishedCopyCheck(IServiceProvider silo, ILogger
         }
     }
 
-    [LoggerMessage(EventId = 1, Message = "{Status}")]
-    private static partial void LogStatus(ILogger logger, LogLevel level, string status);
+    [LoggerMessage(1, LogLevel.Error, "{Status} In a test environment, this command removes the message: {Command}")]
+    private static partial void LogUnfinished(ILogger logger, string status, string? command);
+
+    [LoggerMessage(3, LogLevel.Debug, "{Status}")]
+    private static partial void LogStatus(ILogger logger, string status);
 
     [LoggerMessage(2, LogLevel.Debug, "The marker of a copy was not read: {Reason}")]
     private static partial void LogUnread(ILogger logger, string reason);

@@ -1,33 +1,64 @@
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Orleans.Doozer.Migration;
 
-/// <summary>Fails the calls of moved storages while the copy is unfinished. Once it has opened, it reads nothing more.</summary>
-internal sealed partial class CopyGate(IServiceProvider silo, ILogger<ProviderCopy> logger)
+/// <summary>
+/// Fails the calls of moved storages, and the silo's readiness, until it has read the marker of a finished copy. Once it has
+/// opened, it reads nothing more.
+/// </summary>
+/// <param name="silo">The silo's services.</param>
+/// <param name="storages">The names of the storages that are not skipped.</param>
+/// <param name="isOpen">Whether the silo may serve without a finished copy.</param>
+internal sealed class CopyGate(IServiceProvider silo, IReadOnlyList<string> storages, bool isOpen) : IHealthCheck
 {
-    private bool _isOpen;
+    public const string Setting = "StartWithoutCopy";
+
+    private volatile bool _isOpen = isOpen;
 
     public Task RunAsync(Func<Task> call, CancellationToken cancellationToken) =>
-        Volatile.Read(ref _isOpen) ? call() : CheckAndRunAsync(call, cancellationToken);
+        _isOpen ? call() : CheckAndRunAsync(call, cancellationToken);
+
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        if (_isOpen || storages.All(silo.GetRequiredService<OldStorages>().IsInMemory))
+        {
+            return HealthCheckResult.Healthy();
+        }
+
+        try
+        {
+            var refusal = await TryOpenAsync(cancellationToken);
+            return refusal is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(refusal);
+        }
+        catch (DoozerException exception)
+        {
+            return HealthCheckResult.Unhealthy($"The marker of the copy has not been read yet: {exception.Message}");
+        }
+    }
 
     private async Task CheckAndRunAsync(Func<Task> call, CancellationToken cancellationToken)
     {
         // The call serializes the grain's state, so it must continue on the grain's scheduler.
-        var status = await CopyStatus.ReadAsync(silo, cancellationToken).ConfigureAwait(true);
-        if (status.Stage == CopyStage.Unfinished)
+        if (await TryOpenAsync(cancellationToken).ConfigureAwait(true) is { } refusal)
         {
-            throw new OrleansException(status.Message);
-        }
-
-        var wasOpen = Interlocked.Exchange(ref _isOpen, true);
-        if (!wasOpen && status.Stage != CopyStage.Finished)
-        {
-            LogDoubt(logger, status.Message);
+            throw new OrleansException(refusal);
         }
 
         await call();
     }
 
-    [LoggerMessage(3, LogLevel.Warning, "{Status}")]
-    private static partial void LogDoubt(ILogger logger, string status);
+    /// <summary>Opens the gate if the copy has finished, and otherwise returns the reason why it stays closed.</summary>
+    private async Task<string?> TryOpenAsync(CancellationToken cancellationToken)
+    {
+        var status = await CopyStatus.ReadAsync(silo, cancellationToken);
+        if (status.Stage != CopyStage.Finished)
+        {
+            return $"{status.Message} To serve the store as it is, as in a new environment or a test, set {Setting}=true.";
+        }
+
+        _isOpen = true;
+        return null;
+    }
 }

@@ -2,7 +2,7 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Migration;
 
-/// <summary>A Doozer storage in place of one of the application's. It serves no unfinished copy.</summary>
+/// <summary>A Doozer storage in place of one of the application's. It serves only a finished copy.</summary>
 internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate) : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>

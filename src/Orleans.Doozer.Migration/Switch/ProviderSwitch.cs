@@ -11,6 +11,8 @@ internal static class ProviderSwitch
 {
     public const string Section = "Orleans:Doozer";
 
+    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(3);
+
     public static void ApplyIfSet(Application silo)
     {
         if (!silo.ReadFlag("UseDoozer"))
@@ -22,7 +24,7 @@ internal static class ProviderSwitch
         var storages = silo.Storages.Except(silo.Options.SkippedStorages).ToList();
         LazyRedis.AddTo(silo.Services);
         OldStorages.AddTo(silo.Services, storages);
-        silo.Services.AddSingleton<CopyGate>();
+        AddGate(silo, storages);
         if (silo.Options.SeparateCluster)
         {
             UseSeparateCluster(silo, storages);
@@ -33,6 +35,13 @@ internal static class ProviderSwitch
         }
 
         storages.ForEach(name => AdoptStorage(silo.Services, name));
+    }
+
+    private static void AddGate(Application silo, List<string> storages)
+    {
+        var isOpen = silo.ReadFlag(CopyGate.Setting);
+        silo.Services.AddSingleton(services => new CopyGate(services, storages, isOpen));
+        silo.Services.AddHealthChecks().AddCheck<CopyGate>("doozer-copy", failureStatus: null, ["ready"], MarkerTimeout);
     }
 
     private static void UseSeparateCluster(Application silo, List<string> storages)

@@ -244,12 +244,12 @@ public sealed class ListTests : PassTest
     }
 
     [Fact]
-    public async Task Finish_StoragesShareAListButNotTheirDatabase_Warns()
+    public async Task Finish_StoragesShareAListButNotTheirDatabase_Fails()
     {
         Source.Storages["named"] = new();
         Source.Keys = Source.CreateKeys();
 
-        AssertWarns(await AssertMovesAsync(), "'Default'", "'named'");
+        await FinishAsync().FailsAsync(CopyProblemKind.Configuration, "'Default'", "'named'");
     }
 
     [Theory]
@@ -258,24 +258,38 @@ public sealed class ListTests : PassTest
     [InlineData(KeyFormat.Sql, "voucher/7", "wallet/7")]
     [InlineData(KeyFormat.Table, "cart/a/b", "cart/a_b")]
     [InlineData(KeyFormat.Table, "cart/a_b", "cart/a/b")]
-    public async Task Finish_ListMayHaveGuessedAnId_Warns(KeyFormat format, string real, string listed)
+    public async Task Finish_ListMayHaveGuessedAnId_FailsUntilTheRowsAreListed(KeyFormat format, string real, string listed)
     {
         Use(format);
         Source.Put(real);
         Source.Keys = Ids(["cart/ann", listed], 2);
 
-        var report = await FinishAsync().SucceedsAsync();
+        await FinishAsync().FailsAsync(AmbiguousKey, listed, "ExtraGrains");
+        Source.Keys = Source.CreateKeys();
+        Configure = copy => copy.ExtraGrains.Add(GrainId.Parse(real));
 
-        Assert.NotEmpty(report.Warnings);
-        Assert.All(report.Warnings, warning => Assert.Contains(listed, warning, StringComparison.Ordinal));
+        await AssertMovesAsync();
+    }
+
+    [Fact]
+    public async Task Finish_ListHasTheRealIdOfAnAmbiguousRow_FailsUntilItIsConfirmed()
+    {
+        Use(KeyFormat.Sql);
+        Source.Put("cart/007");
+        Source.Keys = Ids(["cart/ann", "cart/007"], 2);
+
+        await FinishAsync().FailsAsync(AmbiguousKey, "cart/007");
+        Configure = copy => copy.ExtraGrains.Add(GrainId.Parse("cart/007"));
+
+        await AssertMovesAsync();
     }
 
     [Theory]
-    [InlineData("same", false, 0)]
-    [InlineData("other", true, 0)]
-    [InlineData("same", true, 1)]
-    public async Task Finish_TwoSpellingsHaveRecords_WarnsOnlyIfVersionAndValueAreEqual(
-        string value, bool hasSameVersion, int warnings)
+    [InlineData("same", false, false)]
+    [InlineData("other", true, false)]
+    [InlineData("same", true, true)]
+    public async Task Finish_TwoSpellingsHaveRecords_FailsOnlyIfVersionAndValueAreEqual(
+        string value, bool hasSameVersion, bool fails)
     {
         Use(KeyFormat.Ids);
         Source.Put("cart/a_b", "same");
@@ -285,7 +299,7 @@ public sealed class ListTests : PassTest
             Source.Put("cart/a/b", value);
         }
 
-        Assert.Equal(warnings, (await AssertMovesAsync()).Warnings.Count);
+        await AssertFailsIfAsync(fails, AmbiguousKey);
     }
 
     [Fact]

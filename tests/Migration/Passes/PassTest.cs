@@ -60,6 +60,18 @@ public abstract class PassTest
         return report;
     }
 
+    /// <summary>Requires that a last pass fails with a kind of problem, or that it moves without a warning.</summary>
+    protected async Task AssertFailsIfAsync(bool fails, CopyProblemKind kind, params string[] texts)
+    {
+        if (fails)
+        {
+            await FinishAsync().FailsAsync(kind, texts);
+            return;
+        }
+
+        Assert.Empty((await AssertMovesAsync()).Warnings);
+    }
+
     /// <summary>Runs an action when the next pass begins a step.</summary>
     protected void When(string step, Action action) => Progress = new ProgressHook(step, action);
 

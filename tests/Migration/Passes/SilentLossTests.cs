@@ -15,14 +15,13 @@ public sealed class SilentLossTests : PassTest
     [Theory]
     [InlineData(Bob, "'CORP/bob'", "WithSeparator(\"cart\", '\\\\')")]
     [InlineData(@"pubsubrendezvous/events/news/a\b", "'events/news/a/b'", "ExtraGrains")]
-    public async Task Finish_BlobsKeyMayHaveABackslash_WarnsUntilTheGrainIsKnown(string grain, string example, string remedy)
+    public async Task Finish_BlobsKeyMayHaveABackslash_FailsUntilTheGrainIsKnown(string grain, string example, string remedy)
     {
         Use(KeyFormat.Blobs);
         Source.Put(grain);
         Source.Put("pubsubrendezvous/events/news/today");
 
-        AssertWarns(await FinishAsync().SucceedsAsync(), "1 record", example, remedy);
-        Overwrite = true;
+        await FinishAsync().FailsAsync(AmbiguousKey, "1 record", example, remedy);
         Configure = copy => copy.ExtraGrains.Add(GrainId.Parse(grain));
 
         Assert.Empty((await AssertMovesAsync()).Warnings);
@@ -35,24 +34,33 @@ public sealed class SilentLossTests : PassTest
     {
         Use(KeyFormat.Blobs);
         Source.Put(grain);
-        await RehearseAsync().SucceedsAsync();
+        await RehearseAsync().FailsAsync(AmbiguousKey);
 
         Identify = record => record.WithSeparator("cart", separator);
 
         Assert.Empty((await AssertMovesAsync()).Warnings);
     }
 
+    [Fact]
+    public async Task Finish_BlobWithASlashIsCleared_NeedsNoAnswer()
+    {
+        Use(KeyFormat.Blobs);
+        Source.Clear("cart/eu/bob");
+
+        await AssertMovesAsync();
+    }
+
     [Theory]
     [InlineData("cart/eu/bob", "cart/eu_bob")]
     [InlineData("cart/eu/bob", "note/eu/bob")]
     [InlineData("pubsubrendezvous/a/b/c/d", @"pubsubrendezvous/a\b\c\d")]
-    public async Task Identify_AnswerDoesNotFitTheBlob_KeepsTheSlashAndWarns(string grain, string answer)
+    public async Task Identify_AnswerDoesNotFitTheBlob_Fails(string grain, string answer)
     {
         Use(KeyFormat.Blobs);
         Source.Put(grain);
         Identify = _ => GrainId.Parse(answer);
 
-        AssertWarns(await AssertMovesAsync(), "backslash");
+        await FinishAsync().FailsAsync(AmbiguousKey, "backslash");
     }
 
     [Theory]
@@ -63,7 +71,7 @@ public sealed class SilentLossTests : PassTest
     {
         Use(KeyFormat.Blobs);
         Source.Put(grain);
-        await RehearseAsync().SucceedsAsync();
+        await RehearseAsync();
 
         Configure = copy => copy.ExtraGrains.Add(GrainId.Parse(grain));
 

@@ -240,28 +240,28 @@ public sealed class StateTests : PassTest
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, true, false)]
-    public async Task Finish_StatesExpire_WarnsIfOnlyTheSourcesDo(bool inSource, bool inTarget, bool warns)
+    public async Task Finish_StatesExpire_FailsIfOnlyTheSourcesDo(bool inSource, bool inTarget, bool fails)
     {
         Source.Configure = Expiring(inSource);
         Target.Configure = Expiring(inTarget);
 
-        Assert.Equal(warns ? 1 : 0, (await AssertMovesAsync()).Warnings.Count);
+        await AssertFailsIfAsync(fails, CopyProblemKind.Configuration, "SkippedStorages", "EntryExpiry");
 
         static Action<ISiloBuilder> Expiring(bool expires) => WithOptions(
             options => options.EntryExpiry = expires ? TimeSpan.FromDays(1) : null);
     }
 
     [Theory]
-    [InlineData("camel", "camel", 0)]
-    [InlineData("camel", "snake", 1)]
-    [InlineData("strict", "strict", 0)]
-    [InlineData("strict", "camel", 1)]
-    public async Task Finish_OwnSerializers_WarnsIfTheyDiffer(string source, string target, int warnings)
+    [InlineData("camel", "camel", false)]
+    [InlineData("camel", "snake", true)]
+    [InlineData("strict", "strict", false)]
+    [InlineData("strict", "camel", true)]
+    public async Task Finish_OwnSerializers_FailsIfTheyDiffer(string source, string target, bool fails)
     {
         Source.Configure = WithOptions(options => options.GrainStorageSerializer = Create(source));
         Target.Configure = WithOptions(options => options.GrainStorageSerializer = Create(target));
 
-        Assert.Equal(warnings, (await AssertMovesAsync()).Warnings.Count);
+        await AssertFailsIfAsync(fails, CopyProblemKind.Configuration, "serializer");
 
         static IGrainStorageSerializer Create(string kind) => kind switch
         {

@@ -8,8 +8,8 @@ internal sealed record Deployment(string ServiceId, string ClusterId, Action<ISi
     /// <summary>Gets the function that returns a storage's keys, or null for Doozer.</summary>
     public Func<string, StateKeys>? KeysOf { get; init; }
 
-    /// <summary>Gets for how many kinds of the shop's states a handwritten list or a slash in a blob's key causes a warning.</summary>
-    public int AmbiguousKinds { get; init; }
+    /// <summary>Gets whether a handwritten list or a slash in a blob's key leaves some of the shop's IDs in doubt.</summary>
+    public bool HasAmbiguousIds { get; init; }
 
     /// <summary>Returns an ID that no other test uses, and that is a valid part of each database's names.</summary>
     public static string NewId() => $"s{Guid.NewGuid():N}"[..13];

@@ -19,12 +19,13 @@ internal static class RoundTrip
             storage.EncryptionKeys = keys;
         });
 
+        var copy = old.CopyTo(doozer);
         await old.RunAsync(async shop =>
         {
             onStarted?.Invoke(shop);
-            await UseOldAsync(shop, old, old.CopyTo(doozer));
+            await UseOldAsync(shop, old, copy);
         });
-        var moved = await old.CopyTo(doozer).FinishAsync().SucceedsAsync();
+        var moved = await copy.FinishAsync().SucceedsAsync();
         Assert.Equal(new CopyCounts(Written: 0, Unchanged: 2, Removed: 0), moved.Reminders);
         Assert.Equal(1, moved.States["Default"].Removed);
         var files = await cluster.Client.WalkAsync($"/grain/{old.ServiceId}/**").ToListAsync();
@@ -46,12 +47,17 @@ internal static class RoundTrip
         await shop.Listener("stopped").StartAsync();
         await shop.CheckListenersAsync("first");
 
-        var rehearsal = await copy.RehearseAsync().SucceedsAsync();
-        Assert.Equal([11, 5, 1], Shop.Storages.Select(storage => rehearsal.States[storage].Written));
-
         // The copy cannot know that a list of IDs is exact.
-        Assert.True(rehearsal.Warnings.Count == old.AmbiguousKinds, rehearsal.ToString());
-        Assert.All(rehearsal.Warnings, warning => Assert.Contains("is ambiguous", warning, StringComparison.Ordinal));
+        if (old.HasAmbiguousIds)
+        {
+            await copy.RehearseAsync().FailsAsync(CopyProblemKind.AmbiguousKey);
+            shop.Ids.ToList().ForEach(copy.ExtraGrains.Add);
+        }
+
+        var rehearsal = await copy.RehearseAsync().SucceedsAsync();
+        var counts = Shop.Storages.Select(storage => rehearsal.States[storage]);
+        Assert.Equal([11, 5, 1], counts.Select(count => count.Written + count.Unchanged));
+        Assert.Empty(rehearsal.Warnings);
 
         await shop.AdvanceAsync(2);
         await shop.Cart("cleared-before").ClearAsync();

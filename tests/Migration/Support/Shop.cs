@@ -36,6 +36,8 @@ internal sealed class Shop(IHost host) : IAsyncDisposable
 
     public IAccount Account => Grains.GetGrain<IAccount>("account");
 
+    public IEnumerable<GrainId> Ids => AllGrains.Append<IAddressable>(Account).Select(grain => grain.GetGrainId());
+
     private IText[] AllGrains =>
     [
         Cart("ann"), Cart("with/slash-and-dash"), Cart(LongKey), Grains.GetGrain<IOrder>(42), Grains.GetGrain<IOrder>(-1),

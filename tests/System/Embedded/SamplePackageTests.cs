@@ -143,7 +143,8 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
         ];
         folder.WriteProject("carts", items, await File.ReadAllTextAsync($"{sample}/Program.cs"), "Microsoft.NET.Sdk.Web");
         var program = await folder.BuildAsync("carts");
-        var silo = new DevelopmentSilo(program, "--UseDoozer=true", $"--ConnectionStrings:redis=127.0.0.1:{TestPorts.Take()}");
+        var silo = new DevelopmentSilo(
+            program, "--UseDoozer=true", "--StartWithoutCopy=true", $"--ConnectionStrings:redis=127.0.0.1:{TestPorts.Take()}");
 
         Assert.Empty(await StartOrderAndKillAsync(silo, "/carts/ann/tea"));
     }

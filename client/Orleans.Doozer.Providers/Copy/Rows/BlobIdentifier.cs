@@ -1,12 +1,12 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Finds the grain of each blob whose key has a slash, because Azure stores a backslash as a slash. Without an answer, the key
-/// keeps its slash, which is usually right. A known ID also replaces the key that its blob's name shows.
+/// Finds the grain of each blob whose key has a slash, because Azure stores a backslash as a slash. A key without an answer
+/// is a problem. A known ID also replaces the key that its blob's name shows.
 /// </summary>
 internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log, CancellationToken cancellationToken)
 {
-    private readonly RecordTally<GrainType> _guessed = new();
+    private readonly RecordTally<GrainType> _unanswered = new();
     private readonly Lock _lock = new();
 
     /// <summary>Corrects the list's keys.</summary>
@@ -18,11 +18,12 @@ internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log,
         list.Records.UnionWith(doubtful.Select(list.Locate));
         await log.ForEachAsync("Identifying the blobs of the source", doubtful, IdentifyAsync, cancellationToken)
             .ConfigureAwait(false);
-        foreach (var (type, records) in _guessed.Describe())
+        foreach (var (type, records) in _unanswered.Describe())
         {
-            log.Warn($"The grain ID is ambiguous for {records} of the type '{type}' in {list}, because Azure stores a backslash "
-                + "as a slash. The copy has assumed slashes, so a grain whose key has a backslash will be empty. Set "
-                + $"{Suggest(type)}.");
+            log.Problem(
+                CopyProblemKind.AmbiguousKey,
+                $"The grain ID is ambiguous for {records} of the type '{type}' in {list}, because Azure stores a backslash as a "
+                    + $"slash, and a wrong guess would leave a grain empty. Set {Suggest(type)}.");
         }
 
         bool HasOtherId(StateKey key) => named.Count > 0 && named[(key.Storage, list.Locate(key))].Any(other => other != key);
@@ -40,15 +41,22 @@ internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log,
 
     private async Task ChooseAsync(StateKey listed, List<StateKey> real)
     {
-        if (real.Count == 0 && await AskAsync(listed).ConfigureAwait(false) is { } answer)
-        {
-            real.Add(listed with { Grain = answer });
-        }
-
         if (real.Count == 0)
         {
-            _guessed.Add(listed.Grain.Type, listed.Grain.Key.ToString());
-            return;
+            // A blob that was cleared or deleted has no state that a grain could miss.
+            var record = await list.Side[listed.Storage].ReadAsync(listed, cancellationToken).ConfigureAwait(false);
+            if (record.Bytes is not { } bytes)
+            {
+                return;
+            }
+
+            if (Ask(listed, bytes) is not { } answer)
+            {
+                _unanswered.Add(listed.Grain.Type, listed.Grain.Key.ToString());
+                return;
+            }
+
+            real.Add(listed with { Grain = answer });
         }
 
         lock (_lock)
@@ -58,15 +66,9 @@ internal sealed class BlobIdentifier(CopyScope scope, KeyList list, PassLog log,
         }
     }
 
-    private async Task<GrainId?> AskAsync(StateKey listed)
+    private GrainId? Ask(StateKey listed, byte[] bytes)
     {
         if (scope.Copy.Identify is not { } identify)
-        {
-            return null;
-        }
-
-        var record = await list.Side[listed.Storage].ReadAsync(listed, cancellationToken).ConfigureAwait(false);
-        if (record.Bytes is not { } bytes)
         {
             return null;
         }

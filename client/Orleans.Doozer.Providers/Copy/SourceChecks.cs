@@ -2,8 +2,8 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer;
 
-/// <summary>Warns of descriptions with which every byte is copied, but a grain may still not find its state.</summary>
-internal sealed class SourceWarnings(CopyScope scope, PassLog log, CancellationToken cancellationToken)
+/// <summary>Reports descriptions with which every byte is copied, but a grain may still not find its state.</summary>
+internal sealed class SourceChecks(CopyScope scope, PassLog log, CancellationToken cancellationToken)
 {
     public void CheckOptions(string storage)
     {
@@ -11,15 +11,20 @@ internal sealed class SourceWarnings(CopyScope scope, PassLog log, CancellationT
         var target = scope.Target.DescribeStorage(storage);
         if (source.Expiry is { } expiry && target.Expiry is null)
         {
-            log.Warn($"The states in the storage '{storage}' expire after {expiry} in the source, but never in the target. Clear "
-                + "them in the application, or add the storage to SkippedStorages.");
+            log.Problem(
+                CopyProblemKind.Configuration,
+                $"The states in the storage '{storage}' expire after {expiry} in the source, but would never expire in the "
+                    + "target. Add the storage to SkippedStorages. If they need not expire, remove its EntryExpiry.");
         }
 
         if (source.Serializer != target.Serializer && Fingerprint(source.Serializer) != Fingerprint(target.Serializer))
         {
-            log.Warn($"The storage '{storage}' has another serializer, or other serializer settings, in the target "
-                + $"({target.Serializer?.GetType().Name}) than in the source ({source.Serializer?.GetType().Name}). Bytes are "
-                + "not converted, so grains may read empty states. Give the target and its silos the source's serializer.");
+            log.Problem(
+                CopyProblemKind.Configuration,
+                $"The storage '{storage}' has another serializer, or other serializer settings, in the target "
+                    + $"({target.Serializer?.GetType().Name}) than in the source ({source.Serializer?.GetType().Name}). "
+                    + "Bytes are not converted, so grains may read empty states. Give the target and its silos the source's "
+                    + "serializer.");
         }
     }
 
@@ -71,16 +76,20 @@ internal sealed class SourceWarnings(CopyScope scope, PassLog log, CancellationT
             if (!await ExistsAsync(key with { Storage = storage }).ConfigureAwait(false)
                 && await ExistsAsync(key).ConfigureAwait(false))
             {
-                log.Warn($"The source's storages '{key.Storage}' and '{storage}' share a list of keys, but not a database, so "
-                    + $"states of '{storage}' may be missing. Give each storage a list from its own connection.");
+                log.Problem(
+                    CopyProblemKind.Configuration,
+                    $"The source's storages '{key.Storage}' and '{storage}' share a list of keys, but not a database, so states "
+                        + $"of '{storage}' may be missing. Give each storage a list from its own connection.");
             }
         }
     }
 
     private async Task CheckIdsAsync(KeyList list, IEnumerable<StateKey> present)
     {
+        var confirmed = scope.Copy.ExtraGrains.ToHashSet();
         var kinds =
             from key in present
+            where !confirmed.Contains(key.Grain)
             from format in RowFormat.All
             from other in FindAlternatives(key, format)
             where other != key && list.Storages.Contains(other.Storage)
@@ -93,9 +102,11 @@ internal sealed class SourceWarnings(CopyScope scope, PassLog log, CancellationT
                 .ConfigureAwait(false);
             if (isShared)
             {
-                log.Warn($"The ID of the {key} is ambiguous, because the source returns the same record for {other.Grain}. "
-                    + $"States of this kind: {kind.Count()}. Unless the list has the real IDs, those grains will be "
-                    + "empty. Use StateKeys.FromSqlRows or FromAzureTable, which guess no ID.");
+                log.Problem(
+                    CopyProblemKind.AmbiguousKey,
+                    $"The ID of the {key} is ambiguous, because the source returns the same record for {other.Grain}, and a "
+                        + $"wrong ID would leave a grain empty. States of this kind: {kind.Count()}. Use StateKeys.FromSqlRows "
+                        + "or FromAzureTable, which guess no ID, or confirm the real IDs in ExtraGrains.");
             }
         }
     }
