@@ -44,7 +44,7 @@ internal static class SecurityCommandLine
 
     private static readonly Option<bool> Insecure = new("--insecure")
     {
-        Description = "Accept remote connections without authentication. "
+        Description = "Accept remote connections without authentication, or credentials that protect only some ports. "
             + "Anyone who can reach the ports has full access. [DOOZER_INSECURE]",
     };
 
@@ -96,12 +96,14 @@ internal static class SecurityCommandLine
             text.Replace(name.Setting.Variable(), given.NameOf(name.Option, name.Setting), StringComparison.Ordinal));
     }
 
+    public static bool AcceptsInsecure(GivenSettings given) => given.Flag(Insecure, Setting.Insecure);
+
     /// <summary>Returns the identity, after checking that it or --insecure covers connections from other machines.</summary>
     /// <exception cref="SettingsException">Neither does.</exception>
     public static ClusterIdentity? RequireProtection(
         GivenSettings given, ClusterIdentity? identity, ServerAddress name, IPEndPoint listen)
     {
-        if (!NodeCredentials.IsExposed(identity, listen.Address) || given.Flag(Insecure, Setting.Insecure))
+        if (!NodeCredentials.IsExposed(identity, listen.Address) || AcceptsInsecure(given))
         {
             return identity;
         }

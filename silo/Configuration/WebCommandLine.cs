@@ -20,7 +20,7 @@ internal static class WebCommandLine
     public static readonly Option<bool> Remote = new("--web-remote")
     {
         Description = "Let other machines read the web UI without signing in. By default only this machine may. "
-            + "When DOOZER_ROSECRET is set, all users must sign in. [DOOZER_WEB_REMOTE]",
+            + "If the node has any credentials, all users must sign in. [DOOZER_WEB_REMOTE]",
     };
 
     public static readonly Option<string[]> Host = new("--web-host")

@@ -23,6 +23,7 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
     /// <exception cref="SettingsException">The node is fenced, or must not start beside another cluster.</exception>
     public async Task<bool> RunAsync()
     {
+        RequireProtectedPorts();
         NodeRun.CheckDirectory(settings.Plan);
         await using var heap = new HeapMonitor(settings.Times.ElectionMinMs);
         await RequirePortsAsync();
@@ -95,6 +96,21 @@ internal sealed class SiloProcess(SiloSettings settings, CancellationToken stop)
     }
 
     private ValueTask CloseWebUiAsync() => Interlocked.Exchange(ref _web, null)?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    // The options alone do not decide this, because a node that serves a silo's directory has that silo's credentials.
+    private void RequireProtectedPorts()
+    {
+        if (NodeCredentials.FindRefusal(settings) is { } refusal)
+        {
+            throw new SettingsException($"not started: {refusal}");
+        }
+
+        if (NodeCredentials.ClosesGateway(settings))
+        {
+            NodeLogging.Report("the Orleans gateway is closed, because it cannot check passwords; .NET clients need SinglePort "
+                + "and the password (sk=), unless all nodes and clients have DOOZER_SECRET");
+        }
+    }
 
     private async Task RequirePortsAsync()
     {

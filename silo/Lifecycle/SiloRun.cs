@@ -213,9 +213,13 @@ internal sealed class SiloRun(
             {
                 endpoints.AdvertisedIPAddress = settings.Address;
                 endpoints.SiloPort = settings.SiloPort;
-                endpoints.GatewayPort = settings.GatewayPort;
                 endpoints.SiloListeningEndpoint = new IPEndPoint(settings.Listen!.Address, settings.SiloPort);
-                endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
+                endpoints.GatewayPort = 0;
+                if (!NodeCredentials.ClosesGateway(settings))
+                {
+                    endpoints.GatewayPort = settings.GatewayPort;
+                    endpoints.GatewayListeningEndpoint = new IPEndPoint(settings.Listen.Address, settings.GatewayPort);
+                }
             }));
         if (settings.Served is { HasGrainPrefix: true })
         {

@@ -17,14 +17,14 @@ public sealed class DoozerViewerOptions
     public string? ReadWriteSecret { get; set; }
 
     /// <summary>Gets or sets the secret for read access. If it is null or empty, the secrets of <see cref="Cluster"/> grant
-    /// that access; without those, every client that may connect may read.</summary>
+    /// that access. Reading needs no secret only if there are no credentials at all.</summary>
     public string? ReadOnlySecret { get; set; }
 
     /// <summary>Gets or sets the cluster identity whose current secrets are accepted for signing in, or null for
     /// none.</summary>
     public ClusterIdentity? Cluster { get; set; }
 
-    /// <summary>Gets or sets whether other machines may read without signing in, unless a read-only secret is set. The default,
+    /// <summary>Gets or sets whether other machines may read without signing in, unless there are credentials. The default,
     /// false, allows loopback only.</summary>
     public bool AllowRemote { get; set; }
 

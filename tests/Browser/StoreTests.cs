@@ -17,7 +17,7 @@ public sealed class StoreTests(Browser browser)
             options.StartTimeout = TestTimes.Hang;
             options.ConfigureNode = (_, node) => node.Stores.Add("prices");
             options.ConfigureSilo = silo => silo.AddDoozerEndpoints(
-                endpoints => (endpoints.Web, endpoints.ReadWriteSecret) = (address, Site.ReadWrite));
+                endpoints => (endpoints.Web, endpoints.ReadWriteSecret, endpoints.Insecure) = (address, Site.ReadWrite, true));
         });
         var prices = cluster.ClusterClient.GetDoozer("prices");
         await cluster.Client.SetAsync("/item", "in default", Revision.Missing);

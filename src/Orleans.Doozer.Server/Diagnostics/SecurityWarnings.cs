@@ -15,7 +15,7 @@ internal static class SecurityWarnings
             yield return "INSECURE: anyone who can reach the nodes' ports can read and change everything; "
                 + settings.SecurityRemedy;
         }
-        else if (settings.Protection?.FindGap(settings) is { } gap)
+        else if (NodeCredentials.FindGap(settings) is { } gap)
         {
             yield return $"INSECURE: {gap}";
         }

@@ -33,6 +33,7 @@ internal static class EmbeddedSettings
             Web = ReadWeb(options, published.Host),
             ReadWriteSecret = options.ReadWriteSecret,
             ReadOnlySecret = options.ReadOnlySecret,
+            AcceptsInsecure = options.Insecure,
             ClusterName = store.ClusterName,
             DisplayName = store.DisplayName,
             DataDirectory = store.DataDirectory,
@@ -42,6 +43,12 @@ internal static class EmbeddedSettings
         {
             throw Invalid($"Listen {listen} lets other machines connect without authentication. To protect all ports, "
                 + $"{settings.SecurityRemedy} ('doozer secret' generates a secret). On a trusted network, set Insecure.");
+        }
+
+        if (NodeCredentials.FindRefusal(settings) is { } refusal)
+        {
+            var call = options.Section is null ? "AddDoozerEndpoints" : "UseEmbeddedDoozer";
+            throw new OrleansConfigurationException($"{call}: {refusal}.");
         }
 
         return settings;

@@ -95,6 +95,13 @@ internal sealed record WebUi(ViewerHost? Host, string Notice) : IAsyncDisposable
             return " (sign in with the cluster's secret)";
         }
 
-        return string.IsNullOrEmpty(settings.ReadWriteSecret) ? " (read only; set DOOZER_RWSECRET to allow editing)" : "";
+        if (settings.HasReadWriteSecret || settings.HasReadOnlySecret)
+        {
+            return " (sign in with a password)";
+        }
+
+        return settings.Identity is { AsksOthers: true }
+            ? " (sign in with an access token)"
+            : " (read only; set DOOZER_SECRET to allow editing)";
     }
 }

@@ -17,7 +17,8 @@ public sealed class DoozerEndpointOptions
     /// <summary>Gets or sets the IP address and port of the web UI and the HTTP API, such as <c>127.0.0.1:8000</c>.</summary>
     public string? Web { get; set; }
 
-    /// <summary>Gets or sets whether other machines may read the web UI without signing in. The default is false.</summary>
+    /// <summary>Gets or sets whether other machines may read the web UI of a silo that has no credentials. The default is
+    /// false.</summary>
     public bool WebRemote { get; set; }
 
     /// <summary>Gets the host names under which browsers may open the web UI, besides IP addresses, <c>localhost</c> and the
@@ -34,8 +35,8 @@ public sealed class DoozerEndpointOptions
     /// <summary>Gets or sets the password for read access. The default is the variable <c>DOOZER_ROSECRET</c>.</summary>
     public string? ReadOnlySecret { get; set; } = Environment.GetEnvironmentVariable("DOOZER_ROSECRET");
 
-    /// <summary>Gets or sets whether other machines may use the client port without authentication. The default is
-    /// false.</summary>
+    /// <summary>Gets or sets whether the silo starts although other machines can use its client port without authentication,
+    /// or although only some of its ports have credentials. The default is false.</summary>
     public bool Insecure { get; set; }
 
     /// <summary>Gets or sets the section from which <c>UseEmbeddedDoozer</c> has derived these options, for messages.</summary>

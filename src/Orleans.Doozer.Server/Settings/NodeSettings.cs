@@ -32,6 +32,13 @@ internal record NodeSettings(ServerAddress Name, IPEndPoint? Listen)
 
     public string? ReadOnlySecret { get; init; }
 
+    public bool HasReadWriteSecret => !string.IsNullOrEmpty(ReadWriteSecret);
+
+    public bool HasReadOnlySecret => !string.IsNullOrEmpty(ReadOnlySecret);
+
+    /// <summary>Gets whether the operator has allowed ports without authentication.</summary>
+    public bool AcceptsInsecure { get; init; }
+
     public string ClusterName { get; init; } = "local";
 
     /// <inheritdoc cref="DoozerOptions.DisplayName"/>

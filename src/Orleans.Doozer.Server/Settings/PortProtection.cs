@@ -35,35 +35,4 @@ internal sealed record PortProtection(bool HasRegister, bool UsesTls)
             Section = silo.GetService<IOptions<DoozerEndpointOptions>>()?.Value.Section,
         };
     }
-
-    /// <summary>Describes the ports that need no credentials although others do, or returns null if there are none.</summary>
-    public string? FindGap(NodeSettings node)
-    {
-        if (node is { Listen: null, Web: null })
-        {
-            return null;
-        }
-
-        var hasSecret = node.OrleansIdentity is { AsksOthers: true };
-        var protectsOrleans = hasSecret || UsesTls;
-        var protectsEndpoints = node.Identity is { AsksOthers: true } || !string.IsNullOrEmpty(node.ReadWriteSecret);
-        if (protectsEndpoints && !protectsOrleans)
-        {
-            return $"the Orleans ports of {node.Name} admit clients without authentication, which can read and change "
-                + $"everything; {Remedy}";
-        }
-
-        if (UsesTls && HasRegister && !hasSecret)
-        {
-            return $"the membership register of {node.Name} admits clients without authentication; instead of UseTls, {Remedy}";
-        }
-
-        if (protectsOrleans && !protectsEndpoints)
-        {
-            return $"the endpoints of {node.Name} admit clients without authentication, unlike its Orleans ports; "
-                + "give Identity a secret in AddDoozerEndpoints";
-        }
-
-        return null;
-    }
 }

@@ -11,8 +11,8 @@ internal sealed class AccessPolicy(
 {
     private readonly StoreSecrets _secrets = new(options.ReadWriteSecret, options.ReadOnlySecret);
 
-    /// <summary>Gets whether any secret is configured for signing in.</summary>
-    public bool CanSignIn => _secrets.HasReadOnly || _secrets.HasReadWrite || HasClusterSecret;
+    /// <summary>Gets whether the node has any credentials, in which case every caller must sign in.</summary>
+    public bool CanSignIn => _secrets.HasReadOnly || _secrets.HasReadWrite || options.Cluster is { AsksOthers: true };
 
     private bool HasClusterSecret => options.Cluster?.Secret is not null;
 
@@ -21,7 +21,7 @@ internal sealed class AccessPolicy(
 
     /// <summary>Returns the caller for an unauthenticated request. It can never write, even if no secret is set.</summary>
     public Caller Anonymous(HttpContext context) =>
-        new(!_secrets.HasReadOnly && !HasClusterSecret && IsAddressAllowed(context) ? AccessLevel.Read : AccessLevel.None, null);
+        new(!CanSignIn && IsAddressAllowed(context) ? AccessLevel.Read : AccessLevel.None, null);
 
     /// <summary>Names the environment variables whose secrets grant a level; empty if none does.</summary>
     public string SecretsFor(AccessLevel level)
@@ -37,10 +37,22 @@ internal sealed class AccessPolicy(
     }
 
     /// <summary>Returns the instructions for obtaining an access level.</summary>
-    public string RemedyFor(AccessLevel level) => SecretsFor(level) is { Length: > 0 } names
-        ? $"send the header 'Authorization: Bearer SECRET' with this node's {names}, or sign in with it in a browser"
-        : "start the node with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with that "
-            + "secret, or sign in with it in a browser";
+    public string RemedyFor(AccessLevel level)
+    {
+        if (SecretsFor(level) is { Length: > 0 } names)
+        {
+            return $"send the header 'Authorization: Bearer SECRET' with this node's {names}, or sign in with it in a browser";
+        }
+
+        if (options.Cluster is { AsksOthers: true })
+        {
+            return "send the header 'Authorization: Bearer TOKEN' with an access token from 'doozer access add', or sign in with "
+                + "it in a browser; a password (DOOZER_RWSECRET) on the node also works";
+        }
+
+        return "start the node with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with "
+            + "that secret, or sign in with it in a browser";
+    }
 
     /// <summary>Authenticates a secret or an access token. Returns null if it is unknown, and throttles such clients.</summary>
     public async Task<Caller?> IdentifyAsync(HttpContext context, string text)

@@ -51,17 +51,17 @@ public sealed class EmbeddedSettingsTests
     [InlineData(true, false, false, false, "Orleans ports .* UseTls")]
     [InlineData(true, false, true, true, "membership register .* 'secret:'")]
     [InlineData(false, true, true, false, "endpoints .* Identity")]
-    [InlineData(true, false, false, true, "^$")]
-    [InlineData(true, true, true, false, "^$")]
-    [InlineData(false, false, true, false, "^$")]
-    public void Notices_OnlySomePortsHaveCredentials_NameTheOpenOnesAndTheirSetting(
+    public void Read_OnlySomePortsHaveCredentials_FailsWithTheSettingUnlessInsecure(
         bool endpointsHaveSecret, bool clusteringHasSecret, bool hasRegister, bool usesTls, string expected)
     {
-        var settings = EmbeddedSettings.Read(
-            new() { Listen = "127.0.0.1:8046", Identity = endpointsHaveSecret ? Secret : new() }, new(),
-            clusteringHasSecret ? Secret.Open() : null, new(hasRegister, usesTls));
+        var refusal = Assert.Throws<OrleansConfigurationException>(() => Read(isInsecure: false));
 
-        Assert.Matches(expected, string.Concat(NodeNotices.Of(settings, store: null)));
+        Assert.Matches($"{expected}.*Insecure", refusal.Message);
+        Assert.Matches($"^INSECURE.*{expected}", Assert.Single(NodeNotices.Of(Read(isInsecure: true), store: null)));
+
+        NodeSettings Read(bool isInsecure) => EmbeddedSettings.Read(
+            new() { Listen = "127.0.0.1:8046", Identity = endpointsHaveSecret ? Secret : new(), Insecure = isInsecure }, new(),
+            clusteringHasSecret ? Secret.Open() : null, new(hasRegister, usesTls));
     }
 
     [Theory]

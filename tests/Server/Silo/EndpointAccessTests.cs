@@ -2,11 +2,13 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
+using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.Gateway;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
+using Orleans.Doozer.Viewer.Access;
 
 namespace Doozer.Silo.Tests;
 
@@ -53,6 +55,16 @@ public sealed class EndpointAccessTests
         var settings = Read(isEmbedded, new() { Identity = new() { Secret = secret } }, ("DOOZER_SECRET", secret));
 
         Assert.Equal(["none", "write"], await GetWebAccessAsync(settings, ("Accept", "*/*"), Bearer(secret)));
+    }
+
+    [Fact]
+    public void Anonymous_NodeRequiresCertificates_GetsNoAccessAndARemedy()
+    {
+        using var authority = new TestCertificateAuthority();
+        var policy = new AccessPolicy(new() { Cluster = authority.Certify(), AllowRemote = true }, null!, null!, null!);
+
+        Assert.Equal(AccessLevel.None, policy.Anonymous(new DefaultHttpContext()).Level);
+        Assert.Contains("doozer access add", policy.RemedyFor(AccessLevel.Read), StringComparison.Ordinal);
     }
 
     [Theory]

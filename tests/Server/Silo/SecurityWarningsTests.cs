@@ -54,7 +54,7 @@ public sealed class SecurityWarningsTests
         Assert.Matches("without authentication", Assert.Throws<SettingsException>(() => Read(arguments)).Message);
         Assert.Throws<OrleansConfigurationException>(
             () => EmbeddedSettings.Read(new() { Listen = "0.0.0.0:8047", Identity = files }, new(), null));
-        Assert.Matches("^the endpoints", new PortProtection(HasRegister: false, UsesTls: true).FindGap(insecure));
+        Assert.Matches("^the endpoints", NodeCredentials.FindGap(insecure with { Protection = new(false, UsesTls: true) }));
     }
 
     [Fact]
@@ -70,19 +70,6 @@ public sealed class SecurityWarningsTests
 
         Assert.Matches("the name 'other'", error.Message);
         Assert.Matches("the name 'other'", Assert.Single(SecurityWarnings.Of(embedded, TimeProvider.System)));
-    }
-
-    [Theory]
-    [InlineData("rw", null, false, "^INSECURE: the Orleans ports")]
-    [InlineData(null, "ro", true, "^INSECURE: the endpoints")]
-    [InlineData("rw", null, true, "^$")]
-    public void Warning_OnlyTheWebUiIsOpen_CountsOnlyTheReadWritePassword(string? write, string? read, bool usesTls, string text)
-    {
-        var settings = EmbeddedSettings.Read(
-            new() { Web = "127.0.0.1:8000", Identity = new(), ReadWriteSecret = write, ReadOnlySecret = read },
-            new(), clustering: null, new(HasRegister: false, usesTls));
-
-        Assert.Matches(text, string.Concat(SecurityWarnings.Of(settings, TimeProvider.System)));
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class AccessTests(OneNode one)
     {
         using var node = new ViewerNode();
         var rights = new AccessPolicy(
-            new() { AllowRemote = allowed, ReadOnlySecret = readSecret, ReadWriteSecret = "rw" }, new(node, null!), new(TimeProvider.System), new(NullLoggerFactory.Instance));
+            new() { AllowRemote = allowed, ReadOnlySecret = readSecret }, new(node, null!), new(TimeProvider.System), new(NullLoggerFactory.Instance));
         var context = new DefaultHttpContext();
         context.Connection.RemoteIpAddress = remote is null ? null : IPAddress.Parse(remote);
         Assert.Equal(expected, rights.Anonymous(context).Level);
@@ -77,7 +77,7 @@ public sealed class AccessTests(OneNode one)
     [Theory]
     [InlineData("", "local", "")]
     [InlineData("cluster", "cluster", "cluster")]
-    [InlineData("rw", "local rw", "rw")]
+    [InlineData("rw", "rw", "rw")]
     [InlineData("ro", "ro", "")]
     [InlineData("cluster rw", "cluster rw", "rw")]
     [InlineData("cluster ro", "cluster ro", "cluster")]

@@ -136,6 +136,9 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
                     endpoints.Listen = $"127.0.0.1:{_ports[0]}";
                     endpoints.Web = $"127.0.0.1:{_ports[1]}";
                     endpoints.Identity = new() { Secret = Secret };
+
+                    // The test cluster's Orleans ports have no credentials.
+                    endpoints.Insecure = true;
                 })
                 .Services.AddHealthChecks().AddDoozerNode();
         });

@@ -24,6 +24,10 @@ internal sealed class GatewayFinder : IGatewayListProvider
     // A healthy node answers within milliseconds.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
+    private const string ClosedGateways =
+        "no node opens an Orleans gateway, as when the nodes have only passwords (DOOZER_RWSECRET); set SinglePort in the "
+        + "client's options and append the password to the URI (&sk=PASSWORD), or set DOOZER_SECRET on all nodes and clients";
+
     private readonly string _names;
     private readonly Func<NodeAddress, Action, Task<ClusterTable>> _queryNode;
     private readonly TimeProvider _time;
@@ -132,6 +136,11 @@ internal sealed class GatewayFinder : IGatewayListProvider
         try
         {
             table = (await query.Answer.WaitAsync(QueryTimeout, _time, stop).ConfigureAwait(false)).Table;
+            if (table.HasClosedGateways)
+            {
+                return (null, new(FailureKind.Rejected, ClosedGateways) { Name = $"{node}" });
+            }
+
             return dial.NeedsRevision
                 ? (table with { Revision = await GetRevisionAsync(node.Name, table).ConfigureAwait(false) }, null)
                 : (table, null);

@@ -14,6 +14,9 @@ internal sealed record ClusterTable(
     /// <summary>Gets all rows of the membership table.</summary>
     public IReadOnlyList<SiloRow> Silos { get; init; } = [];
 
+    /// <summary>Gets whether the cluster has active nodes, none of which opens a gateway.</summary>
+    public bool HasClosedGateways => Gateways.Count == 0 && Silos.Any(row => row.Status == (int)SiloStatus.Active);
+
     NodeInfo INodeLink.Node => this;
 
     bool INodeLink.IsOpen => false;

@@ -50,7 +50,7 @@ internal static class DrillSilo
             {
                 endpoints.Listen = plan.Address;
                 endpoints.Web = plan.HasWeb ? plan.Web : null;
-                endpoints.Insecure = secret is null;
+                endpoints.Insecure = secret is null || plan.Table is not null;
             });
             silo.Services.AddHealthChecks().AddDoozerNode();
         }
