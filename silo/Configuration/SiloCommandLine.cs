@@ -207,6 +207,7 @@ internal static class SiloCommandLine
             Web = WebCommandLine.Read(given, name.Host),
             ReadWriteSecret = given.Text(Setting.Rwsecret),
             ReadOnlySecret = given.Text(Setting.Rosecret),
+            AcceptsInsecure = SecurityCommandLine.AcceptsInsecure(given),
             HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
             ReplacesDamaged = given.Flag(ReplaceDamaged, Setting.ReplaceDamaged),
             Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [DoozerOptions.DefaultStore]),

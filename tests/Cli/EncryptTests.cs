@@ -184,7 +184,7 @@ public sealed class EncryptTests : EncryptionTest
     [Fact]
     public async Task Encrypt_AllFiles_NeedsForceAndSkipsDoozersOwn()
     {
-        string[] own = ["/reminder/shop/changed", "/orleans/blue/version", "/job/night/state", "/keys/shop/1", State];
+        string[] own = ["/reminder/shop/changed", "/orleans/blue/version", "/job/night/state", State];
         Array.ForEach([.. own, "/app/x"], path => Store.Set(path, "(cleared)"));
 
         Assert.Contains("--force", (await WithKeysAsync("encrypt", "/**")).Error, StringComparison.Ordinal);
@@ -193,6 +193,16 @@ public sealed class EncryptTests : EncryptionTest
 
         Assert.Equal(FirstKeyId, KeyIdAt("/app/x"));
         Assert.All(own, path => Assert.Null(KeyIdAt(path)));
+    }
+
+    [Fact]
+    public async Task Encrypt_DataProtectionKeys_NeedsNoForce()
+    {
+        Store.Set("/keys/shop/1", "<key/>");
+
+        await WithKeysAsync("encrypt", "/keys/shop/*");
+
+        Assert.Equal(FirstKeyId, KeyIdAt("/keys/shop/1"));
     }
 
     [Fact]

@@ -46,6 +46,7 @@ internal sealed class Servers : IAsyncDisposable
         {
             node.Environment["DOOZER_RWSECRET"] = readWrite ?? "";
             node.Environment["DOOZER_ROSECRET"] = readOnly ?? "";
+            node.Environment["DOOZER_INSECURE"] = "false";
         }
 
         await Nodes[0].StartAsync();

@@ -60,6 +60,8 @@ public sealed class EmbeddedSideTests : PassTest, IAsyncLifetime
 
     private CopySide Describe(string clusterId) => CopySide.Embedded($"doozer:?ca={_address}", clusterId, silo => silo
         .AddDoozerGrainStorage("named")
+        .ConfigureServices(services => services.ConfigureAll<DoozerGrainStorageOptions>(
+            storage => storage.GrainStorageSerializer = MemoryDatabase.Serializer))
         .Configure<DoozerClientOptions>(client =>
         {
             client.RequestTimeout = TestTimes.Hang;
