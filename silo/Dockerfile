@@ -29,7 +29,7 @@ COPY --from=build /out/doozerd /out/doozer /usr/local/bin/
 COPY --from=build --chown=1654:1654 /data /data
 # The base image's non-root user.
 USER 1654:1654
-VOLUME /data
+# The image declares no VOLUME, because an anonymous volume would keep doozerd from noticing a forgotten one.
 # Doozer clients and the web UI. The rest are for the private network only: silos, membership register, Orleans clients.
 EXPOSE 8046 8000 18046 23046 28046
 STOPSIGNAL SIGTERM

@@ -98,6 +98,7 @@ internal static class SiloCommand
                 settings = await application.ApplyAsync(settings, external, stop);
             }
 
+            settings.RequireSafe();
             if (settings.IsOffline)
             {
                 await DirectoryPreparation.RunOfflineAsync(settings, stop);

@@ -175,6 +175,11 @@ public static class DoozerResourceBuilderExtensions
                     context.Args.Add(string.Join(',', cluster.Addresses));
                 }
 
+                if (cluster.DataDirectory is null)
+                {
+                    context.Args.Add("--temporary");
+                }
+
                 context.Args.Add("-d");
                 context.Args.Add(FindDirectory());
             });

@@ -15,7 +15,7 @@ internal sealed class ExternalSettings
 {
     private readonly Dictionary<Setting, ExternalValue> _values = [];
     private readonly List<string> _notices = [];
-    private readonly List<string> _warnings = [];
+    private readonly List<Doubt> _doubts = [];
 
     private ExternalSettings()
     {
@@ -25,7 +25,10 @@ internal sealed class ExternalSettings
     public IReadOnlyList<string> Notices => _notices;
 
     /// <summary>Gets the warnings about settings that probably do not have the intended effect.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
+    public IReadOnlyList<string> Warnings => _doubts.ConvertAll(doubt => doubt.Text);
+
+    /// <summary>Gets those of the <see cref="Warnings"/> that fail every start.</summary>
+    public IReadOnlyList<string> FatalWarnings => [.. _doubts.Where(doubt => doubt.IsFatal).Select(doubt => doubt.Text)];
 
     public ExternalValue? this[Setting setting] => _values.GetValueOrDefault(setting);
 
@@ -51,11 +54,18 @@ internal sealed class ExternalSettings
             .Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
         var entries = SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(prefixed.Select(ToEntry));
         settings._notices.AddRange(SiloConfiguration.DescribeLevels(entries));
-        settings._warnings.AddRange(MisplacedSettings.OfVariables(all));
-        settings._warnings.AddRange(MisplacedSettings.OfSections(directory));
-        foreach (var (text, isMistake) in MisplacedSettings.OfFiles(directory))
+        settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
+        settings._doubts.AddRange(MisplacedSettings.OfSections(directory));
+        foreach (var (doubt, isMistake) in MisplacedSettings.OfFiles(directory))
         {
-            (isMistake ? settings._warnings : settings._notices).Add(text);
+            if (isMistake)
+            {
+                settings._doubts.Add(doubt);
+            }
+            else
+            {
+                settings._notices.Add(doubt.Text);
+            }
         }
 
         return settings;
@@ -91,29 +101,33 @@ internal sealed class ExternalSettings
         foreach (var spelling in spellings)
         {
             var name = $"{source.Prefix}{spelling.Key}{source.Suffix}";
+            var isVital = SettingNames.IsVital(source.Prefix + spelling.Key);
             if (SettingNames.Find(spelling.Key) is not { } setting)
             {
                 var meant = Spelling.FindNearest(spelling.Key, Enum.GetValues<Setting>().Select(source.Write));
                 var hint = meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?";
-                _warnings.Add($"{name} is not known; {hint}");
+                _doubts.Add(new($"{name} is not known; {hint}", isVital));
             }
             else if (setting.IsSecret() && source == Source.File)
             {
-                _warnings.Add($"{name} is not used, because that file is often readable by others; set {setting.Variable()}");
+                _doubts.Add(new(
+                    $"{name} is not used, because that file is often readable by others; set {setting.Variable()}",
+                    IsFatal: !_values.ContainsKey(setting)));
             }
             else if (ReadTexts(setting, [.. spelling]) is not { } texts)
             {
-                _warnings.Add($"{name} is a list or a section, but a single value is expected");
+                _doubts.Add(new($"{name} is a list or a section, but a single value is expected", isVital));
             }
             else if (setting.IsSwitch() && texts[0].Length > 0 && !bool.TryParse(texts[0], out _))
             {
                 // An earlier version treated any other word as false, and an existing node may depend on that.
-                _warnings.Add($"{name}: write true or false, not '{texts[0]}'");
+                _doubts.Add(new($"{name}: write true or false, not '{texts[0]}'"));
             }
             else if (!found.TryAdd(setting, new(name, texts))
                 && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
             {
-                _warnings.Add($"{found[setting].Name} and {name} are the same setting with different values; remove one of them");
+                _doubts.Add(new(
+                    $"{found[setting].Name} and {name} are the same setting with different values; remove one of them", isVital));
             }
         }
 

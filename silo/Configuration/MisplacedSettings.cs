@@ -17,16 +17,18 @@ internal static class MisplacedSettings
     private static readonly string[] Extensions = [".json", ".jsonc", ".txt"];
 
     /// <summary>Describes each variable that resembles a setting but lacks the exact prefix.</summary>
-    public static IEnumerable<string> OfVariables(IEnumerable<(string Name, string Value)> variables) =>
+    public static IEnumerable<Doubt> OfVariables(IEnumerable<(string Name, string Value)> variables) =>
         from variable in variables
         where !variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase)
             && !SettingNames.IsForeign(variable.Name, variable.Value)
         let setting = SimilarNames.FindSetting(variable.Name, Enum.GetNames<Setting>())
         where setting is not null
-        select $"{variable.Name} is not known; did you mean {Enum.Parse<Setting>(setting).Variable()}?";
+        select new Doubt(
+            $"{variable.Name} is not known; did you mean {Enum.Parse<Setting>(setting).Variable()}?",
+            SettingNames.IsVital(variable.Name));
 
     /// <summary>Describes each misnamed or misplaced section of appsettings.json.</summary>
-    public static IEnumerable<string> OfSections(string directory)
+    public static IEnumerable<Doubt> OfSections(string directory)
     {
         foreach (var section in SiloConfiguration.ReadFile(directory).GetChildren())
         {
@@ -35,29 +37,31 @@ internal static class MisplacedSettings
                 && Spelling.FindNearest(section.Key, Sections) is not null
                 && section.GetChildren().Any(child => SettingNames.Find(child.Key) is not null))
             {
-                yield return $"the section \"{section.Key}\" in {SiloConfiguration.FileName} is not read; "
-                    + $"did you mean \"{SiloConfiguration.Section}\"?";
+                yield return new(
+                    $"the section \"{section.Key}\" in {SiloConfiguration.FileName} is not read; "
+                        + $"did you mean \"{SiloConfiguration.Section}\"?",
+                    HasVitalKey(section));
             }
 
             // Other top-level keys may belong to another program.
             if (SettingNames.Find(section.Key) is Setting.Attach or Setting.BootUri)
             {
-                yield return $"{section.Key} in {SiloConfiguration.FileName} is not read there; "
-                    + $"move it into the section \"{SiloConfiguration.Section}\"";
+                yield return new($"{section.Key} in {SiloConfiguration.FileName} is not read there; "
+                    + $"move it into the section \"{SiloConfiguration.Section}\"");
             }
 
             // A misplaced brace nests the section inside another one.
             if (!isOwnSection && FindList(section) is { } nested)
             {
-                yield return $"{nested} in {SiloConfiguration.FileName} is not read there; "
-                    + $"move the section \"{SiloConfiguration.Section}\" to the top level, beside \"{section.Key}\"";
+                yield return new($"{nested} in {SiloConfiguration.FileName} is not read there; "
+                    + $"move the section \"{SiloConfiguration.Section}\" to the top level, beside \"{section.Key}\"");
             }
         }
     }
 
     /// <summary>Describes each other file that has a "Doozer" section. A file that may belong to an application in the same
     /// directory is not a mistake for certain, so it must not keep the node from starting.</summary>
-    public static IEnumerable<(string Text, bool IsMistake)> OfFiles(string directory)
+    public static IEnumerable<(Doubt Doubt, bool IsMistake)> OfFiles(string directory)
     {
         // Examples: appsettings.Production.json, Appsettings.json, appsettings.json.txt and doozerd.json.
         string[] files = Directory.Exists(directory)
@@ -76,9 +80,25 @@ internal static class MisplacedSettings
             {
                 var remedy = $"move its \"{SiloConfiguration.Section}\" section to {SiloConfiguration.FileName}";
                 yield return MayBelongToApplication(directory, file)
-                    ? ($"{file} is not read; if it is meant for doozerd, {remedy}", false)
-                    : ($"{file} is not read; {remedy}", true);
+                    ? (new($"{file} is not read; if it is meant for doozerd, {remedy}"), false)
+                    : (new($"{file} is not read; {remedy}", HasVitalKey(directory, file)), true);
             }
+        }
+    }
+
+    private static bool HasVitalKey(IConfigurationSection section) =>
+        section.GetChildren().Any(child => SettingNames.IsVital(child.Path));
+
+    private static bool HasVitalKey(string directory, string file)
+    {
+        try
+        {
+            return HasVitalKey(SiloConfiguration.ReadFile(directory, file).GetSection(SiloConfiguration.Section));
+        }
+        catch (SettingsException)
+        {
+            // The syntax error may hide such a key.
+            return true;
         }
     }
 

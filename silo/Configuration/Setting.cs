@@ -18,6 +18,7 @@ internal enum Setting
     Cluster,
     Data,
     Memory,
+    Temporary,
     ReplaceDamaged,
     Stores,
     History,

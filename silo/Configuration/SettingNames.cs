@@ -17,6 +17,14 @@ internal static partial class SettingNames
     private static readonly Dictionary<string, Setting> Known =
         Enum.GetValues<Setting>().ToDictionary(setting => Spelling.Normalize($"{setting}"), StringComparer.Ordinal);
 
+    // A node could lose or expose data without these. Users also guess the last two names.
+    private static readonly string[] VitalNames =
+    [
+        nameof(Setting.Attach), nameof(Setting.BootUri), nameof(Setting.Data), nameof(Setting.Secret), nameof(Setting.SecretFile),
+        nameof(Setting.Rwsecret), nameof(Setting.Rosecret), nameof(Setting.Tlsca), nameof(Setting.Tlscert),
+        nameof(Setting.Tlskey), nameof(Setting.Tlsname), "Peers", "Password",
+    ];
+
     /// <summary>Finds the setting with a name, or null.</summary>
     public static Setting? Find(string name) => Known.TryGetValue(Spelling.Normalize(name), out var setting) ? setting : null;
 
@@ -27,7 +35,11 @@ internal static partial class SettingNames
 
     /// <summary>Determines whether a setting is Boolean.</summary>
     public static bool IsSwitch(this Setting setting) =>
-        setting is Setting.Memory or Setting.WebRemote or Setting.Insecure or Setting.DynamicPorts or Setting.ReplaceDamaged;
+        setting is Setting.Memory or Setting.Temporary or Setting.WebRemote or Setting.Insecure or Setting.DynamicPorts
+            or Setting.ReplaceDamaged;
+
+    /// <summary>Determines whether a name has Doozer's prefix, and resembles a credential, the peers or the directory.</summary>
+    public static bool IsVital(string name) => SimilarNames.FindAfterOwnPrefix(name, VitalNames) is not null;
 
     /// <summary>Determines whether a variable is meant for another program or is a Kubernetes service variable.</summary>
     /// <param name="name">The variable's name, without its prefix.</param>

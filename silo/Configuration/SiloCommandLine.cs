@@ -32,6 +32,12 @@ internal static class SiloCommandLine
         Description = "Keep no data on disk. When the node stops, its data is lost; it starts as a new node. [DOOZER_MEMORY]",
     };
 
+    private static readonly Option<bool> Temporary = new("--temporary")
+    {
+        Description = "The data may be lost, as in a test. Otherwise, a node that other machines can reach creates no data in "
+            + "tmpfs, a container's own file system or an emptyDir. [DOOZER_TEMPORARY]",
+    };
+
     private static readonly Option<bool> ReplaceDamaged = new("--replace-damaged")
     {
         Description = "If the journal is damaged and the other nodes have a quorum, move it aside and join as a new node. "
@@ -127,7 +133,7 @@ internal static class SiloCommandLine
             AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
             AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
             Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort, AddressCommandLine.DynamicPorts,
-            WebCommandLine.Remote, WebCommandLine.Host, ReplaceDamaged, Version,
+            WebCommandLine.Remote, WebCommandLine.Host, ReplaceDamaged, Temporary, Version,
         ];
         foreach (var option in all)
         {
@@ -154,7 +160,7 @@ internal static class SiloCommandLine
         var given = new GivenSettings(result, external);
         try
         {
-            return Read(result, given);
+            return Read(result, given) with { FatalWarnings = external.FatalWarnings };
         }
         catch (SettingsException exception) when (given.Warnings.Count > 0)
         {
@@ -202,6 +208,7 @@ internal static class SiloCommandLine
             Address = address.Address,
             ClusterName = cluster,
             DataDirectory = data,
+            IsTemporary = given.Flag(Temporary, Setting.Temporary),
             Identity = SecurityCommandLine.RequireProtection(given, identity, name, listen),
             OrleansIdentity = identity is { AsksOthers: true } ? identity : null,
             Web = WebCommandLine.Read(given, name.Host),

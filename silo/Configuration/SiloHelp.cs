@@ -12,7 +12,7 @@ internal sealed class SiloHelp : SynchronousCommandLineAction
 
     private static readonly Group[] Groups =
     [
-        new("Run a node", ["--listen", "--attach", "--data", "--memory", "--cluster", "--help", "--version"]),
+        new("Run a node", ["--listen", "--attach", "--data", "--memory", "--temporary", "--cluster", "--help", "--version"]),
         new("Secure the cluster", ["--secret-file", "--insecure", "--tlsca", "--tlscert", "--tlskey", "--tlsname"]),
         new("Serve the web UI", ["--web", "--web-remote", "--web-host"]),
         new("Configure the network", ["--advertise", "--silo-port", "--gateway-port", "--boot", "--dynamic-ports"]),

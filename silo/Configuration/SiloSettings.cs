@@ -1,6 +1,7 @@
 using System.Net;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Runtime;
 
 namespace Doozer.Silo;
 
@@ -43,6 +44,12 @@ internal sealed record SiloSettings(
 
     /// <summary>Gets whether a node with a damaged journal replaces itself (--replace-damaged).</summary>
     public bool ReplacesDamaged { get; init; }
+
+    /// <summary>Gets whether the data may be lost (--temporary).</summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>Gets whether the embedded silo that owns the directory runs in the Development environment.</summary>
+    public bool IsDevelopment { get; init; }
 
     /// <summary>Gets the election timeout, and the intervals that follow from it.</summary>
     public ConsensusTimes Times { get; init; } = new();
@@ -105,8 +112,13 @@ internal sealed record SiloSettings(
     /// <summary>Gets the warnings about settings that are unknown or probably do not have the intended effect.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>Gets those of the <see cref="Warnings"/> that also keep a node with data from starting.</summary>
+    public IReadOnlyList<string> FatalWarnings { get; init; } = [];
+
     /// <summary>Gets the advertised address of this node's membership register.</summary>
     public string RegisterAddress => new ServerAddress(Name.Host, RegisterPort).ToString();
+
+    private bool IsDeployed => Embedded is null ? !IPAddress.IsLoopback(Listen!.Address) : !IsDevelopment;
 
     /// <summary>Returns the settings of this node at another IP address, after any restore or recovery has run.</summary>
     public SiloSettings MoveTo(IPAddress next)
@@ -128,6 +140,7 @@ internal sealed record SiloSettings(
     {
         options.DataDirectory = DataDirectory;
         options.InMemory = DataDirectory is null;
+        options.IsTemporary = IsTemporary;
 
         // A silo's ClusterId may be any text, but this name becomes part of a path.
         if (Served is null || DoozerOptionsValidator.IsName(ClusterName))
@@ -165,6 +178,24 @@ internal sealed record SiloSettings(
         var options = new DoozerOptions();
         Apply(options);
         return DoozerOptionsValidator.Describe(options) is { } problem ? throw new SettingsException(problem) : this;
+    }
+
+    /// <summary>Verifies that the final settings of a start, a restore or a recovery can neither lose nor expose data.</summary>
+    /// <exception cref="SettingsException">They can.</exception>
+    public void RequireSafe()
+    {
+        if (FatalWarnings.Count > 0)
+        {
+            throw new SettingsException("not started, because an ignored setting could lose or expose data; "
+                + "correct or remove it: " + string.Join("; ", FatalWarnings));
+        }
+
+        // A recovery needs an existing journal, and reports a missing one itself.
+        if (IsDeployed && !IsTemporary && !Recover
+            && VolatileDirectory.FindRefusal(DataDirectory, "add --temporary") is { } refusal)
+        {
+            throw new SettingsException($"not started, because {refusal}");
+        }
     }
 }
 

@@ -20,6 +20,20 @@ internal sealed class ApplicationSettings(
 
     private string SectionName => result.GetValue(Section) ?? DefaultSection;
 
+    private string EnvironmentName
+    {
+        get
+        {
+            if (Path.GetFileName(result.GetValue(SettingsFile))?.Split('.') is [var name, var environment, _]
+                && name.Equals("appsettings", StringComparison.OrdinalIgnoreCase))
+            {
+                return environment;
+            }
+
+            return variables["DOTNET_ENVIRONMENT"] ?? variables["ASPNETCORE_ENVIRONMENT"] ?? Environments.Production;
+        }
+    }
+
     /// <summary>Applies the application's settings, if there are any and the command describes no other node.</summary>
     /// <exception cref="SettingsException">The options conflict, or the settings are not those of a storage silo.</exception>
     /// <exception cref="OrleansConfigurationException">The silo would reject its settings.</exception>
@@ -27,6 +41,10 @@ internal sealed class ApplicationSettings(
         SiloSettings settings, ExternalSettings external, CancellationToken cancellationToken)
     {
         WarnAboutUnreadFile();
+        settings = settings with
+        {
+            IsDevelopment = EnvironmentName.Equals(Environments.Development, StringComparison.OrdinalIgnoreCase),
+        };
         var hasNodeOptions = settings.Embedded is not null || Array.Exists(NodeOptions, name => IsGiven(result, name));
         if (NamesSilo(result))
         {
@@ -129,7 +147,9 @@ internal sealed class ApplicationSettings(
             ClusterName = Given("-c") ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
             OrleansIdentity = plan.Identity is { AsksOthers: true } ? plan.Identity : null,
             Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)) { ListSetting = "Peers" },
-            Warnings = [.. DoubtfulSettings.Find(section), .. plan.Doubts],
+            IsTemporary = settings.IsTemporary || section.Temporary,
+            Warnings = [.. DoubtfulSettings.RequireNoFatal(section, variables), .. plan.Doubts],
+            FatalWarnings = [],
         };
         report($"using the application's settings: Address {plan.Self}, Peers [{string.Join(", ", section.Peers)}]");
 
@@ -145,7 +165,7 @@ internal sealed class ApplicationSettings(
     // The application's working directory is unknown, and that of this command must not choose the data directory.
     private SiloPlan CreatePlan(SiloSection section, string? contentRoot)
     {
-        var machine = Machine.Read(contentRoot) with { Credentials = ReadCredentials() };
+        var machine = Machine.Read(contentRoot) with { Credentials = ReadCredentials(), Variables = variables };
         var plan = SiloPlan.Create(section, machine with { WorkingDirectory = contentRoot ?? machine.WorkingDirectory });
         var setting = section.PathOf(nameof(section.DataDirectory));
         if (section.DataDirectory is null)
@@ -185,8 +205,7 @@ internal sealed class ApplicationSettings(
         }
 
         yield return file.FullName;
-        var environment = variables["DOTNET_ENVIRONMENT"] ?? variables["ASPNETCORE_ENVIRONMENT"] ?? Environments.Production;
-        yield return Path.ChangeExtension(file.FullName, $"{environment}.json");
+        yield return Path.ChangeExtension(file.FullName, $"{EnvironmentName}.json");
     }
 
     private IConfigurationRoot ReadConfiguration(List<string> files)

@@ -103,7 +103,7 @@ public sealed class HostingTests
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton<ILoggerFactory>(log);
         builder.UseOrleans(silo => silo.UseLocalhostClustering(port, TestPorts.Take())
-            .AddDoozer(node => node.DataDirectory = directory.FullName));
+            .AddDoozer(node => (node.DataDirectory, node.IsTemporary) = (directory.FullName, true)));
         builder.Services.AddDoozerClient();
         using var host = builder.Build();
         await host.StartAsync();

@@ -10,8 +10,12 @@ public sealed class EmbeddedTargetTests(RedisFixture servers) : RedisTest(server
 
     private string Uri => $"doozer:?ca={_address}";
 
-    private Dictionary<string, string?> Settings =>
-        new() { ["Orleans:Doozer:Address"] = _address, ["Orleans:Doozer:DataDirectory"] = Path.Combine(_home, "data") };
+    private Dictionary<string, string?> Settings => new()
+    {
+        ["Orleans:Doozer:Address"] = _address,
+        ["Orleans:Doozer:DataDirectory"] = Path.Combine(_home, "data"),
+        ["Orleans:Doozer:Temporary"] = "true",
+    };
 
     public void Dispose() => Directory.Delete(_home, recursive: true);
 

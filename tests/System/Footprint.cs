@@ -28,6 +28,7 @@ internal static class Footprint
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["Orleans:Doozer:Address"] = $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}";
         builder.Configuration["Orleans:Doozer:DataDirectory"] = directory.Path;
+        builder.Configuration["Orleans:Doozer:Temporary"] = "true";
         builder.UseOrleans(silo => silo.UseEmbeddedDoozer().Configure<DoozerOptions>(store => store.History = history));
         if (isBinary)
         {

@@ -48,11 +48,12 @@ public sealed class OutageAlertTests
     {
         var peers = $"{name}1,{name}2,{name}3";
         var data = Path.Combine(host.Folder, "data");
-        string[] server = [Programs.Doozerd, "-l", $"{name}{number}", "-a", peers, "-w", "0.0.0.0:8000", "-d", data];
+        string[] server =
+            [Programs.Doozerd, "-l", $"{name}{number}", "-a", peers, "-w", "0.0.0.0:8000", "-d", data, "--temporary"];
         string[] silo =
         [
             Programs.EmbeddedSample, $"--Orleans:Doozer:Address={name}{number}", $"--Orleans:Doozer:Peers={peers}",
-            $"--Orleans:Doozer:DataDirectory={data}",
+            $"--Orleans:Doozer:DataDirectory={data}", "--Orleans:Doozer:Temporary=true",
         ];
         return ChildProcess.StartWithLog(
             name, Programs.StartInfo("env", [.. Enter(host), .. name == "db" ? server : silo], host.Folder));

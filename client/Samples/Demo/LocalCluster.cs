@@ -16,7 +16,10 @@ internal sealed class LocalCluster : IDisposable
 
         ChildProcess CreateNode(PortBlock block, int index) => new(
             doozerd, directory,
-            ["--listen", _addresses[index], "--attach", string.Join(',', _addresses), "--web", $"127.0.0.1:{block.Web}"]);
+            [
+                "--listen", _addresses[index], "--attach", string.Join(',', _addresses), "--web", $"127.0.0.1:{block.Web}",
+                "--temporary",
+            ]);
     }
 
     public IReadOnlyList<ChildProcess> Nodes { get; }

@@ -22,6 +22,11 @@ public sealed class DoozerOptions
     /// and demos. The default is false.</summary>
     public bool InMemory { get; set; }
 
+    /// <summary>Gets or sets whether the data in <see cref="DataDirectory"/> may be lost, as in a test. Otherwise, a silo outside
+    /// the Development environment refuses to create its data in memory-backed storage, a container's own file system or an
+    /// <c>emptyDir</c>. The default is false.</summary>
+    public bool IsTemporary { get; set; }
+
     /// <summary>Gets or sets whether the node only joins and never bootstraps a store, even if none exists. This is rarely
     /// needed: the silos use their membership table to bootstrap each store exactly once, regardless of start order or lost
     /// disks. The default is false.</summary>
@@ -160,8 +165,8 @@ public sealed class DoozerOptions
     /// <summary>Gets or sets whether the endpoints may still set <see cref="Address"/>. Any later assignment ends that.</summary>
     internal bool EndpointsChooseAddress { get; set; }
 
-    /// <summary>Gets or sets whether the data directory is not meant to last, as in a test cluster.</summary>
-    internal bool IsTemporary { get; set; }
+    /// <summary>Gets or sets the name under which the application sets <see cref="IsTemporary"/>, for messages.</summary>
+    internal string TemporarySetting { get; set; } = $"{nameof(DoozerOptions)}.{nameof(IsTemporary)}";
 
     /// <summary>Gets or sets the silo's <c>ClusterId</c>, which is null until the silo has been created.</summary>
     internal string? OrleansClusterId { get; set; }

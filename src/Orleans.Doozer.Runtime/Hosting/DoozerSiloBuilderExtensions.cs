@@ -166,6 +166,13 @@ public static class DoozerSiloBuilderExtensions
             throw new OrleansConfigurationException(problem);
         }
 
+        var isDeployed = silo.GetService<IHostEnvironment>()?.IsDevelopment() != true;
+        if (isDeployed && !options.IsTemporary
+            && VolatileDirectory.FindRefusal(options.DataDirectory, $"set {options.TemporarySetting} to true") is { } refusal)
+        {
+            throw new OrleansConfigurationException($"The silo cannot start, because {refusal}.");
+        }
+
         var open = silo.GetService<NodeIdentity.Opener>() ?? NodeIdentity.Open;
         return open(options);
     }

@@ -1,11 +1,10 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Orleans.Doozer.Runtime;
 
 namespace Orleans.Doozer.Server;
 
 /// <summary>Warns that a disk is nearly full or not mounted. The node's status reports a disk that is already full.</summary>
-internal static partial class DiskWarnings
+internal static class DiskWarnings
 {
     private const long WarningBytes = 1L << 30;
     private const int WarningDivisor = 8;
@@ -49,10 +48,10 @@ internal static partial class DiskWarnings
             }
 
             var missing = FindUnmounted(
-                Resolve(Path.GetFullPath(directory)),
+                MountTable.Resolve(Path.GetFullPath(directory)),
                 File.ReadAllText("/etc/fstab"),
-                File.ReadAllText("/proc/self/mountinfo"),
-                path => Resolve(path));
+                File.ReadAllText(MountTable.Current),
+                path => MountTable.Resolve(path));
             return missing is var (disk, place)
                 ? [$"the disk {disk} is not mounted at {place}, where the data directory '{directory}' belongs; "
                     + $"mount it ('mount {place}'), or add the option 'noauto' to its line in /etc/fstab to run without it"]
@@ -73,50 +72,21 @@ internal static partial class DiskWarnings
     internal static (string Disk, string Place)? FindUnmounted(
         string directory, string fstab, string mountInfo, Func<string, string> resolve)
     {
-        var mounts = (from fields in ReadRows(mountInfo)
+        var mounts = (from fields in MountTable.ReadRows(mountInfo)
                       let place = fields[4].TrimEnd('/')
-                      where IsBelow(directory, place)
+                      where MountTable.IsBelow(directory, place)
                       orderby place.Length
                       let file = (fields[2], fields[^1], fields[3].TrimEnd('/') + directory[place.Length..])
                       select (place.Length, File: file)).ToList();
 
         // systemd bind-mounts a service's directory onto itself. Such a mount does not change the disk, so it is skipped.
         var depth = mounts.Where(mount => mount.File == mounts[^1].File).Select(mount => mount.Length).FirstOrDefault();
-        return (from fields in ReadRows(fstab)
+        return (from fields in MountTable.ReadRows(fstab)
                 where fields.Length > 2 && fields[1].StartsWith('/') && fields[1] != fields[0] && !Diskless.Contains(fields[2])
                 let options = fields.ElementAtOrDefault(3)?.Split(',') ?? []
                 where !options.Contains("noauto") || options.Contains("x-systemd.automount")
                 let place = resolve(fields[1]).TrimEnd('/')
-                where place.Length > depth && IsBelow(directory, place)
+                where place.Length > depth && MountTable.IsBelow(directory, place)
                 select ((string, string)?)(fields[0], fields[1])).FirstOrDefault();
     }
-
-    private static bool IsBelow(string path, string place) => $"{path}/".StartsWith($"{place}/", StringComparison.Ordinal);
-
-    private static IEnumerable<string[]> ReadRows(string table) =>
-        from line in table.Split('\n')
-        let fields = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
-        where fields.Length > 0 && !fields[0].StartsWith('#')
-        select Array.ConvertAll(fields, Unescape);
-
-    private static string Unescape(string field) =>
-        Escape().Replace(field, match => $"{(char)Convert.ToInt32(match.Value[1..], 8)}");
-
-    // The directory may not exist yet. Like the operating system, this treats more than 40 links as a cycle.
-    private static string Resolve(string path, int links = 40)
-    {
-        if (Path.GetDirectoryName(path) is not { } parent)
-        {
-            return path;
-        }
-
-        var (above, name) = (Resolve(parent, links), Path.GetFileName(path));
-        var place = Path.Combine(above, name);
-        return links > 0 && new FileInfo(place).LinkTarget is { } target
-            ? Resolve(Path.GetFullPath(target, above), links - 1)
-            : place;
-    }
-
-    [GeneratedRegex(@"\\[0-7]{3}")]
-    private static partial Regex Escape();
 }

@@ -32,13 +32,19 @@ public static class EmbeddedNode
 
         var host = builder.Services.Select(service => service.ImplementationInstance).OfType<IHostEnvironment>().LastOrDefault();
         var settings = new SiloSection(builder.Configuration, sectionName);
-        var plan = SiloPlan.Create(settings, Machine.Read(host?.ContentRootPath));
+        var machine = Machine.Read(host?.ContentRootPath);
+        if (host?.IsDevelopment() != true)
+        {
+            machine = machine with { DeployedEnvironment = host?.EnvironmentName ?? Environments.Production };
+        }
+
+        var plan = SiloPlan.Create(settings, machine);
         plan = plan with { ReplacesDamaged = settings.ReplaceDamaged };
         AddMembership(builder, settings, plan);
         FilteredSiloLifecycle.AddTo(builder.Services);
         StartupSignals.AddTo(builder.Services);
         builder.Services.AddSingleton(plan);
-        StartupCheck.AddTo(builder.Services, settings, plan);
+        StartupCheck.AddTo(builder.Services, settings, plan, machine.Variables);
         if (plan.DataDirectory is not null)
         {
             AddStore(builder, settings, plan);
@@ -75,10 +81,13 @@ public static class EmbeddedNode
     private static void AddStore(ISiloBuilder builder, SiloSection settings, SiloPlan plan)
     {
         var historyBytes = settings.HistoryBytes;
+        var isTemporary = settings.Temporary;
         builder.AddDoozer(store =>
         {
             store.DataDirectory = plan.DataDirectory;
             store.HistoryBytes = historyBytes ?? store.HistoryBytes;
+            store.IsTemporary |= isTemporary;
+            store.TemporarySetting = settings.NameOf(nameof(settings.Temporary));
         });
         builder.AddDoozerEndpoints(endpoints =>
         {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -7,10 +8,10 @@ using Orleans.Doozer.Clustering;
 namespace Orleans.Doozer.Embedded;
 
 /// <summary>
-/// Keeps a silo from writing to a store that the application did not choose, because a setting arrived after the call or is
-/// doubtful.
+/// Keeps a silo from running without a store, credential or encryption that the application chose, because a setting arrived
+/// after the call or is doubtful.
 /// </summary>
-internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
+internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan, IConfiguration variables)
 {
     public const string OtherMembership =
         "UseEmbeddedDoozer: the silo has another membership provider. Remove it, for example UseLocalhostClustering or the "
@@ -22,20 +23,24 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
 
     private readonly ILookup<string, string> _atCall = settings.TakeSnapshot();
     private readonly SiloEndpoints _endpoints = new(plan);
+    private List<string>? _doubts;
     private volatile bool _isValidated;
 
-    public static void AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan)
+    public static void AddTo(IServiceCollection services, SiloSection settings, SiloPlan plan, IConfiguration variables)
     {
-        var check = new StartupCheck(settings, plan);
+        var check = new StartupCheck(settings, plan, variables);
 
         // The silo opens its data directory before the validators run, but after it has read these options.
-        services.Configure<DoozerOptions>(_ => check.RequireSameStore());
+        services.Configure<DoozerOptions>(_ => check.RequireSettingsInEffect());
         services.Configure<EndpointOptions>(check._endpoints.Configure);
         services.AddSingleton(check).AddSingleton<IConfigurationValidator, Validator>();
     }
 
     /// <summary>Gets the doubtful settings. They are found once, when the host has all its configuration sources.</summary>
-    public IReadOnlyList<string> Doubts => field ??= [.. DoubtfulSettings.Find(settings), .. plan.Doubts];
+    public IReadOnlyList<string> Doubts => CheckDoubts();
+
+    /// <exception cref="OrleansConfigurationException">A doubt is fatal.</exception>
+    private List<string> CheckDoubts() => _doubts ??= [.. DoubtfulSettings.RequireNoFatal(settings, variables), .. plan.Doubts];
 
     private IEnumerable<string> FindChangedKeys()
     {
@@ -43,13 +48,15 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         return now.Concat(_atCall).Select(values => values.Key).Distinct().Where(key => !now[key].SequenceEqual(_atCall[key]));
     }
 
-    private void RequireSameStore()
+    private void RequireSettingsInEffect()
     {
         // A settings file may be reloaded while the silo runs, and IOptionsSnapshot then builds the options again.
-        if (!_isValidated && FindChangedKeys().Intersect(SiloSection.StoreKeys).FirstOrDefault() is { } key)
+        if (!_isValidated && FindChangedKeys().Except(SiloSection.TuningKeys).FirstOrDefault() is { } key)
         {
             throw settings.Invalid(key, LateRemedy);
         }
+
+        CheckDoubts();
     }
 
     private void Validate(IMembershipTable table, EndpointOptions endpoints, ILoggerFactory loggers)
@@ -60,7 +67,7 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan)
         }
 
         _endpoints.Validate(endpoints, loggers.CreateLogger<SiloEndpoints>());
-        RequireSameStore();
+        RequireSettingsInEffect();
         _isValidated = true;
         var late = FindChangedKeys().Select(key => $"{settings.PathOf(key)} {LateRemedy}");
         foreach (var warning in Doubts.Concat(plan.Warnings).Concat(late))

@@ -8,6 +8,7 @@ internal static partial class SimilarNames
 {
     private const string Product = "DOOZER";
     private static readonly string[] Prefixes = [$"{Product}D", Product];
+    private static readonly string[] OwnPrefixes = [.. Prefixes, $"ORLEANS{Product}"];
 
     // A prefix may have one letter too few or too many.
     private static readonly int[] LengthOffsets = [0, -1, 1];
@@ -36,6 +37,24 @@ internal static partial class SimilarNames
          let nameDistance = Spelling.EditDistance(text[length..], known)
          where nameDistance <= 1
          orderby prefixDistance + nameDistance
+         select setting).FirstOrDefault();
+
+    /// <summary>Determines whether a name starts with <c>Doozer</c> or <c>Orleans:Doozer</c>, with any separators.</summary>
+    public static bool HasOwnPrefix(string name) =>
+        Array.Exists(OwnPrefixes, prefix => Spelling.Normalize(name).StartsWith(prefix, StringComparison.Ordinal));
+
+    /// <summary>
+    /// Finds the setting that follows Doozer's own prefix. Its name may have one wrong letter, and one more for each eight.
+    /// </summary>
+    public static string? FindAfterOwnPrefix(string name, IReadOnlyList<string> settings) =>
+        (from prefix in OwnPrefixes
+         let text = Spelling.Normalize(name)
+         where text.StartsWith(prefix, StringComparison.Ordinal)
+         from setting in settings
+         let known = Spelling.Normalize(setting)
+         let distance = Spelling.EditDistance(text[prefix.Length..], known)
+         where distance <= 1 + (known.Length / 8)
+         orderby distance, Math.Abs(text.Length - prefix.Length - known.Length)
          select setting).FirstOrDefault();
 
     /// <summary>

@@ -23,7 +23,7 @@ internal static class ApplicationSilo
                 .UseDoozerClustering($"127.0.0.1:{port}", [.. storagePorts.Select(each => $"127.0.0.1:{each}")], directory: null);
             if (data is not null)
             {
-                silo.AddDoozer(store => store.DataDirectory = data);
+                silo.AddDoozer(store => (store.DataDirectory, store.IsTemporary) = (data, true));
             }
         });
         builder.Services.AddSingleton(changes).AddDoozerClient();

@@ -25,6 +25,7 @@ internal static class EmbeddedSilo
             .AddDoozer(options =>
             {
                 options.DataDirectory = data;
+                options.IsTemporary = true;
                 StoreNames(stores).Except(options.Stores).ToList().ForEach(options.Stores.Add);
             }));
         if (isConcentrated)

@@ -47,6 +47,7 @@ internal sealed class ColdRun(string program, ProviderSystem system, string conn
 
         return silo.With("--Orleans:Doozer:Peers", string.Join(',', _ports.Select(peer => $"127.0.0.1:{peer}")))
             .With("--Orleans:Doozer:Address", $"127.0.0.1:{port}")
+            .With("--Orleans:Doozer:Temporary", "true")
             .With("--Orleans:Doozer:DataDirectory", Path.Combine(connection, $"{port}"));
     }
 }

@@ -116,6 +116,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
             .AddDoozer(store =>
             {
                 store.DataDirectory = Path.Combine(connection, $"{silo}");
+                store.IsTemporary = true;
                 store.HistoryBytes = historyBytes ?? store.HistoryBytes;
             })
             .AddDoozerGrainStorageAsDefault()

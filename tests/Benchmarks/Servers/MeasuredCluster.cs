@@ -144,9 +144,12 @@ internal sealed class MeasuredCluster : IAsyncDisposable
     {
         // By default, a node has a web UI with metrics, whose memory and CPU time must count.
         var web = node == 0 && _settings.Web is { } given ? given : $"127.0.0.1:{TestPorts.Take()}";
+
+        // A node on loopback needs no such option, and may be a released program, which lacks it.
+        string[] temporary = Endpoints[node].Host.StartsWith("127.", StringComparison.Ordinal) ? [] : ["--temporary"];
         string[] command =
         [
-            _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", web,
+            _settings.Doozerd, "-l", $"{Endpoints[node]}", "-w", web, .. temporary,
             "-d", Path.Combine(Home, $"n{node}"), "-a", string.Join(',', Endpoints.Take(_settings.Nodes)), .. _settings.Options,
         ];
         return ChildProcess.StartWithLog($"doozerd-{node}", _settings.Network.On(node, command), Home, _settings.Variables);

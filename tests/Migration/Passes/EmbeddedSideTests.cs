@@ -21,7 +21,12 @@ public sealed class EmbeddedSideTests : PassTest, IAsyncLifetime
         "local",
         silo => silo.UseEmbeddedDoozer().AddDoozerGrainStorage("named")
             .Configure<ClusterMembershipOptions>(table => table.IAmAliveTablePublishTimeout = TimeSpan.FromMilliseconds(200)),
-        new() { ["Orleans:Doozer:Address"] = _address, ["Orleans:Doozer:DataDirectory"] = _data.Path }));
+        new()
+        {
+            ["Orleans:Doozer:Address"] = _address,
+            ["Orleans:Doozer:DataDirectory"] = _data.Path,
+            ["Orleans:Doozer:Temporary"] = "true",
+        }));
 
     public async Task DisposeAsync()
     {

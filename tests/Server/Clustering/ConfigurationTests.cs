@@ -165,7 +165,7 @@ public sealed class ConfigurationTests : IDisposable
         var builder = Builder(Section($"127.0.0.1:{TestPorts.Take()}", ("Data", Path.Combine(_root, "register"))));
         builder.UseOrleans(orleans => orleans
             .ConfigureEndpoints(IPAddress.Loopback, TestPorts.Take(), TestPorts.Take())
-            .AddDoozer(options => options.DataDirectory = Path.Combine(_root, "store")));
+            .AddDoozer(options => (options.DataDirectory, options.IsTemporary) = (Path.Combine(_root, "store"), true)));
         using var host = builder.Build();
         await host.StartAsync();
 

@@ -125,12 +125,12 @@ public sealed class ApplicationSettingsTests : IDisposable
     [Fact]
     public async Task Restore_DoubtfulSetting_CreatesNoCluster()
     {
-        _variables["ORLEANS_DOOZER_PEERS"] = "127.0.0.1:8053";
+        _variables["ORLEANS_DOZER_PEERS"] = "127.0.0.1:8053";
 
         var settings = await ReadAsync("restore", "backup", "-d", _root);
         var refusal = Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan));
 
-        Assert.Contains("ORLEANS_DOOZER_PEERS is not read", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("ORLEANS_DOZER_PEERS is not read", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -271,11 +271,41 @@ public sealed class ApplicationSettingsTests : IDisposable
     [Fact]
     public async Task Serving_DoubtfulSettingAndNoData_CreatesNoCluster()
     {
-        _variables["ORLEANS_DOOZER_PEERS"] = "127.0.0.1:8053";
+        _variables["ORLEANS_DOZER_PEERS"] = "127.0.0.1:8053";
 
         var settings = await ReadAsync("--section", "Orleans:Doozer", "-d", _root);
 
         Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan));
+    }
+
+    [Theory]
+    [InlineData("recover", "ORLEANS_DOOZER_PEERS")]
+    [InlineData("--section Orleans:Doozer", "DOOZER_SECRT")]
+    public async Task Command_VitalSettingIsMisspelled_IsRefused(string command, string variable)
+    {
+        _variables[variable] = "x";
+
+        var refusal = await Assert.ThrowsAsync<OrleansConfigurationException>(
+            () => ReadAsync([.. command.Split(' '), "-d", _root]));
+
+        Assert.Contains($"{variable} is not read", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("restore backup", "DOTNET_ENVIRONMENT", "Production", true)]
+    [InlineData("restore backup", "DOTNET_ENVIRONMENT", "Development", false)]
+    [InlineData("restore backup", "Orleans__Doozer__Temporary", "true", false)]
+    [InlineData("restore backup", "DOOZER_TEMPORARY", "true", false)]
+    [InlineData("restore backup --temporary", "DOTNET_ENVIRONMENT", "Production", false)]
+    [InlineData("recover", "DOTNET_ENVIRONMENT", "Production", false)]
+    public async Task Command_DirectoryInMemory_IsRefusedIfItCreatesADeployedSilosData(
+        string command, string variable, string value, bool isRefused)
+    {
+        _variables[variable] = value;
+
+        var settings = await ReadAsync([.. command.Split(' '), "-d", $"/dev/shm/{Path.GetFileName(_root)}"]);
+
+        Assert.Equal(isRefused && OperatingSystem.IsLinux(), Record.Exception(settings.RequireSafe) is SettingsException);
     }
 
     private async Task<SiloSettings> ReadAsync(params string[] arguments)

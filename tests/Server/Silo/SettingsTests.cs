@@ -41,6 +41,48 @@ public sealed partial class SettingsTests : IDisposable
     public void Variable_NotUnderstood_Warns(string name, string value, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(TestSettings.Of((name, value))).Warnings), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("DOOZER_SECRT", true)]
+    [InlineData("DOOZER_SERCET_FILE", true)]
+    [InlineData("DOOZER_SECRET_PATH", true)]
+    [InlineData("DOOZER_SECRET__FILE", true)]
+    [InlineData("DOOZER_PASSWORD", true)]
+    [InlineData("DOOZER-SECRET", true)]
+    [InlineData("DOOZERD_RWSECRET", true)]
+    [InlineData("Orleans_Doozer_Secret", true)]
+    [InlineData("DOOZER_TLS_CRT", true)]
+    [InlineData("DOOZER_ATACH", true)]
+    [InlineData("DOOZER_PEERS", true)]
+    [InlineData("DOOZER_DATA_DIR", true)]
+    [InlineData("DOOZER_HISTROY", false)]
+    [InlineData("DOOZER_PATH", false)]
+    [InlineData("DOZER_ATTACH", false)]
+    [InlineData("MY_DOOZER_RWSECRET", false)]
+    public void Variable_Misspelled_FailsEveryStartOnlyIfVitalAndWithTheOwnPrefix(string name, bool isFatal)
+    {
+        var settings = Read(TestSettings.Of((name, "x")));
+
+        var error = Record.Exception(settings.RequireSafe);
+
+        Assert.Single(settings.Warnings);
+        Assert.Equal(isFatal, error is SettingsException);
+    }
+
+    [Theory]
+    [InlineData("appsettings.json", """{ "Doozer": { "SecretFil": "x" } }""", true)]
+    [InlineData("appsettings.json", """{ "Doozer": { "Secret": "x" } }""", true)]
+    [InlineData("appsettings.json", """{ "Doozer": { "Data": ["x"] } }""", true)]
+    [InlineData("appsettings.json", """{ "Doozerd": { "SecretFile": "x" } }""", true)]
+    [InlineData("appsettings.Production.json", """{ "Doozer": { "SecretFile": "x" } }""", true)]
+    [InlineData("appsettings.Production.json", """{ "Doozer": { "Zone": "x" } }""", false)]
+    [InlineData("appsettings.json", """{ "Doozer": { "Zoen": "x" } }""", false)]
+    public void Key_NotRead_FailsEveryStartOnlyIfVital(string file, string content, bool isFatal)
+    {
+        File.WriteAllText(Path.Combine(_root, file), content);
+
+        Assert.Equal(isFatal, Record.Exception(Read(TestSettings.In(_root)).RequireSafe) is SettingsException);
+    }
+
     [Fact]
     public void Option_EmptyListOrNameOfAnotherCluster_Warns()
     {
@@ -275,10 +317,10 @@ public sealed partial class SettingsTests : IDisposable
     [Fact]
     public async Task Node_WithConfigurationWarnings_StartsOnlyIfAlreadyAMember()
     {
-        var settings = Read(TestSettings.Of(("DOOZER_ATACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
+        var settings = Read(TestSettings.Of(("DOZER_ATTACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
         var refusal = Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan)).Message;
-        Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOOZER_ATACH is not known", refusal, StringComparison.Ordinal);
+        Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOZER_ATTACH is not known", refusal, StringComparison.Ordinal);
         Assert.False(Directory.Exists(settings.DataDirectory));
         Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory((settings with { DataDirectory = null }).Plan));
 

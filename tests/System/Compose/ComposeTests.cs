@@ -88,10 +88,12 @@ public sealed class ComposeTests
 
         // The same user must own the process and the directory that initializes a new volume.
         Assert.Equal(service.User, image.One("USER"));
-        var data = Assert.Single(copied, words => words[^1] == image.One("VOLUME"));
-        Assert.Contains($"--chown={service.User}", data);
         var settings = Parse(service.Command, "doozer1", data: null);
-        Assert.Equal(image.One("VOLUME"), settings.DataDirectory);
+        var data = Assert.Single(copied, words => words[^1] == settings.DataDirectory);
+        Assert.Contains($"--chown={service.User}", data);
+
+        // An anonymous volume would hide a forgotten one from the node.
+        Assert.DoesNotContain(image.Final, line => line.Instruction == "VOLUME");
         Assert.Equal(
             [settings.Listen!.Port, settings.Web!.Address.Port, settings.SiloPort, settings.RegisterPort, settings.GatewayPort],
             image.One("EXPOSE").Split(' ').Select(int.Parse));

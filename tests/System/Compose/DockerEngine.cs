@@ -87,7 +87,7 @@ internal sealed partial class DockerEngine : IAsyncDisposable
         Directory.CreateDirectory(root + "/tmp");
         Directory.CreateDirectory(root + "/data");
         await RunAsync("chown", user, root + "/data");
-        string[] changes = [$"USER {user}", "VOLUME /data", "ENV DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1", "ENTRYPOINT [\"/usr/local/bin/doozerd\"]"];
+        string[] changes = [$"USER {user}", "ENV DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1", "ENTRYPOINT [\"/usr/local/bin/doozerd\"]"];
         await RunAsync("sh", ["-c", $"tar -C {root} -c . | docker import \"$@\" - {image}", "sh", .. changes.SelectMany(change => new[] { "-c", change })]);
     }
 

@@ -15,7 +15,10 @@ internal sealed class DevelopmentSilo(string program, params string[] settings)
 
         // The log of an earlier start would end the wait too soon.
         await File.WriteAllTextAsync(log, "");
-        string[] arguments = [$"--Orleans:Doozer:Address=127.0.0.1:{_ports[0]}", $"--urls={Url}", .. settings];
+
+        // `dotnet run` chooses this environment too, in which the host validates the registrations.
+        string[] arguments =
+            ["--environment=Development", $"--Orleans:Doozer:Address=127.0.0.1:{_ports[0]}", $"--urls={Url}", .. settings];
         var process = ChildProcess.StartWithLog("silo", Programs.StartInfo(program, arguments, directory));
         try
         {

@@ -12,7 +12,7 @@ public sealed class GeneratedCodeTests
     [Fact]
     public void Silo_OrleansHasFoundNoAssembly_HasThoseOfTheStoreTheClientAndReminders()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
         builder.UseOrleans(silo => silo.ConfigureServices(Forget).UseEmbeddedDoozer());
 
         AssertRegistered(

@@ -132,6 +132,7 @@ public sealed class GuestTests : IDisposable
             [
                 $"--Orleans:Doozer:Address={address}", $"--Orleans:Doozer:Peers={address}",
                 $"--Orleans:Doozer:DataDirectory={_root}/data", $"--Orleans:Doozer:ReplaceDamaged={replacesDamaged}",
+                "--Orleans:Doozer:Temporary=true",
             ],
         });
         before(builder.Services);

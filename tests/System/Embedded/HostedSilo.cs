@@ -23,12 +23,13 @@ internal sealed class HostedSilo : IAsyncDisposable
 
     public HostedSilo(
         int port, string directory, int[] peers, Action<ISiloBuilder>? configure = null, string? secret = null,
-        Action<IServiceCollection>? before = null)
+        Action<IServiceCollection>? before = null, bool isTemporary = true)
     {
         _port = port;
         Uri = $"doozer:?ca=127.0.0.1:{port}";
         Set("Orleans:Doozer:Address", $"127.0.0.1:{port}");
         Set("Orleans:Doozer:DataDirectory", directory);
+        Set("Orleans:Doozer:Temporary", $"{isTemporary}");
         if (peers.Length > 0)
         {
             Set("Orleans:Doozer:Peers", string.Join(',', peers.Select(peer => $"127.0.0.1:{peer}")));

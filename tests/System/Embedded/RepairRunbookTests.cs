@@ -24,6 +24,7 @@ public sealed class RepairRunbookTests : IDisposable
         ["APP"] = "out",
         ["DOOZER_SECRET_FILE"] = Path.Combine(_root, "secret"),
         ["Orleans__Doozer__Address"] = $"127.0.0.1:{_port}",
+        ["Orleans__Doozer__Temporary"] = "true",
     };
 
     public void Dispose()

@@ -132,5 +132,6 @@ internal sealed class ServedCluster : IAsyncDisposable
         ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:{Path.GetDirectoryName(Programs.Doozerd)}:/usr/bin:/bin",
         ["SILO"] = $"--settings {HomeOf(host)}/appsettings.json",
         ["Orleans__Doozer__Address"] = $"127.0.0.1:{_ports[host]}",
+        ["Orleans__Doozer__Temporary"] = "true",
     };
 }

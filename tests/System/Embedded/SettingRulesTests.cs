@@ -58,10 +58,15 @@ public sealed class SettingRulesTests : IDisposable
 
         // Orleans:Clustering is Orleans' section, so its keys follow Orleans' rule that unknown ones are ignored.
         ["punctuation in a name"] = new(Topic.Peers, Both, Both) { Rename = name => name + "_", Individual = "" },
+        ["misspelled key"] = new(Topic.Peers, Both, Rejected) { Rename = name => name[..^1], Individual = "" },
+        ["wrong separator"] = new(Topic.Peers, Both, Rejected)
+        {
+            Rename = name => name.Replace('_', '.').Replace(':', '.'),
+            Individual = "",
+        },
         ["misspelled prefix"] = new(Topic.Peers, Both, Doubtful) { Rename = name => name[1..], Individual = "" },
 
         // Each host keeps the meaning with which it was released.
-        ["misspelled key"] = new(Topic.Peers, Both, Doubtful) { Rename = name => name[..^1], Single = Rejected, Individual = "" },
         ["empty list"] = new(Topic.Peers, "", Doubtful) { Single = Rejected, Individual = "" },
         ["empty item in a text"] = new(Topic.Peers, $"{A},,{B}", Both) { Single = Rejected },
         ["empty item in an array"] = new(Topic.Peers, $"{A}||{B}", Rejected) { Doozerd = Both },
@@ -127,6 +132,7 @@ public sealed class SettingRulesTests : IDisposable
         var settings = SiloCommandLine.Read(SiloCommandLine.Create().Parse([]), TestSettings.In(_root, [.. variables]));
         return each.Topic switch
         {
+            _ when settings.FatalWarnings.Count > 0 => Rejected,
             _ when settings.Warnings.Count > 0 => Doubtful,
             Topic.Peers => string.Join(' ', settings.Attach.Select(peer => peer.Minus(NodePorts.RegisterOffset))),
             Topic.Address => $"{settings.Name}",
@@ -143,7 +149,7 @@ public sealed class SettingRulesTests : IDisposable
         var plan = SiloPlan.Create(settings, new("app1", ReadCredentials(), _ => []));
         return each.Topic switch
         {
-            _ when DoubtfulSettings.Find(settings).Any() => Doubtful,
+            _ when DoubtfulSettings.RequireNoFatal(settings, new ConfigurationBuilder().Build()).Count > 0 => Doubtful,
             Topic.Peers => string.Join(' ', plan.Peers),
             Topic.Address => $"{plan.Self}",
             Topic.Data => Path.GetFileName(plan.DataDirectory),

@@ -127,9 +127,93 @@ public sealed class SiloPlanTests
     [InlineData("Logging:LogLevel:Orleans.Doozer.Server=Debug Orleans:ServiceId=a Peers=a", false)]
     public void Keys_ThatAreNotRead_AreDoubtfulOnlyIfMeantForTheSilo(string keys, bool isDoubtful)
     {
-        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine(keys.Split(' ')).Build(), "Orleans:Doozer");
+        var variables = Configure(keys);
 
-        Assert.Equal(isDoubtful ? 1 : 0, DoubtfulSettings.Find(settings).Count());
+        Assert.Equal(isDoubtful ? 1 : 0, DoubtfulSettings.Find(new(variables, "Orleans:Doozer"), variables).Count());
+    }
+
+    [Theory]
+    [InlineData("Orleans_Doozer_EncryptState=true", "Orleans__Doozer__EncryptState")]
+    [InlineData("Orleans.Doozer.EncrptState=true", "Orleans__Doozer__EncryptState")]
+    [InlineData("DOOZER_ENCRYPT_STATE=true", "Orleans__Doozer__EncryptState")]
+    [InlineData("Doozer:EncryptState=true Orleans:Doozer:EncryptState=false", "Orleans__Doozer__EncryptState")]
+    [InlineData("Orleans:Doozer:EncryptState:Enabled=true", "Write a single value")]
+    [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=b", "Orleans__Doozer__Peers")]
+    [InlineData("Doozer:Peers=a", "Orleans__Doozer__Peers")]
+    [InlineData("DOOZER_PEERS=a", "Orleans__Doozer__Peers")]
+    [InlineData("DOOZER_ATTACH=a", "Orleans__Doozer__Peers")]
+    [InlineData("Orleans-Doozer-DataDir=a", "Orleans__Doozer__DataDirectory")]
+    [InlineData("Orleans_Doozer_Secret=a", "DOOZER_SECRET")]
+    [InlineData("DOOZER_SECRT=a", "DOOZER_SECRET")]
+    [InlineData("DOOZER_PASSWORD=a", "DOOZER_SECRET")]
+    [InlineData("Doozer:SecretFile=a", "DOOZER_SECRET_FILE")]
+    [InlineData("DOOZER_TLS_CA=a", "DOOZER_TLSCA")]
+    [InlineData("DOOZER_RW_SECRET=a", "DOOZER_RWSECRET")]
+    [InlineData("DOOZER_ENCRYPTIONKEY=a", "DOOZER_ENCRYPTION_KEY")]
+    public void Misspelling_OfAVitalSetting_IsFatalInTheConfigurationAndInTheEnvironment(string keys, string remedy)
+    {
+        var misspelled = Configure(keys);
+
+        var error = Assert.Throws<OrleansConfigurationException>(
+            () => DoubtfulSettings.RequireNoFatal(new(misspelled, "Orleans:Doozer"), App1.Variables));
+
+        Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+        Assert.Throws<OrleansConfigurationException>(
+            () => DoubtfulSettings.RequireNoFatal(new(Configure(""), "Orleans:Doozer"), misspelled));
+    }
+
+    [Theory]
+    [InlineData("Orleans_Doozer_CompressState=true", 1)]
+    [InlineData("SHOP_DOOZER_PEERS=a", 1)]
+    [InlineData("Orleans:Dozer:Peers=a", 1)]
+    [InlineData("Doozer:Secret=a Orleans:Doozer:Secret=a", 0)]
+    [InlineData("Doozer:SecretFile=a DOOZER_SECRET_FILE=a", 0)]
+    [InlineData("DOOZER_PORT=tcp://a:1 DOOZER_SERVICE_HOST=a DOOZER_SERVICE_PORT_PEERS=1 DOOZER_PORT_8046_TCP_ADDR=a", 0)]
+    [InlineData("DOOZER_PEERS_PORT=tcp://a:1 DOOZER_DATA_SERVICE_HOST=a DOOZER_SECRETS_SERVICE_PORT=1", 0)]
+    [InlineData("DOOZER_LOCK_TOKEN=1 DOOZER_LOCK_FILE=a DOOZER_JOB_DUE=a DOOZER_JOB_COUNT=1 DOOZER_JOB_ATTEMPT=1", 0)]
+    [InlineData("DOOZER_URI=a DOOZER_BOOT_URI=a DOOZER_TOKEN=a DOOZER_TOKEN_FILE=a DOOZER_TEMPORARY=true", 0)]
+    [InlineData("DOOZER_ENCRYPTION_KEY=a DOOZER_ENCRYPTION_KEY_FILE=a DOOZER_RWSECRET=a DOOZER_TLSCA=a", 0)]
+    public void Key_HarmlessOrOfAnotherProgram_PermitsAStart(string keys, int doubts)
+    {
+        var variables = Configure(keys);
+
+        Assert.Equal(doubts, DoubtfulSettings.RequireNoFatal(new(variables, "Orleans:Doozer"), variables).Count);
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("Address=localhost:9000", false)]
+    [InlineData("Temporary=false", false)]
+    [InlineData("Temporary=true", true)]
+    [InlineData("DataDirectory=d", true)]
+    [InlineData("Peers=127.0.0.1:8047", true)]
+    public void DeployedSilo_WithoutAChosenStore_IsRefused(string settings, bool starts)
+    {
+        var error = Record.Exception(() => Plan(settings, App1 with { DeployedEnvironment = "Staging" }));
+
+        Assert.Equal(starts, error is null);
+        Assert.Equal(starts, error?.Message.Contains("Orleans__Doozer__DataDirectory", StringComparison.Ordinal) != true);
+    }
+
+    [Fact]
+    public void DeployedSilo_HasDataInTheDefaultDirectory_IsRefusedWithItsPath()
+    {
+        var existing = Path.GetFullPath("/work/doozer-data");
+        var machine = App1 with { DeployedEnvironment = "Production", HasJournal = path => path == existing };
+
+        var error = Assert.Throws<OrleansConfigurationException>(() => Plan("", machine));
+
+        Assert.Contains(existing, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void DeployedSilo_HostIgnoresTheVariables_IsRefusedWithTheirNames()
+    {
+        var machine = App1 with { DeployedEnvironment = "Production", Variables = Configure("Orleans:Doozer:Peers=a") };
+
+        var error = Assert.Throws<OrleansConfigurationException>(() => Plan("", machine));
+
+        Assert.Contains("ignores Orleans__Doozer__Peers", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -147,20 +231,19 @@ public sealed class SiloPlanTests
 
         using var configuration = new ConfigurationRoot([source]);
 
-        Assert.Single(DoubtfulSettings.Find(new(configuration, "Orleans:Doozer")));
+        Assert.Single(DoubtfulSettings.Find(new(configuration, "Orleans:Doozer"), App1.Variables));
         Assert.InRange(source.Scans, 1, 200);
     }
 
     [Theory]
-    [InlineData("Doozer:Peers")]
-    [InlineData("DOOZER_PEERS")]
-    public void Peers_OutsideTheSection_FailInsteadOfRunningAlone(string key)
+    [InlineData("DOOZER_SECRET=a", "")]
+    [InlineData("doozer_secret=a", "doozer_secret=a")]
+    public void Secret_NotInTheVariableThatIsRead_IsFatal(string keys, string variables)
     {
-        var settings = new SiloSection(new ConfigurationBuilder().AddCommandLine([$"{key}=app2"]).Build(), "Orleans:Doozer");
+        var error = Record.Exception(
+            () => DoubtfulSettings.RequireNoFatal(new(Configure(keys), "Orleans:Doozer"), Configure(variables)));
 
-        var error = Assert.Throws<OrleansConfigurationException>(() => SiloPlan.Create(settings, App1));
-
-        Assert.Contains($"{key} is not read", error.Message, StringComparison.Ordinal);
+        Assert.Equal(variables == "" || !OperatingSystem.IsWindows(), error is OrleansConfigurationException);
     }
 
     [Fact]
@@ -172,6 +255,9 @@ public sealed class SiloPlanTests
         Assert.True(Plan("Peers=app2", machine).Identity!.IsSecret(variable));
         Assert.True(Plan("Peers=app2 Secret=s", machine).Identity!.IsSecret(Secret));
     }
+
+    private static IConfigurationRoot Configure(string keys) =>
+        new ConfigurationBuilder().AddCommandLine(keys.Split(' ')).Build();
 
     private static SiloPlan Plan(string settings, Machine machine)
     {

@@ -139,6 +139,7 @@ public sealed class SingleCallTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddCommandLine([.. settings.Select(setting => $"Orleans:Doozer:{setting}")]);
+        builder.Configuration["Orleans:Doozer:Temporary"] = "true";
         builder.UseOrleans(silo =>
         {
             before?.Invoke(silo);

@@ -13,7 +13,10 @@ public sealed class StartupCheckTests : IDisposable
     [InlineData("Peers:0")]
     [InlineData("Address")]
     [InlineData("DataDirectory")]
-    public async Task StoreSetting_AddedAfterTheCall_FailsBeforeTheDirectoryIsOpened(string key)
+    [InlineData("Secret")]
+    [InlineData("EncryptState")]
+    [InlineData("EncrptState")]
+    public async Task VitalSetting_AddedAfterTheCall_FailsBeforeTheDirectoryIsOpened(string key)
     {
         await using var silo = Create();
         silo.Set($"Orleans:Doozer:{key}", "localhost");
@@ -32,9 +35,7 @@ public sealed class StartupCheckTests : IDisposable
 
         await silo.StartAsync();
 
-        // The temporary directory is in memory or in a container on many machines.
-        var warnings = silo.Warnings.Where(line => !line.Contains("is not durable", StringComparison.Ordinal));
-        Assert.Contains("GrainPrefix was changed after the call", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.Contains("GrainPrefix was changed after the call", Assert.Single(silo.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

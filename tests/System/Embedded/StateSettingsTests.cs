@@ -63,7 +63,7 @@ public sealed class StateSettingsTests : IDisposable
         string[] settings =
         [
             $"Doozer:DataDirectory={_root}", $"Doozer:Address=127.0.0.1:{HostedSilo.TakePorts(1)[0]}",
-            "Doozer:CompressState=true", "Doozer:ENCRYPT_STATE=true",
+            "Doozer:CompressState=true", "Doozer:ENCRYPT_STATE=true", "Doozer:Temporary=true",
             "GrainStorage:photos:ProviderType=Doozer", "GrainStorage:photos:Compress=false",
             "GrainStorage:prices:ProviderType=Doozer", "GrainStorage:prices:Encrypt=false",
             .. more,

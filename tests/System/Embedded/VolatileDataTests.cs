@@ -1,21 +1,78 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.TestingHost;
 
 namespace Orleans.Doozer.SystemTests.Embedded;
 
-/// <summary>Tests what both hosts report about a data directory in memory.</summary>
+/// <summary>Tests how both hosts treat a data directory in memory.</summary>
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class VolatileDataTests : IDisposable
 {
     private readonly string _directory = $"/dev/shm/doozer-{Guid.NewGuid():N}";
     private readonly int _port = HostedSilo.TakePorts(1)[0];
 
+    public VolatileDataTests() => Directory.CreateDirectory(_directory);
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Silo_DataInMemory_WarnsInItsLogAndItsStatusButIsHealthy()
+    public async Task DeployedSilo_NoJournal_IsRefusedAndCreatesNothing()
     {
-        await using var silo = new HostedSilo(_port, _directory, []);
+        await using var silo = new HostedSilo(_port, _directory, [], isTemporary: false);
+
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(silo.StartAsync);
+
+        Assert.Contains($"'{_directory}' will be lost", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Orleans:Doozer:Temporary", error.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_directory));
+    }
+
+    [Theory]
+    [InlineData("Production", true)]
+    [InlineData("Development", false)]
+    public void IndividualCalls_NoJournal_AreRefusedOnlyIfDeployed(string environment, bool isRefused)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        builder.UseOrleans(silo => silo.UseLocalhostClustering().AddDoozer(store => store.DataDirectory = _directory));
+        using var host = builder.Build();
+
+        var error = Record.Exception(host.Services.GetRequiredService<NodeIdentity>);
+
+        Assert.Equal(isRefused, error is OrleansConfigurationException);
+        Assert.Equal(isRefused, Directory.GetFileSystemEntries(_directory).Length == 0);
+    }
+
+    [Theory]
+    [InlineData("-l 0.0.0.0 --advertise 127.0.0.1 --insecure")]
+    [InlineData("-l 0.0.0.0 --advertise 127.0.0.1 --insecure --restore backup")]
+    [InlineData("restore backup -l 0.0.0.0 --advertise 127.0.0.1 --insecure")]
+    [InlineData("restore backup --external-membership")]
+    [InlineData("restore backup --section Orleans:Doozer")]
+    [InlineData("--section Orleans:Doozer")]
+    public async Task DeployedDoozerd_NoJournal_IsRefusedAndCreatesNothing(string command)
+    {
+        var arguments = command.Replace("0.0.0.0", $"0.0.0.0:{_port}", StringComparison.Ordinal).Split(' ');
+        var variables = new Dictionary<string, string> { ["Orleans__Doozer__Address"] = $"127.0.0.1:{_port}" };
+
+        var result = await Programs.RunAsync(Programs.Doozerd, [.. arguments, "-d", _directory], environment: variables);
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Matches($"'{_directory}' will be lost.*--temporary", result.Error);
+        Assert.Empty(Directory.GetFileSystemEntries(_directory));
+    }
+
+    [Fact]
+    public async Task DeployedSilo_ExistingJournal_WarnsInItsLogAndItsStatusButIsHealthy()
+    {
+        await using (var temporary = new HostedSilo(_port, _directory, [], isTemporary: true))
+        {
+            await temporary.StartAsync();
+            Assert.False(temporary.HasWarned(_directory));
+        }
+
+        await using var silo = new HostedSilo(_port, _directory, [], isTemporary: false);
 
         await silo.StartAsync();
 
@@ -25,7 +82,7 @@ public sealed class VolatileDataTests : IDisposable
     }
 
     [Fact]
-    public async Task Doozerd_DataInMemory_WarnsInItsLogAndItsStatusButIsHealthy()
+    public async Task DoozerdOnLoopback_NoJournal_WarnsInItsLogAndItsStatusButIsHealthy()
     {
         using var logs = new ScratchDirectory();
         await TestPorts.UntilFreeAsync(HostedSilo.PortsOf(_port));

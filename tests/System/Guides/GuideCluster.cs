@@ -53,6 +53,7 @@ public sealed class GuideCluster : IAsyncLifetime
             "--hostBuilder:reloadConfigOnChange=false",
         ]);
         builder.Logging.ClearProviders().AddProvider(Log);
+        builder.Services.Configure<DoozerOptions>(store => store.IsTemporary = true);
         builder.Services.Configure<ConnectionOptions>(connections => connections.OpenConnectionTimeout = TestTimes.Hang);
         builder.Services.Configure<DoozerClientOptions>(client =>
         {

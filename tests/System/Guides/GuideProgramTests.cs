@@ -73,8 +73,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
 
     private static async Task RunAsync(string program, IEnumerable<string> routes)
     {
-        // `dotnet run` chooses this environment too, in which the host validates the registrations.
-        var silo = new DevelopmentSilo(program, "--environment=Development");
+        var silo = new DevelopmentSilo(program);
         using var process = await silo.StartAsync();
         foreach (var route in routes)
         {

@@ -19,6 +19,17 @@ internal sealed partial record Container(string[] Command, Dictionary<string, st
         }
 
         environment["PATH"] = image.SearchPath;
+
+        // The folders that stand in for volumes may be volatile. A released server does not check that, and lacks the setting.
+        if (environment.ContainsKey("Orleans__Doozer__DataDirectory"))
+        {
+            environment["Orleans__Doozer__Temporary"] = "true";
+        }
+        else if (!$"{container["image"]}".EndsWith(":released", StringComparison.Ordinal))
+        {
+            environment["DOOZER_TEMPORARY"] = "true";
+        }
+
         var words = ItemsOf(container["command"] ?? new JsonArray(image.EntryPoint)).Concat(ItemsOf(container["args"]))
             .Select(word => Expand($"{word}", environment)).ToList();
         var directory = $"{container["workingDir"] ?? image.WorkingDirectory}";

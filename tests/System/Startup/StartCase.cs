@@ -54,7 +54,7 @@ internal sealed record StartCase(string Name, StartResult Result)
 
     public PeerKind Peer { get; init; }
 
-    public bool IsDoubtful { get; init; }
+    public string? StrayVariable { get; init; }
 
     public bool ReplacesDamaged { get; init; }
 

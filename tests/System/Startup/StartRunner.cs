@@ -28,7 +28,7 @@ internal sealed class StartRunner(HostKind host, string first) : IDisposable
         // The node of the first case keeps its port when it is the peer.
         var port = each.Peer == PeerKind.Member ? _ports[1] : _ports[0];
         var peers = each.Peer == PeerKind.None ? [] : _ports;
-        var setup = new NodeSetup(port, Copy(each.From, each.Name), peers, each.IsDoubtful, each.ReplacesDamaged);
+        var setup = new NodeSetup(port, Copy(each.From, each.Name), peers, each.StrayVariable, each.ReplacesDamaged);
         await ChangeAsync(each.Change, setup.Directory);
         await TestPorts.UntilFreeAsync(_ports.SelectMany(HostedSilo.PortsOf));
         await using var peer = await StartPeerAsync(each.Peer, each.Name);

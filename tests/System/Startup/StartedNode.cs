@@ -17,7 +17,8 @@ public enum HostKind
 }
 
 /// <summary>The settings of a node, independent of its host.</summary>
-internal sealed record NodeSetup(int Port, string Directory, int[] Peers, bool IsDoubtful = false, bool ReplacesDamaged = false)
+internal sealed record NodeSetup(
+    int Port, string Directory, int[] Peers, string? StrayVariable = null, bool ReplacesDamaged = false)
 {
     public static string Join(IEnumerable<int> ports, int offset = 0) =>
         string.Join(',', ports.Select(port => $"127.0.0.1:{port + offset}"));
@@ -51,9 +52,9 @@ internal abstract class StartedNode : IAsyncDisposable
                 _process.Environment["DOOZER_ATTACH"] = NodeSetup.Join(setup.Peers);
             }
 
-            if (setup.IsDoubtful)
+            if (setup.StrayVariable is { } variable)
             {
-                _process.Environment["DOOZER_PEERS"] = "app1,app2";
+                _process.Environment[variable] = "app1,app2";
             }
 
             _process.Start();
@@ -80,7 +81,7 @@ internal abstract class StartedNode : IAsyncDisposable
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);
             builder.Logging.AddProvider(_log).SetMinimumLevel(LogLevel.None).AddFilter("Orleans.Doozer", LogLevel.Information);
-            builder.Services.AddSingleton(_fault);
+            builder.Services.AddSingleton(_fault).Configure<DoozerOptions>(store => store.IsTemporary = true);
             builder.Configuration.AddCommandLine([.. ListSettings(setup)]);
             builder.UseOrleans(silo => Embed(silo, host, setup));
             _host = builder.Build();
@@ -121,9 +122,9 @@ internal abstract class StartedNode : IAsyncDisposable
                 yield return $"Orleans:Doozer:Peers={NodeSetup.Join(setup.Peers)}";
             }
 
-            if (setup.IsDoubtful)
+            if (setup.StrayVariable is { } variable)
             {
-                yield return "ORLEANS_DOOZER_PEERS=app1,app2";
+                yield return $"{variable}=app1,app2";
             }
         }
 

@@ -11,10 +11,13 @@ namespace Orleans.Doozer.SystemTests.Startup;
 public sealed class StartupTableTests
 {
     private const string Member = "empty";
+    private const string Doubtful = "DOZER_DATA_DIR";
+    private const string Misspelled = "DOOZER_SECRT";
 
     private static readonly StartResult NewStore = new(StartResult.ServesNewStore);
     private static readonly StartResult Data = new(StartResult.ServesData);
-    private static readonly StartResult Doubted = StartResult.Fails<OrleansConfigurationException>(1, "DOOZER_PEERS is not");
+    private static readonly StartResult Doubted = StartResult.Fails<OrleansConfigurationException>(1, $"{Doubtful} is not");
+    private static readonly StartResult Refused = StartResult.Fails<OrleansConfigurationException>(1, $"{Misspelled} is not");
     private static readonly StartResult Fenced = StartResult.Fails<RegisterConfigurationException>(1, "This node is fenced");
     private static readonly StartResult Damaged = StartResult.Fails<JournalException>(2, "damaged");
 
@@ -36,8 +39,9 @@ public sealed class StartupTableTests
         new("recovered", Data) { From = "damaged", Change = DiskChange.Recover, Peer = PeerKind.Down },
 
         // The individual calls have no section in which a setting could be doubtful, and no option to replace a node.
-        new("doubtful and empty", Doubted) { IsDoubtful = true, Individual = NewStore },
-        new("doubtful with data", Data with { Log = Doubted.Log }) { From = Member, IsDoubtful = true, Individual = Data },
+        new("doubtful and empty", Doubted) { StrayVariable = Doubtful, Individual = NewStore },
+        new("doubtful with data", Data with { Log = Doubted.Log }) { From = Member, StrayVariable = Doubtful, Individual = Data },
+        new("misspelled with data", Refused) { From = Member, StrayVariable = Misspelled, Individual = Data },
         new("damaged, and may replace itself", new(StartResult.Waits, "it cannot replace itself yet"))
         {
             From = "damaged",
@@ -49,7 +53,7 @@ public sealed class StartupTableTests
         // Released silos join with such a setting, so it only keeps them from creating a cluster.
         new("doubtful beside a cluster", Data with { Log = Doubted.Log })
         {
-            IsDoubtful = true,
+            StrayVariable = Doubtful,
             Peer = PeerKind.Member,
             Doozerd = Doubted,
             Individual = Data,

@@ -17,7 +17,7 @@ public sealed class WaitingSiloTests : IDisposable
         string[] arguments =
         [
             $"--Orleans:Doozer:Address=127.0.0.1:{ports[0]}", $"--Orleans:Doozer:Peers={NodeSetup.Join(ports)}",
-            $"--Orleans:Doozer:DataDirectory={_root}/data",
+            $"--Orleans:Doozer:DataDirectory={_root}/data", "--Orleans:Doozer:Temporary=true",
         ];
         using var silo = ChildProcess.StartWithLog("silo", Programs.StartInfo(Programs.EmbeddedSample, arguments, _root));
         await Wait.UntilAsync(

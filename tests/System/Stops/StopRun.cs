@@ -187,6 +187,8 @@ internal sealed class StopRun(StopCase row, string program, string released, str
 
     private IEnumerable<string> DescribeSilo(int silo)
     {
+        // The data may be on a volatile disk, and a released silo rejects the setting Temporary.
+        yield return "--environment=Development";
         yield return $"--Orleans:Doozer:Address=127.0.0.1:{_ports[silo]}";
         yield return $"--Orleans:Doozer:Peers={string.Join(',', _ports[..^1].Select(port => $"127.0.0.1:{port}"))}";
         if (silo < row.StorageSilos)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Runtime.Journal;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Server;
@@ -17,6 +18,12 @@ internal sealed record Machine(string HostName, IdentitySettings Credentials, Fu
     /// <summary>Gets the host's content root, or null if there is no host.</summary>
     public string? ContentRoot { get; init; }
 
+    /// <summary>Gets the host's environment if it is not Development, and otherwise null.</summary>
+    public string? DeployedEnvironment { get; init; }
+
+    /// <summary>Gets the environment variables of the process, which the host may not have added to its configuration.</summary>
+    public IConfiguration Variables { get; init; } = new ConfigurationBuilder().Build();
+
     public Func<IPAddress, bool> IsLocal { get; init; } = AddressChoice.IsLocal;
 
     public Func<string, bool> HasDirectory { get; init; } = Directory.Exists;
@@ -25,8 +32,11 @@ internal sealed record Machine(string HostName, IdentitySettings Credentials, Fu
 
     public Func<string?, IEnumerable<string>> DescribeUnmounted { get; init; } = DiskWarnings.OfUnmounted;
 
-    public static Machine Read(string? contentRoot) =>
-        new(Dns.GetHostName(), IdentitySettings.FromEnvironment(), LookUp) { ContentRoot = contentRoot };
+    public static Machine Read(string? contentRoot) => new(Dns.GetHostName(), IdentitySettings.FromEnvironment(), LookUp)
+    {
+        ContentRoot = contentRoot,
+        Variables = NodeVariables.Read(),
+    };
 
     private static IPAddress[] LookUp(string host)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Server;
@@ -52,10 +53,12 @@ internal sealed record SiloPlan(
             var data = DataLocation.Find(settings, machine);
             return ChooseRole(settings, machine, data?.Directory).AddWarnings(settings, machine, data);
         }
-        catch (OrleansConfigurationException exception) when (DoubtfulSettings.Find(settings).ToList() is [_, ..] doubts)
+        catch (OrleansConfigurationException exception)
+            when (DoubtfulSettings.Find(settings, machine.Variables).ToList() is [_, ..] doubts)
         {
             // A missing setting may have been misspelled.
-            throw new OrleansConfigurationException(string.Join(' ', doubts.Prepend(exception.Message)));
+            var texts = doubts.Select(doubt => doubt.Text);
+            throw new OrleansConfigurationException(string.Join(' ', texts.Prepend(exception.Message)));
         }
     }
 
@@ -101,6 +104,11 @@ internal sealed record SiloPlan(
                         + "DataDirectory to a directory on a persistent disk.");
             }
 
+            if (directory is null && machine.DeployedEnvironment is { } environment && !settings.Temporary)
+            {
+                throw settings.Invalid(nameof(settings.DataDirectory), DescribeMissingStore(settings, machine, environment));
+            }
+
             return new(self, advertised, [self], directory ?? DevelopmentDirectory, credentials)
             {
                 HasDefaultDirectory = directory is null,
@@ -124,6 +132,23 @@ internal sealed record SiloPlan(
         }
 
         return new(self, advertised, peers, directory, credentials);
+    }
+
+    private static string DescribeMissingStore(SiloSection settings, Machine machine, string environment)
+    {
+        var directory = Path.GetFullPath(DevelopmentDirectory, machine.WorkingDirectory);
+        var existing = machine.HasJournal(directory)
+            ? $" The existing data is in {directory}: set DataDirectory to that path, or move it while the silo is stopped."
+            : "";
+        var development = machine.Variables["DOTNET_ENVIRONMENT"] == Environments.Development
+            ? "This host ignores DOTNET_ENVIRONMENT; to select Development, create it with Host.CreateDefaultBuilder(args)."
+            : "On a developer's machine, set DOTNET_ENVIRONMENT to Development instead.";
+        return $"is not set, so in the environment {environment}, each replica and each deployment would start with its own "
+            + $"empty store. Set the variable {settings.VariableOf(nameof(settings.DataDirectory))} to a directory on a "
+            + $"persistent disk, outside the application's directory.{existing} If more than one replica runs, also set "
+            + $"{settings.VariableOf(nameof(settings.Peers))} to the addresses of all of them, or they share neither locks nor "
+            + $"state. {development} If the data may be lost, as in a test, set "
+            + $"{settings.PathOf(nameof(settings.Temporary))} to true.";
     }
 
     private static IPAddress ChooseAddress(SiloAddresses self, SiloSection settings, Machine machine)

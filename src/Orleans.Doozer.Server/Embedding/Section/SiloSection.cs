@@ -11,14 +11,16 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     /// <summary>The keys that decide which store a silo uses.</summary>
     public static readonly string[] StoreKeys = [nameof(Peers), nameof(Address), nameof(DataDirectory)];
 
-    public static readonly string[] Keys =
-    [
-        .. StoreKeys, nameof(Secret), nameof(GrainPrefix), nameof(ReplaceDamaged), nameof(CompressState), nameof(EncryptState),
-        nameof(HistoryBytes),
-    ];
+    /// <summary>The keys without whose effect a silo could lose or expose data.</summary>
+    public static readonly string[] VitalKeys = [nameof(Peers), nameof(DataDirectory), nameof(Secret), nameof(EncryptState)];
+
+    /// <summary>The keys that a silo can safely run without.</summary>
+    public static readonly string[] TuningKeys =
+        [nameof(GrainPrefix), nameof(ReplaceDamaged), nameof(CompressState), nameof(HistoryBytes)];
+
+    public static readonly string[] Keys = [.. StoreKeys.Union(VitalKeys), nameof(Temporary), .. TuningKeys];
 
     private const string IsEmpty = "is empty. Give it a value, or remove it.";
-    private static readonly string[] MisplacedPeers = ["Doozer:Peers", "DOOZER_PEERS"];
 
     public IConfiguration Configuration => configuration;
 
@@ -58,6 +60,8 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     public string? Secret => Read(nameof(Secret));
 
+    public bool Temporary => ReadFlag(nameof(Temporary)) ?? false;
+
     public bool GrainPrefix => ReadFlag(nameof(GrainPrefix)) ?? true;
 
     public bool ReplaceDamaged => ReadFlag(nameof(ReplaceDamaged)) ?? false;
@@ -78,6 +82,11 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
     }
 
     public string PathOf(string key) => $"{name}:{key}";
+
+    public string VariableOf(string key) => PathOf(key).Replace(":", "__", StringComparison.Ordinal);
+
+    /// <summary>Returns both spellings of a key, for a message that asks to set it.</summary>
+    public string NameOf(string key) => $"{PathOf(key)} (as a variable, {VariableOf(key)})";
 
     /// <summary>Finds a key in any spelling: DataDirectory and DATA_DIRECTORY are the same name.</summary>
     public IConfigurationSection Find(string key) =>
@@ -100,11 +109,6 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
             {
                 throw Invalid(first.Key, $"and {second.Path} are the same setting with different values. Remove one of them.");
             }
-        }
-
-        if (Peers.Count == 0 && Array.Find(MisplacedPeers, other => configuration.GetSection(other).Exists()) is { } misplaced)
-        {
-            throw Invalid(nameof(Peers), $"is not set, and {misplaced} is not read. Move the settings to the section {name}.");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Text;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -76,6 +77,13 @@ internal sealed class DoozerdProcess(string host, int port, IReadOnlyList<string
         string[] command = [.. Wrapper, Program, .. arguments];
         Keep($"--- started: {string.Join(' ', command)}");
         var start = Programs.StartInfo(command[0], command[1..], WorkingDirectory, environment: Environment);
+
+        // The temporary directory may be volatile. Released programs, which lack this setting, run only on loopback.
+        if (!IPAddress.TryParse(host, out var address) || !IPAddress.IsLoopback(address))
+        {
+            start.Environment.TryAdd("DOOZER_TEMPORARY", "true");
+        }
+
         _process = ChildProcess.Start(start, (_, line) => Output?.Invoke(line), line =>
         {
             Note(line);

@@ -120,6 +120,7 @@ internal sealed class MigrationSample(string redis) : IDisposable
         ["Orleans__Doozer__Peers"] = string.Join(',', _peers),
         ["Orleans__Doozer__Address"] = _peers[silo],
         ["Orleans__Doozer__DataDirectory"] = Path.Combine(_home, $"{silo}"),
+        ["Orleans__Doozer__Temporary"] = "true",
     };
 
     private ChildProcess Start(string role, int silo, string program, string[] arguments) => ChildProcess.StartWithLog(

@@ -64,7 +64,7 @@ internal static class DrillApplication
         where TBuilder : IHostApplicationBuilder
     {
         builder.Configuration.AddEnvironmentVariables();
-        builder.Services.AddHealthChecks();
+        builder.Services.Configure<DoozerOptions>(store => store.IsTemporary = true).AddHealthChecks();
         builder.Logging.ClearProviders().SetMinimumLevel(LogLevel.Warning).AddFilter("Orleans.Doozer", LogLevel.Information)
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
             .AddSimpleConsole(console =>

@@ -32,7 +32,8 @@ internal static class NodeCommand
             var peers = plan.Peers.SequenceEqual([plan.Address]) ? [] : plan.Peers;
             var stores = plan.OtherStores is [] ? null : string.Join(',', plan.OtherStores.Prepend(NodePlan.DefaultStore));
             var attach = peers.SelectMany(peer => Option("-a", peer));
-            return ["-l", plan.Address, "-d", plan.Data, .. attach, .. Option("--stores", stores)];
+            string[] temporary = plan.Host.StartsWith("127.", StringComparison.Ordinal) ? [] : ["--temporary"];
+            return ["-l", plan.Address, "-d", plan.Data, .. attach, .. Option("--stores", stores), .. temporary];
         }
 
         if (plan.Hosts.HasFlag(Hosts.Embedded))
@@ -64,6 +65,10 @@ internal static class NodeCommand
 
         // The silos share the processors, so none may spend them on profiling.
         Dictionary<string, string> variables = new() { ["DOTNET_TieredPGO"] = "0" };
+
+        // The data may be on a volatile disk. Released applications reject the setting Temporary, and a restore reads its own.
+        variables["DOTNET_ENVIRONMENT"] = "Development";
+        variables["DOOZER_TEMPORARY"] = "true";
         if (plan.Hosts.HasFlag(Hosts.Embedded) && plan.Role is Role.Storage or Role.Routing)
         {
             Set("Address", plan.Address);
