@@ -15,7 +15,7 @@ internal sealed class Shell : IDisposable
     private static readonly TimeSpan HangTimeout = TimeSpan.FromMinutes(10);
     private readonly Process _process;
 
-    public Shell(string program, IReadOnlyDictionary<string, string> environment)
+    public Shell(string program, IReadOnlyDictionary<string, string> environment, string[]? wrapper = null)
     {
         IsPowerShell = program == "pwsh";
         string[] arguments = program switch
@@ -27,7 +27,8 @@ internal sealed class Shell : IDisposable
             "pwsh" => ["-NoProfile", "-Command", "while ($typed = [Console]::In.ReadLine()) { Invoke-Expression $typed }"],
             _ => [],
         };
-        _process = Programs.Start(program, arguments, Programs.Root, environment: environment);
+        string[] command = [.. wrapper ?? [], program, .. arguments];
+        _process = Programs.Start(command[0], command[1..], Programs.Root, environment: environment);
 
         // The commands' errors are redirected to the output, which leaves only prompts here.
         _process.BeginErrorReadLine();
@@ -52,6 +53,21 @@ internal sealed class Shell : IDisposable
         }
 
         return output.ToString();
+    }
+
+    /// <summary>Writes lines to a file in the shell's working directory.</summary>
+    public async Task WriteFileAsync(string name, string lines)
+    {
+        if (IsPowerShell)
+        {
+            var directory = await RunAsync("echo \"$PWD\"");
+            await File.WriteAllTextAsync(Path.Combine(directory.Trim(), name), lines);
+            return;
+        }
+
+        // This process cannot see the files of a shell in a container.
+        var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(lines));
+        Assert.Empty(await RunAsync($"echo {encoded} | base64 --decode > {name}"));
     }
 
     public void Dispose()

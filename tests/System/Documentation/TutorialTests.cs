@@ -24,16 +24,26 @@ public sealed partial class TutorialTests : IDisposable
     public async Task Tutorial_FollowedAsWritten_PrintsWhatItShows(string program)
     {
         Skip.If(OperatingSystem.IsWindows() && program != "pwsh", $"Windows has no {program}");
+        await FollowPageAsync(program, _directory.FullName);
+    }
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    /// <param name="program">The shell.</param>
+    /// <param name="directory">The directory for the packages and the project.</param>
+    /// <param name="wrapper">A command that runs the shell in a container.</param>
+    internal static async Task FollowPageAsync(string program, string directory, string[]? wrapper = null)
+    {
         var node = $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}";
         var page = new StringBuilder(Manual.Read("docs/tutorial.md"))
-            .Replace("../doozer-tutorial", _directory.FullName)
+            .Replace("../doozer-tutorial", directory)
             .Replace("127.0.0.1:8046", node)
             .Replace("127.0.0.1:5001", $"127.0.0.1:{TestPorts.Take()}")
             .Replace("127.0.0.1:5002", $"127.0.0.1:{TestPorts.Take()}")
             .ToString();
         var environment = new Dictionary<string, string> { ["DOOZER_LISTEN"] = node, ["DOOZER_WEB"] = "false" };
         environment["DOOZER_URI"] = $"doozer:?ca={node}";
-        using var shell = new Shell(program, environment);
+        using var shell = new Shell(program, environment, wrapper);
         var steps = Step().Matches(page);
         Assert.Equal(Regex.Count(page, "```(sh|json|csharp)"), steps.Count);
         Assert.Equal(Regex.Count(page, "```powershell"), steps.Count(step => step.Groups["powershell"].Success));
@@ -45,15 +55,12 @@ public sealed partial class TutorialTests : IDisposable
         await shell.RunAsync(shell.IsPowerShell ? "$first, $second, $node | Wait-Process" : "wait");
     }
 
-    public void Dispose() => _directory.Delete(recursive: true);
-
     private static async Task FollowAsync(Shell shell, Match step)
     {
         var code = step.Groups["code"].Value;
         if (step.Groups["file"] is { Success: true } file)
         {
-            var directory = await shell.RunAsync("echo \"$PWD\"");
-            await File.WriteAllTextAsync(Path.Combine(directory.Trim(), file.Value), code);
+            await shell.WriteFileAsync(file.Value, code);
             return;
         }
 
