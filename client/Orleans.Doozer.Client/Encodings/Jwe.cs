@@ -8,29 +8,19 @@ namespace Orleans.Doozer;
 /// <summary>An encrypted value, which consists of a prefix and a compact JWE (RFC 7516) with direct encryption.</summary>
 internal sealed class Jwe
 {
-    private const string Prefix = "doozer:jwe:";
     private const string KeyManagement = "dir";
     private const string ContentEncryption = "A256CBC-HS512";
     private const int KeyIdLength = 43;
     private const string Remedy = "roll the file back, or replace it with 'doozer put --encrypt'";
 
-    private static readonly byte[] PlainPrefix = Encoding.ASCII.GetBytes(Prefix);
-
-    // Editors and PowerShell add a byte order mark to a value that was saved in a file.
-    private static readonly byte[][] Prefixes =
-    [
-        PlainPrefix,
-        Encoding.UTF8.GetBytes('\uFEFF' + Prefix),
-        Encoding.Unicode.GetBytes('\uFEFF' + Prefix),
-        Encoding.BigEndianUnicode.GetBytes('\uFEFF' + Prefix),
-    ];
+    private static readonly byte[] PlainPrefix = Encoding.ASCII.GetBytes(EncryptedValue.Prefix);
 
     private readonly byte[] _header;
     private readonly byte[] _iv;
     private readonly byte[] _ciphertext;
     private readonly byte[] _tag;
 
-    /// <summary>Parses a value for which <see cref="HasPrefix"/> is true.</summary>
+    /// <summary>Parses a value for which <see cref="EncryptedValue.HasPrefix"/> is true.</summary>
     /// <exception cref="FormatException">The value is malformed, or uses another algorithm.</exception>
     public Jwe(ReadOnlySpan<byte> value)
     {
@@ -40,7 +30,7 @@ internal sealed class Jwe
             throw Malformed();
         }
 
-        var header = first[Prefix.Length..];
+        var header = first[EncryptedValue.Prefix.Length..];
         KeyId = ReadKeyId(DecodePart(header));
         _header = Encoding.ASCII.GetBytes(header);
         _iv = DecodePart(iv);
@@ -54,19 +44,6 @@ internal sealed class Jwe
 
     /// <summary>Gets the ID of the key that the value names. It is safe to print.</summary>
     public string KeyId { get; }
-
-    public static bool HasPrefix(ReadOnlySpan<byte> value)
-    {
-        foreach (var prefix in Prefixes)
-        {
-            if (value.StartsWith(prefix))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 
     public static byte[] Encrypt(ReadOnlySpan<byte> plaintext, EncryptionKey key)
     {

@@ -20,7 +20,7 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
 
     public static bool IsCompressed(ReadOnlySpan<byte> value) => value.StartsWith(Gzip.Prefix);
 
-    public static bool IsEncrypted(ReadOnlySpan<byte> value) => Jwe.HasPrefix(value);
+    public static bool IsEncrypted(ReadOnlySpan<byte> value) => EncryptedValue.HasPrefix(value);
 
     public static bool IsEncoded(ReadOnlySpan<byte> value) => IsCompressed(value) || IsEncrypted(value);
 

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Operations.Writes;
+
 namespace Orleans.Doozer.Operations.Rollback;
 
 /// <summary>A file in the current state or in the state to return to.</summary>
@@ -20,6 +22,10 @@ internal sealed record RollbackChange(string Path, RollbackFile? Current, Rollba
     /// </summary>
     public DoozerCompare Condition =>
         Current is null ? new(Path, CompareKind.NotNewer, Revision.Missing) : new(Path, CompareKind.At, Current.Revision);
+
+    /// <summary>Gets whether the write replaces an encrypted value with its earlier plaintext.</summary>
+    public bool RestoresPlaintext =>
+        Current is not null && Target is not null && PlaintextRule.IsViolated(Current.Value.Span, Target.Value.Span);
 
     public DoozerWrite Write => Target is null ? new(WriteKind.Delete, Path) : new(WriteKind.Set, Path, Target.Value);
 }

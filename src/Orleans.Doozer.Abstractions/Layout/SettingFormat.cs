@@ -3,8 +3,7 @@ using System.Text;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Maps files to .NET configuration settings and back. The configuration provider reads by these rules, and <c>doozer import</c>
-/// and <c>doozer export</c> compile this file in.
+/// Maps files to .NET configuration settings and back. The configuration provider, the CLI and the web UI share these rules.
 /// </summary>
 internal static class SettingFormat
 {
