@@ -48,7 +48,7 @@ internal static class BackupReader
             if (index == 0 && BackupArchive.HasSignature(chunk))
             {
                 throw new SettingsException($"'{file}' cannot be read, and nothing has changed: it is a pipe, and an archive "
-                    + "from 'doozer backup --all' must be a file. Save it to a file, and give that file's path");
+                    + "of stores must be a file. Save it to a file, and give that file's path");
             }
 
             yield return chunk;

@@ -48,7 +48,7 @@ internal static class Restoration
             $"restored {store.Files} files as they were at revision {backup[store.Name].Revision}, now at {store.Revision}");
         if (SuccessorCluster.DescribeMissing(settings, backup.Keys) is { } missing)
         {
-            result += $". {missing}. Only 'doozer backup --all' saves every store";
+            result += $". {missing}. To keep them, restore a backup that has all stores";
         }
 
         if (stores.All(store => store.Files == 0))

@@ -6,6 +6,7 @@ using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Backups;
 using Orleans.Doozer.Protocol;
 using DoozerVerb = Orleans.Doozer.Protocol.Wire.DoozerVerb;
 using ServerError = Orleans.Doozer.Protocol.Wire.ServerError;
@@ -18,7 +19,7 @@ public sealed class CopyTests : IAsyncLifetime
     private readonly string _directory = Directory.CreateTempSubdirectory("doozer-copy-").FullName;
     private GatewayHost _host = null!;
 
-    public async Task InitializeAsync() => _host = await GatewayHost.StartAsync();
+    public async Task InitializeAsync() => _host = await StartAsync("default", "c1");
 
     public async Task DisposeAsync()
     {
@@ -32,7 +33,7 @@ public sealed class CopyTests : IAsyncLifetime
         _host.Store.Set("/large", new string('x', 300_000));
         _host.Store.Set("/small", "s");
         string file = Path.Combine(_directory, "backup");
-        await File.WriteAllTextAsync(file, "an older one");
+        await BackUpAsync("default", file);
 
         CommandResult saved = await RunAsync("", "backup", file);
         CommandResult printed = await RunAsync("", "backup", "-");
@@ -89,7 +90,7 @@ public sealed class CopyTests : IAsyncLifetime
         string[] kept = ["doozer-99990102-000000.backup", "doozer-notes.backup"];
         foreach (string name in kept.Append("doozer-99990101-000000.backup"))
         {
-            await File.WriteAllTextAsync(Path.Combine(_directory, name), "");
+            await RunAsync("", "backup", Path.Combine(_directory, name));
         }
 
         CommandResult result = await RunAsync("", "backup", "--keep", "2", _directory);
@@ -127,14 +128,70 @@ public sealed class CopyTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task Backup_NamedFileHasAnotherStore_Warns()
+    [Theory]
+    [InlineData("default", "c2", "cluster c2")]
+    [InlineData("default", "", "does not record its cluster")]
+    [InlineData("prices", "c1", "(prices)")]
+    [InlineData(null, null, "not a readable backup")]
+    public async Task Backup_NamedFileMayHaveOtherData_IsReplacedOnlyWithForce(string? store, string? cluster, string cause)
     {
         string file = Path.Combine(_directory, "backup");
-        await BackUpAsync("prices", file);
+        byte[] before = store is null ? [.. "notes"u8] : (await BackUpClusterAsync(store, cluster!, "-")).OutputBytes;
+        await File.WriteAllBytesAsync(file, before);
 
-        Assert.DoesNotContain("this replaces", (await BackUpAsync("prices", file)).Error, StringComparison.Ordinal);
-        Assert.Contains("this replaces", (await BackUpAsync("default", file)).Error, StringComparison.Ordinal);
+        CommandResult refused = await RunAsync("", "backup", file);
+
+        Assert.Equal((2, ""), (refused.ExitCode, refused.Output));
+        Assert.Contains(cause, refused.Error, StringComparison.Ordinal);
+        Assert.Equal(before, await File.ReadAllBytesAsync(Assert.Single(Directory.GetFiles(_directory))));
+        Assert.Equal(0, (await RunAsync("", "backup", "--force", file)).ExitCode);
+        Assert.Equal(0, (await RunAsync("", "backup", "--all", file)).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("c1", "c2", true)]
+    [InlineData("", "c2", true)]
+    [InlineData("", "", true)]
+    [InlineData("c1", "c1", false)]
+    public async Task BackupWithKeep_OlderBackup_IsDeletedOnlyIfItRecordsTheSameCluster(string old, string current, bool isKept)
+    {
+        string[] files =
+            [.. Enumerable.Range(1, 2).Select(day => Path.Combine(_directory, $"doozer-1999010{day}-000000.backup"))];
+        await BackUpClusterAsync("default", old, files[0]);
+        await BackUpClusterAsync("default", old, "--all", files[1]);
+
+        CommandResult result = await BackUpClusterAsync("default", current, "--keep", "1", _directory);
+
+        Assert.Equal((0, isKept), (result.ExitCode, result.Error.Contains("not rotated", StringComparison.Ordinal)));
+        Assert.Equal([isKept, isKept], files.Select(File.Exists));
+    }
+
+    [Fact]
+    public async Task RecordedCluster_MovesContentAcrossAChunkBoundary_KeepsTheBackupRestorable()
+    {
+        // The sizes cover a snapshot that ends just before, at and just after the end of a chunk, with and without the ID.
+        int empty = Backup.Encode(Holding(0), Glob.Everything).Single().Length;
+        for (int size = Backup.ChunkBytes - empty - 32; size < Backup.ChunkBytes - empty + 8; size++)
+        {
+            IEnumerable<ReadOnlyMemory<byte>> chunks =
+                Backup.Encode(Holding(size), Glob.Everything).Select(chunk => new ReadOnlyMemory<byte>(chunk));
+            using var file = new MemoryStream();
+            await foreach (var chunk in BackupOrigin.RecordAsync(chunks.ToAsyncEnumerable(), () => Task.FromResult("c1")))
+            {
+                file.Write(chunk.Span);
+            }
+
+            file.Position = 0;
+            Assert.Equal("c1", BackupOrigin.Read(file));
+            Assert.Equal(size, SnapshotCodec.Decode(file.ToArray().Chunk(Backup.ChunkBytes)).View.Get("/a").Value.Length);
+        }
+
+        static StoreView Holding(int bytes)
+        {
+            var store = new SingleNodeStore();
+            store.Set("/a", new string('x', bytes));
+            return store.Current;
+        }
     }
 
     [Fact]
@@ -179,7 +236,7 @@ public sealed class CopyTests : IAsyncLifetime
         };
         string file = Path.Combine(_directory, "backup");
 
-        CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={second.Address}", "backup", file);
+        CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={second.Address}", "-r", "9", "backup", file);
 
         Assert.Equal(hasState ? (0, "") : (2, "Error: the connection broke, and no other node still has the state at revision 9; run the command again\n"),
             (result.ExitCode, result.Error));
@@ -432,11 +489,19 @@ public sealed class CopyTests : IAsyncLifetime
     private static Task<CommandResult> RunOnAsync(GatewayHost host, string input, params string[] args) =>
         CommandRun.WithInputAsync(input, ["-a", $"doozer:?ca={host.Address}", .. args]);
 
-    private static async Task<CommandResult> BackUpAsync(string name, params string[] args)
+    private static Task<CommandResult> BackUpAsync(string name, params string[] args) => BackUpClusterAsync(name, "c1", args);
+
+    private static async Task<CommandResult> BackUpClusterAsync(string name, string cluster, params string[] args)
+    {
+        await using GatewayHost host = await StartAsync(name, cluster);
+        return await RunOnAsync(host, "", ["backup", .. args]);
+    }
+
+    // A backup reads the list of nodes at the revision that the node reports.
+    private static Task<GatewayHost> StartAsync(string name, string cluster)
     {
         var store = new SingleNodeStore { Store = name };
-        store.Status = store.Status with { Store = name };
-        await using GatewayHost host = await GatewayHost.StartAsync(options => options.Store = name, store);
-        return await CommandRun.OfAsync(["-a", $"doozer:?ca={host.Address}", "backup", .. args]);
+        store.Status = store.Status with { Store = name, ClusterId = cluster, Revision = store.Current.Revision };
+        return GatewayHost.StartAsync(options => options.Store = name, store);
     }
 }

@@ -19,7 +19,7 @@ public sealed class SeveralStoresTests
         await PutAsync(cluster.Nodes[2].Uri, "state");
         var backup = Path.Combine(cluster.Root, "backup");
 
-        await SucceedAsync(cluster.Nodes[0].Uri, "backup", "--all", backup);
+        await SucceedAsync(cluster.Nodes[0].Uri, "backup", backup);
 
         using var archive = await ZipFile.OpenReadAsync(backup);
         Assert.Equal(["default.backup", "state.backup"], archive.Entries.Select(entry => entry.Name));
@@ -70,7 +70,7 @@ public sealed class SeveralStoresTests
         await using var cluster = await DoozerdCluster.StartAsync(ClusterPlan.OnLoopback(1) with { Options = ["--stores", "default,a"] });
         await PutAsync(cluster.Uri, "a");
         var backup = Path.Combine(cluster.Root, "backup");
-        await SucceedAsync(cluster.Uri, "backup", backup);
+        await SucceedAsync(cluster.Uri, "--store", "default", "backup", backup);
 
         await ReplaceClusterAsync(cluster, lostDisks: [0], "--restore", backup);
         await PutAsync(cluster.Uri, "a");

@@ -1,5 +1,3 @@
-using Orleans.Doozer.Operations.Backups;
-
 namespace Doozer.Cli.Copies;
 
 /// <summary>Decides where a backup goes. Renaming a file into place would destroy a link, a pipe or a device.</summary>
@@ -34,20 +32,6 @@ internal static class BackupTarget
 
         stream.Dispose();
         return null;
-    }
-
-    /// <summary>Returns the stores in a backup, or null if it cannot be read. Any file but an archive counts as plain.</summary>
-    internal static HashSet<string>? TryReadStores(string path)
-    {
-        try
-        {
-            using FileStream backup = File.OpenRead(path);
-            return [.. BackupArchive.Read(backup, _ => true).Keys];
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            return null;
-        }
     }
 
     private static bool IsDevice(string path)

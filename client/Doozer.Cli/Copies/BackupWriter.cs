@@ -11,21 +11,29 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Copies;
 
 /// <summary>Copies the stores that the options of <c>doozer backup</c> select.</summary>
-internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allStores)
+/// <param name="context">The command.</param>
+/// <param name="uri">The cluster.</param>
+/// <param name="needsArchive">Whether to write an archive even if it has only the default store.</param>
+internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool needsArchive)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
     private readonly List<(string Store, string Size)> copied = [];
+    private readonly Dictionary<string, string?> _clusters = [];
     private bool isArchive;
 
     /// <summary>Gets the stores that the nodes have and the backup lacks.</summary>
     internal IReadOnlyList<string> Omitted { get; private set; } = [];
 
-    /// <summary>Gets the names of the copied stores.</summary>
-    internal IReadOnlyList<string> Stores => copied.ConvertAll(store => store.Store);
+    /// <summary>Gets the cluster and the stores that were copied.</summary>
+    internal BackupContents Contents => BackupContents.Of(_clusters);
 
     /// <summary>Gets one line for each copied store.</summary>
     internal IEnumerable<string> Summary =>
         copied.Select(store => isArchive ? $"store {ServerError.Printable(store.Store)}, {store.Size}" : store.Size);
+
+    /// <summary>Determines whether the options select one store. A revision does, because each store has its own.</summary>
+    internal static bool SelectsOneStore(OptionValues options) =>
+        options.Store is not null || options.Revision != DoozerRevision.Current;
 
     internal async Task WriteAsync(Func<ReadOnlyMemory<byte>, Task> writeAsync, CancellationToken cancellationToken)
     {
@@ -33,6 +41,7 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
         StatusReport report = await session.TryGetReportAsync(cancellationToken) ?? new();
         string selected = report.Store.Length > 0 ? report.Store : BackupArchive.PlainStore;
         Dictionary<string, DoozerUri> sources = [];
+        bool allStores = !SelectsOneStore(context.Options);
         if (allStores)
         {
             sources = await FindStoresAsync(cancellationToken);
@@ -42,11 +51,21 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
         Omitted = allStores ? [] : others;
 
         // A plain backup does not name its store, so a restore would put the files of any other store into the default one.
-        isArchive = allStores || selected != BackupArchive.PlainStore;
+        List<string> stores = [selected, .. others.Except(Omitted)];
+        isArchive = needsArchive || stores is not [BackupArchive.PlainStore];
         if (isArchive)
         {
-            await BackupArchive.WriteAsync([selected, .. others.Except(Omitted)], ReadStore, writeAsync);
-            return;
+            try
+            {
+                await BackupArchive.WriteAsync(stores, ReadStore, writeAsync);
+                return;
+            }
+            catch (CommandException exception) when (exception.IsFinal && copied.Count > 0)
+            {
+                // An access token belongs to one store.
+                throw new CommandException($"cannot copy the store '{ServerError.Printable(stores[copied.Count])}': "
+                    + $"{exception.Message}; use the cluster's secret, or select one store with --store");
+            }
         }
 
         await foreach (ReadOnlyMemory<byte> chunk in ReadStore(selected))
@@ -84,7 +103,26 @@ internal sealed class BackupWriter(VerbContext context, DoozerUri uri, bool allS
         string store, DoozerUri source, Session? connected, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using Session? own = connected is null ? Open(source with { Store = store }) : null;
-        var copy = new SnapshotReader(connected ?? own!, "/**", context.Options.Revision) { WithVersions = true };
+        Session session = connected ?? own!;
+        IAsyncEnumerable<ReadOnlyMemory<byte>> chunks = ReadChunksAsync(store, session, cancellationToken);
+        await foreach (ReadOnlyMemory<byte> chunk in BackupOrigin.RecordAsync(chunks, GetClusterAsync))
+        {
+            yield return chunk;
+        }
+
+        // The node that answered first may have been waiting to join, so the ID is that of the node that sends the snapshot.
+        async Task<string> GetClusterAsync()
+        {
+            string cluster = (await session.TryGetReportAsync(cancellationToken))?.ClusterId ?? "";
+            _clusters.Add(store, cluster);
+            return cluster;
+        }
+    }
+
+    private async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadChunksAsync(
+        string store, Session session, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var copy = new SnapshotReader(session, "/**", context.Options.Revision) { WithVersions = true };
         long shown = context.Console.Time.GetTimestamp();
         long bytes = 0;
         await foreach (ByteString chunk in copy.ReadChunksAsync(cancellationToken))

@@ -12,18 +12,19 @@ internal sealed class BackupCommand : Verb
 
     private static readonly VerbOption<bool> AllStores = VerbOption.Flag("--all");
     private static readonly VerbOption<long?> Keep = VerbOption.Integer("--keep", 1);
+    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
 
     internal override string Name => "backup";
 
     internal override string Arguments => "<file>";
 
-    internal override string Summary => "save a snapshot of the store to a local file";
+    internal override string Summary => "save a snapshot of every store to a local file";
 
     internal override IEnumerable<string> Synonyms => ["snapshot", "restore"];
 
     internal override string Details => """
-        Saves a consistent snapshot of all files to a local file, and prints its revision.
-        The cluster keeps serving, and any node can provide the snapshot:
+        Saves a consistent snapshot of each store to a local file, and prints its revision.
+        With --store or -r, it saves one store. The cluster keeps serving:
 
           doozer backup /backups/doozer-$(date +%F)
           revision 48213: 1024 files, 3471 KiB
@@ -60,20 +61,20 @@ internal sealed class BackupCommand : Verb
           5. Start the nodes as usual, and run the 'doozer status' command that the restore
              printed, which checks the cluster's ID.
 
-          --all     save every store of every node, one after another, in a ZIP archive.
-                    Without it, the backup has one store, and the command names the others
+          --all     write a ZIP archive even if the cluster has only the default store
           --keep N  <file> is a directory: save doozer-DATE-TIME.backup there, and then delete
-                    all but the newest N such backups of the same stores. For a store other
-                    than the default, the name is doozer-DATE-TIME-STORE.backup
+                    all but the newest N such backups of the same cluster and stores. For one
+                    store other than the default, the name is doozer-DATE-TIME-STORE.backup
+          --force   replace <file> although it is not a backup of this cluster, or has a
+                    store that the new backup lacks
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [AllStores, Keep];
+    internal override IEnumerable<VerbOption> OwnOptions => [AllStores, Keep, Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        bool selectsOneStore = context.Options.Store is not null || context.Options.Revision != DoozerRevision.Current;
-        if (context.Get(AllStores) && selectsOneStore)
+        if (context.Get(AllStores) && BackupWriter.SelectsOneStore(context.Options))
         {
             throw new UsageException($"{Name}: --store and -r apply to one store; leave them out, or leave out --all", Name);
         }
@@ -96,7 +97,7 @@ internal sealed class BackupCommand : Verb
         if (backup.Omitted.Count > 0)
         {
             string names = ServerError.Printable(string.Join(", ", backup.Omitted));
-            context.Console.WriteWarning($"this backup omits other stores ({names}); use --all to save them too");
+            context.Console.WriteWarning($"this backup omits other stores ({names}); without --store and -r, it has them all");
         }
 
         return ExitCode.Success;
@@ -149,9 +150,9 @@ internal sealed class BackupCommand : Verb
         DateTimeOffset started = context.Console.Time.GetUtcNow();
         using var file = new DurableFile(Path.Combine(context.Path, $"doozer-{Path.GetRandomFileName()}.partial"));
         await backup.WriteAsync(bytes => file.Content.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
-        string path = file.Commit(() => BackupDirectory.NameIn(context.Path, started, backup.Stores));
+        string path = file.Commit(() => BackupDirectory.NameIn(context.Path, started, backup.Contents.Stores));
         context.Output.Write($"{string.Join('\n', backup.Summary)}\nsaved {path}\n");
-        BackupDirectory.DeleteOlder(path, backup.Stores, keep, context.Console);
+        BackupDirectory.DeleteOlder(path, backup.Contents, keep, context.Console);
     }
 
     private static async Task WriteToFileAsync(VerbContext context, BackupWriter backup, CancellationToken cancellationToken)
@@ -177,10 +178,10 @@ internal sealed class BackupCommand : Verb
         using var file = new DurableFile(path + ".partial");
         await backup.WriteAsync(bytes => file.Content.WriteAsync(bytes, cancellationToken).AsTask(), cancellationToken);
         bool hasContent = new FileInfo(path) is { Exists: true, Length: > 0 };
-        if (hasContent && BackupTarget.TryReadStores(path)?.IsSubsetOf(backup.Stores) == false)
+        if (hasContent && !context.Get(Force) && backup.Contents.FindLoss(BackupContents.TryRead(path)) is { } loss)
         {
-            string warning = $"this replaces {path}, which is not a backup of the same stores; give each store its own file";
-            await context.ConfirmAsync(warning, isForced: false, cancellationToken);
+            throw new CommandException(
+                $"no backup was saved: {path} {loss}; choose another name, or add --force to replace that file");
         }
 
         file.Commit(path);

@@ -1,4 +1,4 @@
-# Takes, lists, verifies and copies the backups.
+# Takes, lists, verifies, copies and deletes the backups.
 
 open_backups() { start_job files "${prefix}backups" '' ''; }
 
@@ -57,6 +57,14 @@ command_download() {
     mv "$1.partial" "$1"
   fi
   say "$1 is in the current directory"
+}
+
+# The nightly job rotates only the backups of the current cluster.
+command_delete_backup() {
+  require_file_name "$1"
+  open_backups
+  on_volume "rm $1" || fail "$1 was not deleted; 'list' shows the backups"
+  say "$1 is deleted"
 }
 
 command_upload() {

@@ -33,7 +33,9 @@ public sealed class DoozerBackup(IStoreNodes stores, IOptions<DoozerOptions> opt
 
         await BackupArchive.WriteAsync(
             views.Keys,
-            store => EncodeAsync(stores.Get(store), views[store], cancellationToken),
+            store => BackupOrigin.RecordAsync(
+                EncodeAsync(stores.Get(store), views[store], cancellationToken),
+                () => Task.FromResult(stores.Get(store).Status.ClusterId)),
             bytes => destination.WriteAsync(bytes, cancellationToken).AsTask());
         await destination.FlushAsync(cancellationToken);
         return views.ToDictionary(view => view.Key, view => view.Value.Revision, StringComparer.Ordinal);
