@@ -3,7 +3,7 @@ using Orleans.Doozer;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>A surprising deletion asks at a terminal, and only warns in a script.</summary>
+/// <summary>A surprising deletion asks at a terminal, and needs --force in a script.</summary>
 public sealed class ConfirmationTests : GatewayTest
 {
     private const string Prune = "import - --prefix /config/ --prune";
@@ -11,13 +11,10 @@ public sealed class ConfirmationTests : GatewayTest
     private const string Versions = ControlPaths.VersionedDirectories;
 
     [Theory]
-    [InlineData(Prune, Setting, null, 0, true)]
-    [InlineData(Prune, Setting, "y\n", 0, true)]
-    [InlineData(Prune, Setting, "\n", 2, false)]
-    [InlineData(Prune, Setting, "", 2, false)]
     [InlineData($"{Prune} --force", Setting, "n\n", 0, true)]
     [InlineData($"{Prune} --dry-run", Setting, "n\n", 0, false)]
-    [InlineData($"rm {Versions}", Versions, null, 0, true)]
+    [InlineData($"rm {Versions}", Versions, null, 2, false)]
+    [InlineData($"rm --force {Versions}", Versions, null, 0, true)]
     [InlineData($"rm {Versions}", Versions, "Yes\r\n", 0, true)]
     [InlineData($"rm {Versions}", Versions, "n\n", 2, false)]
     [InlineData($"rm --force {Versions}", Versions, "n\n", 0, true)]
@@ -41,7 +38,7 @@ public sealed class ConfirmationTests : GatewayTest
         await ImportAsync(string.Concat(Enumerable.Range(0, 100).Select(index => $"shop__{index}=1\n")), "--prefix", "/config");
         string before = (await RunAsync("dump", "/config/**")).Output;
 
-        CommandResult result = await ImportAsync("Limit=3", "--prefix", "/config", "--prune");
+        CommandResult result = await ImportAsync("Limit=3", "--prefix", "/config", "--prune", "--force");
         string undo = result.Error.Split("to undo the import: doozer ")[1].TrimEnd();
         await CommandRun.OfAsync([.. undo.Split(' ').Select(word => word.Trim('\''))]);
 

@@ -28,15 +28,16 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
-    public async Task Put_OptionInPlaceOfTheValue_WritesItAsBeforeAndWarns()
+    public async Task Put_OptionAfterTwoDashes_IsTheValue()
     {
-        CommandResult result = await WithKeysAsync("put", Setting, "--encrypt");
+        CommandResult result = await WithKeysAsync("put", Setting, "--", "--encrypt");
 
-        Assert.Equal("--encrypt", await DecodeAsync(Setting));
-        Assert.Contains("before the path", result.Error, StringComparison.Ordinal);
+        Assert.Equal(("--encrypt", ""), (await DecodeAsync(Setting), result.Error));
     }
 
     [Theory]
+    [InlineData(Setting, "--encrypt")]
+    [InlineData(Setting, "--force")]
     [InlineData(State, "--encrypt", "--compress")]
     [InlineData("--compress", State, "--encrypt=true")]
     [InlineData("--compress", Setting)]
@@ -82,17 +83,6 @@ public sealed class EncryptTests : EncryptionTest
 
         Assert.Contains("was altered", (await PipeAsync($"New={altered}", "import", "-")).Error, StringComparison.Ordinal);
         Assert.Contains("was altered", (await WithKeysAsync("encrypt", Setting)).Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Rollback_ToBeforeTheEncryption_Warns()
-    {
-        long plain = Store.Set(Setting, Password);
-        await WithKeysAsync("encrypt", Setting);
-
-        CommandResult result = await RunAsync("rollback", Setting, "--to", $"{plain}");
-
-        Assert.Contains($"{Setting} returns to plaintext", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

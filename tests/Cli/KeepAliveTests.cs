@@ -148,7 +148,7 @@ public sealed class KeepAliveTests
         };
         var run = new CommandRun();
 
-        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "set", "/x", "-1"], new byte[100_000]);
+        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "set", "--force", "/x", "-1"], new byte[100_000]);
         await written.Task.WaitAsync(TestTimes.Hang);
         for (int look = 0; look < 2 * KeepAlive.MaxSilentChecks; look++)
         {

@@ -44,7 +44,7 @@ public sealed class WriteTests
         };
         await using ScriptedPeer disposing = peer;
 
-        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "set", "/x", "-1", "v");
+        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "set", "--force", "/x", "-1", "v");
 
         Assert.Equal(2, result.ExitCode);
         Assert.StartsWith("Error: outcome unknown: connection lost", result.Error, StringComparison.Ordinal);

@@ -66,12 +66,9 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
     /// </summary>
     private bool IsOptionInTextPosition(Verb verb, string arg, string[] rest)
     {
-        if (verb.FindOption(arg) is not null)
-        {
-            return HasText(rest);
-        }
-
-        if (arg == Dashes ? rest.Length > 0 : !withValue.Contains(arg.Split(Separators)[0]))
+        string name = arg.Split(Separators)[0];
+        bool isKnown = verb.FindOption(name) is not null || withValue.Contains(name);
+        if (arg == Dashes ? rest.Length > 0 : !isKnown)
         {
             return false;
         }

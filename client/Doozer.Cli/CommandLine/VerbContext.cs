@@ -36,17 +36,18 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>Returns the value of one of the verb's options. An option that was not given is null, false or empty.</summary>
     internal T Get<T>(VerbOption<T> option) => OwnValues.GetValueOrDefault(option.Name) is T value ? value : default!;
 
-    /// <summary>Warns of a surprising deletion. At a terminal, it also asks whether to continue, unless it is forced.</summary>
+    /// <summary>Warns of a surprising deletion. Unless it is forced, it needs the consent of the user at a terminal.</summary>
     /// <exception cref="CommandException">The user did not agree.</exception>
     internal async Task ConfirmAsync(string warning, bool isForced, CancellationToken cancellationToken)
     {
         Console.WriteWarning(warning);
-        using TextReader? terminal = isForced ? null : Console.OpenTerminal();
-        if (terminal is null)
+        if (isForced)
         {
             return;
         }
 
+        using TextReader terminal = Console.OpenTerminal() ?? throw new CommandException(
+            "nothing was changed, because there is no terminal to confirm the deletion; use 'doozer rm --force'");
         StopTimeout();
         Console.WriteError("Continue? [y/N]");
         string? answer = await Task.Run(terminal.ReadLine, cancellationToken).WaitAsync(cancellationToken);

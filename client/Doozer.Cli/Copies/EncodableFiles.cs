@@ -1,4 +1,5 @@
 using Orleans.Doozer;
+using Orleans.Doozer.Operations.Writes;
 
 namespace Doozer.Cli.Copies;
 
@@ -10,7 +11,7 @@ internal static class EncodableFiles
     internal const string NotDecrypted =
         $"is not within {Settings} or {OrleansFiles.States}, and programs that read a file through IDoozer get its ciphertext";
 
-    private const string Settings = "/config";
+    private const string Settings = SettingSpellings.Root;
     private const string DataProtectionKeys = "/keys";
 
     private static readonly string[] DoozersDirectories =
@@ -25,25 +26,6 @@ internal static class EncodableFiles
 
     /// <summary>Determines whether a path or glob is within the directory of the settings.</summary>
     internal static bool IsSetting(string path) => DoozerPath.IsAtOrBelow(path, Settings);
-
-    /// <summary>
-    /// Returns the directory with all settings of the application that a path or glob belongs to, such as <c>/config/shop</c>.
-    /// It is <c>/config</c> if no application is named, and null for a path elsewhere.
-    /// </summary>
-    internal static string? FindApplication(string glob)
-    {
-        if (!IsSetting(glob))
-        {
-            return null;
-        }
-
-        if (glob.Split('/') is [_, _, var application, _, ..] && !application.AsSpan().ContainsAny('*', '?'))
-        {
-            return $"{Settings}/{application}";
-        }
-
-        return Settings;
-    }
 
     /// <summary>Describes where the plaintext remains after the files in a directory were encrypted.</summary>
     internal static string DescribeEarlierPlaintext(string program, string quotedDirectory) =>

@@ -149,7 +149,6 @@ internal sealed class ImportFile(ImportFormat format)
     {
         Count(line, key);
         NullKeys.Add(key);
-        Warn(line, key, "is null or {}, which a file cannot hold; applications get their default or an earlier source's value");
     }
 
     internal void Skip(int line, string key, string warning)

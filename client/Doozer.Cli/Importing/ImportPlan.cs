@@ -138,6 +138,9 @@ internal sealed class ImportPlan
         return DoozerPath.IsValid(scope) ? scope : prefix;
     }
 
+    /// <summary>Determines whether the input has a value for a path.</summary>
+    internal bool Imports(string path) => targets.ContainsKey(path);
+
     /// <summary>
     /// Returns the writes in their order. Files that are in the way of a new one are deleted first and all others last, so that
     /// an import of several transactions lacks as few settings as possible in between.

@@ -4,7 +4,6 @@ namespace Doozer.Cli.Secrets;
 
 /// <summary>
 /// Finds values that a command encrypts with a key that the application probably lacks, such as that of another environment.
-/// This is only a warning, because it must stay possible to replace values after their key was lost.
 /// </summary>
 /// <param name="codec">The command's keys.</param>
 /// <param name="written">The ID of the key of each file that the command writes encrypted.</param>
@@ -46,8 +45,8 @@ internal sealed class KeyCheck(ValueCodec codec, IReadOnlyDictionary<string, str
         }
     }
 
-    /// <summary>Returns the warning, or null if the keys belong to the application as far as its files show.</summary>
-    internal string? FindWarning()
+    /// <summary>Describes the mistake, or returns null if the keys belong to the application as far as its files show.</summary>
+    internal string? FindMistake()
     {
         if (_replacement is not null || _others.Count == 0)
         {
@@ -68,8 +67,7 @@ internal sealed class KeyCheck(ValueCodec codec, IReadOnlyDictionary<string, str
 
     private static string Describe(string path, string stored, string key) =>
         $"this command uses key {key}, but {path} is encrypted with key {stored}, which is not in the same set of keys; "
-        + "an application reads only the values of its own keys; compare both IDs with those in its log, and write each value "
-        + "that has another key again with 'doozer put --encrypt' and the application's key file";
+        + "compare both IDs with those in the application's log, and use the application's key file";
 
     // A rotation gives the application and its operators the old and the new key together.
     private bool BelongTogether(string stored, string key) => stored == key || (HasKey(stored) && HasKey(key));

@@ -7,10 +7,15 @@ internal sealed class PlaintextCheck(IReadOnlyList<SettingPattern> patterns, Cli
 
     private int _count;
 
+    /// <summary>Describes a setting in plaintext if a pattern names it, and otherwise returns null.</summary>
+    internal string? Describe(string path) => patterns.FirstOrDefault(pattern => pattern.Names(path)) is { } pattern
+        ? $"{path} stays in plaintext, although '{pattern.Text}' names it or its section; if it is a secret, encrypt it too"
+        : null;
+
     /// <summary>Checks a setting that stays in plaintext.</summary>
     internal void Add(string path)
     {
-        if (patterns.FirstOrDefault(pattern => pattern.Names(path)) is not { } pattern)
+        if (Describe(path) is not { } warning)
         {
             return;
         }
@@ -18,9 +23,7 @@ internal sealed class PlaintextCheck(IReadOnlyList<SettingPattern> patterns, Cli
         _count++;
         if (_count <= ShownMax)
         {
-            console.WriteWarning(
-                $"{path} stays in plaintext, although '{pattern.Text}' names it or its section; "
-                + "if it is a secret, encrypt it too");
+            console.WriteWarning(warning);
         }
     }
 

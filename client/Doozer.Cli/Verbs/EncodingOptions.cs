@@ -1,12 +1,12 @@
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Doozer.Cli.Secrets;
 using Google.Protobuf;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>The options with which <c>put</c>, <c>set</c> and <c>add</c> encode a value.</summary>
+/// <summary>The options with which <c>put</c>, <c>set</c> and <c>add</c> encode and check a value.</summary>
 internal static class EncodingOptions
 {
     internal const string Help = """
@@ -14,29 +14,22 @@ internal static class EncodingOptions
 
           --encrypt   encrypt the value with the first key ('doozer help encrypt')
           --compress  compress a grain's state, which may then have up to 16 MiB
+          --force     write although the value is plaintext and the file is encrypted, the
+                      secret is empty or has another key than the application's, or the
+                      setting below /config is stored under another spelling
 
         """;
 
     private static readonly VerbOption<bool> Encrypt = VerbOption.Flag("--encrypt");
     private static readonly VerbOption<bool> Compress = VerbOption.Flag("--compress");
 
-    internal static IEnumerable<VerbOption> All => [Encrypt, Compress];
+    internal static IEnumerable<VerbOption> All => [Encrypt, Compress, Mistakes.Force];
 
     /// <summary>Reads the value from the argument, or else from standard input, and returns the bytes to store.</summary>
-    internal static async Task<ByteString> ReadValueAsync(VerbContext context, string? text, CancellationToken cancellationToken)
+    internal static async Task<ByteString> ReadValueAsync(
+        VerbContext context, string? text, Mistakes mistakes, CancellationToken cancellationToken)
     {
         bool isEncoded = context.Get(Encrypt) || context.Get(Compress);
-        bool isOption = All.Any(option => option.Name == text?.Split(FreeText.Separators)[0]);
-        if (isOption && isEncoded)
-        {
-            throw new UsageException("an option is in the place of the value; write the options before the path", "put");
-        }
-
-        if (isOption)
-        {
-            context.Console.WriteWarning("the option is written as the value; to use it as an option, put it before the path");
-        }
-
         ByteString value = text is null ? await context.ReadBodyAsync(cancellationToken) : ByteString.CopyFromUtf8(text);
         if (!isEncoded)
         {
@@ -46,7 +39,7 @@ internal static class EncodingOptions
         CheckPath(context);
         if (context.Get(Encrypt))
         {
-            SecretWarnings.WarnIfEmpty(context.Console, context.Path, value.Memory);
+            WriteChecks.CheckSecret(mistakes, context.Path, value.Span);
         }
 
         return UnsafeByteOperations.UnsafeWrap(Encode(context, value.Memory));

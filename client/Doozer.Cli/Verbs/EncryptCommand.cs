@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Doozer.Cli.Secrets;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Writes;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -17,7 +19,7 @@ internal sealed class EncryptCommand : Verb
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Undo = VerbOption.Flag("--undo");
     private static readonly VerbOption<bool> KeepCompression = VerbOption.Flag("--keep-compression");
-    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+    private static readonly VerbOption<bool> Force = Mistakes.Force;
 
     internal override string Name => "encrypt";
 
@@ -50,7 +52,8 @@ internal sealed class EncryptCommand : Verb
           --undo     remove both encryption and compression; with --keep-compression, only
                      the encryption
           --force    required to encrypt outside /config and /grain, because only the
-                     configuration source and grain storage decrypt, and IDoozer does not
+                     configuration source and grain storage decrypt, and IDoozer does not.
+                     Also required if the application's other values have an unknown key
 
         A value that cannot be decoded or would not fit is listed and kept, the others are
         rewritten, and the exit code is 2. It is 1 if files keep changing, and 3 if none matches.
@@ -99,19 +102,20 @@ internal sealed class EncryptCommand : Verb
         }
 
         await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
-        WarnOfEarlierPlaintext(context, plan);
         if (key is not null)
         {
-            var warnings = new SecretWarnings(context, session);
+            var checks = new EncryptChecks(context, session);
+            var mistakes = new Mistakes();
             foreach ((string application, string path) in applications)
             {
-                var written = new Dictionary<string, string> { [path] = key };
-                await warnings.CheckKeysAsync(application, context.Path, written, cancellationToken);
+                mistakes.Add(await checks.FindWrongKeyAsync(application, path, key, cancellationToken));
             }
 
-            await warnings.CheckUnmatchedAsync(Glob.Parse(context.Path), cancellationToken);
+            mistakes.Enforce(context, context.Get(DryRun));
+            await checks.CheckUnmatchedAsync(Glob.Parse(context.Path), cancellationToken);
         }
 
+        WarnOfEarlierPlaintext(context, plan);
         if (context.Get(DryRun))
         {
             RequireComplete(context, plan, modified: 0);
@@ -126,7 +130,7 @@ internal sealed class EncryptCommand : Verb
 
     /// <summary>Returns the directory with all states of a state's service, or all settings of a setting's application.</summary>
     private static string? FindApplication(string path) =>
-        OrleansFiles.FindStorage(path) is { } storage ? DoozerPath.Parent(storage) : EncodableFiles.FindApplication(path);
+        OrleansFiles.FindStorage(path) is { } storage ? DoozerPath.Parent(storage) : SettingSpellings.FindApplication(path);
 
     private static IAsyncEnumerable<SnapshotFile> ReadFilesAsync(
         VerbContext context, Session session, CancellationToken cancellationToken) =>

@@ -21,6 +21,22 @@ internal sealed class FileWriter(Session session)
     internal Task DeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }, expected, cancellationToken);
 
+    /// <summary>Fails like <see cref="SetAsync"/> if a file does not have the expected revision, but writes nothing.</summary>
+    internal async Task RequireRevisionAsync(string path, long expected, CancellationToken cancellationToken)
+    {
+        if (expected == DoozerRevision.Any)
+        {
+            return;
+        }
+
+        long revision = await session.GetRevisionAsync(cancellationToken);
+        var request = new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision };
+        if ((await session.ReadAsync(request, cancellationToken)).Rev != expected)
+        {
+            throw await ExplainAsync(new() { Kind = (int)WriteKind.Set, Path = path }, expected, revision, cancellationToken);
+        }
+    }
+
     private async Task<long> WriteAsync(TransactionWrite write, long expected, CancellationToken cancellationToken)
     {
         var call = new TransactionCall { Then = { write } };

@@ -1,4 +1,5 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Doozer.Cli.Importing;
@@ -24,7 +25,6 @@ internal sealed class ImportCommand : Verb
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
     private static readonly VerbOption<bool> Prune = VerbOption.Flag("--prune");
-    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
 
     internal override string Name => "import";
 
@@ -51,7 +51,9 @@ internal sealed class ImportCommand : Verb
           --dry-run      print the differences (- old value, + new value); write nothing
           --overwrite    replace files that have a different value
           --prune        delete the files below --prefix that the input does not have
-          --force        do not ask at a terminal before --prune deletes every stored file
+          --force        import although a key is null, --prune deletes every stored file,
+                         --encrypt misses a setting that it names, or a check of
+                         'doozer help put' fails
 
         Settings get the keys and values that .NET gives them: Prices:Discount, or
         Prices__Discount in .env, becomes /config/shop/Prices/Discount. An application reads
@@ -59,9 +61,9 @@ internal sealed class ImportCommand : Verb
 
           builder.Configuration.AddDoozer("doozer:?ca=127.0.0.1:8046", "/config/shop");
 
-        JSON null and {} create no file, and delete a stored value with --overwrite. In .env,
-        ${NAME} expands to an earlier variable of the file, never to the environment's. Values
-        from Consul and etcd are imported byte for byte; etcd keys with a lease are skipped.
+        JSON null and {} need --force, create no file, and delete a stored value with --overwrite.
+        In .env, ${NAME} expands to an earlier variable of the file, never to the environment's.
+        Values from Consul and etcd are imported byte for byte; etcd keys with a lease are skipped.
         Characters that a path cannot contain are percent-encoded: 'My Key' becomes My%20Key.
         A feature flag replaces the whole stored flag with its ID. A skipped key is never pruned.
 
@@ -80,7 +82,8 @@ internal sealed class ImportCommand : Verb
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Prefix, Format, Label, Encrypt, DryRun, Overwrite, Prune, Force];
+    internal override IEnumerable<VerbOption> OwnOptions =>
+        [Prefix, Format, Label, Encrypt, DryRun, Overwrite, Prune, Mistakes.Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -104,10 +107,27 @@ internal sealed class ImportCommand : Verb
         (List<ExistingFile> stored, long revision) = await ReadStoreAsync(session, scope, cancellationToken);
         var plan = new ImportPlan(file, prefix, stored, bytesMax, prune, secrets);
         Check(context, file, plan);
-        await WarnOfSecretsAsync(context, session, scope, plan, secrets, cancellationToken);
-        if (prune && plan.DeletesAll)
+        var mistakes = new Mistakes();
+        CheckLosses(mistakes, file, plan, prefix, prune);
+        CheckPlaintext(mistakes, context.Console, plan, secrets);
+        var checks = new WriteChecks(session, context.Codec, mistakes);
+        List<PlannedWrite> writes = plan.Changes.ConvertAll(change => new PlannedWrite(change.Path, change.Value));
+        HashSet<string> deleted = [.. plan.Deletions.Select(old => old.Path)];
+        await checks.CheckSettingsAsync(writes, deleted.Contains, cancellationToken);
+        if (file.HoldsSettings && !EncodableFiles.IsSetting(DoozerPath.Parent(prefix)))
         {
-            await ConfirmPruneAsync(context, plan, prefix, revision, cancellationToken);
+            // The prefix is not within /config/APPLICATION, so only the prefix shows which files belong together.
+            KeyCheck keys = checks.CreateKeyCheck(writes);
+            stored.ForEach(old => keys.Add(old.Path, old.Value.Span));
+            mistakes.Add(keys.FindMistake());
+        }
+
+        mistakes.Enforce(context, context.Get(DryRun));
+        if (prune && plan.DeletesAll && !context.Get(DryRun))
+        {
+            // The command is printed before the writes, because it also undoes an import that fails halfway.
+            context.Console.WriteError(
+                $"to undo the import: {context.Options.Program} rollback {CommandHint.Quote(prefix)} --to {revision} --force");
         }
 
         int replaced = plan.Changes.Count(change => change.Old is not null);
@@ -140,33 +160,50 @@ internal sealed class ImportCommand : Verb
         return ExitCode.Success;
     }
 
-    private static async Task WarnOfSecretsAsync(
-        VerbContext context, Session session, string scope, ImportPlan plan, ImportSecrets secrets,
-        CancellationToken cancellationToken)
+    private static void CheckLosses(Mistakes mistakes, ImportFile file, ImportPlan plan, string prefix, bool prune)
     {
-        Dictionary<string, string> keys = [];
+        foreach (string key in file.NullKeys)
+        {
+            mistakes.Add($"'{ServerError.Printable(key)}' is null or {{}}, which a file cannot hold, so applications get their "
+                + "default or an earlier source's value; give the key a value, or remove it");
+        }
+
+        if (prune && plan.DeletesAll)
+        {
+            mistakes.Add($"--prune deletes every stored file below {prefix}, because the input has none of them: "
+                + $"{plan.Deletions[0].Path}{AndMore(plan.Deletions.Count)}; check the input and --prefix");
+        }
+    }
+
+    private static void CheckPlaintext(Mistakes mistakes, CliConsole console, ImportPlan plan, ImportSecrets secrets)
+    {
         foreach (ImportChange change in plan.Changes)
         {
-            if (KeyCheck.FindKeyId(change.Path, change.Value.Span) is { } key)
-            {
-                keys.Add(change.Path, key);
-            }
-
             if (change.Plaintext is { } plain)
             {
-                SecretWarnings.WarnIfEmpty(context.Console, change.Path, plain.Memory);
+                WriteChecks.CheckSecret(mistakes, change.Path, plain.Span);
             }
         }
 
-        string glob = DoozerPath.Combine(scope, "**");
-        string? application = EncodableFiles.FindApplication(glob);
-        await new SecretWarnings(context, session).CheckKeysAsync(application, glob, keys, cancellationToken);
-        if (secrets.Patterns is { Count: > 0 } patterns)
+        if (secrets.Patterns is not { Count: > 0 } patterns)
         {
-            var check = new PlaintextCheck(patterns, context.Console);
-            plan.PlaintextPaths.ToList().ForEach(check.Add);
-            check.Complete();
+            return;
         }
+
+        var check = new PlaintextCheck(patterns, console);
+        foreach (string path in plan.PlaintextPaths)
+        {
+            if (plan.Imports(path))
+            {
+                mistakes.Add(check.Describe(path));
+            }
+            else
+            {
+                check.Add(path);
+            }
+        }
+
+        check.Complete();
     }
 
     // Scripts parse the summary on standard output, so this count goes to standard error.
@@ -180,24 +217,6 @@ internal sealed class ImportCommand : Verb
                 $"doozer: {action} {count} of the {plan.Changes.Count} new or changed values, "
                 + $"with key {context.Codec.RequireFirstKey().Id}");
         }
-    }
-
-    private static async Task ConfirmPruneAsync(
-        VerbContext context, ImportPlan plan, string prefix, long revision, CancellationToken cancellationToken)
-    {
-        string warning = $"--prune deletes every stored file below {prefix}, because the input has none of them: "
-            + $"{plan.Deletions[0].Path}{AndMore(plan.Deletions.Count)}";
-        if (context.Get(DryRun))
-        {
-            context.Console.WriteWarning(warning);
-            return;
-        }
-
-        await context.ConfirmAsync(warning, context.Get(Force), cancellationToken);
-
-        // The command is printed before the writes, because it also undoes an import that fails halfway.
-        context.Console.WriteError(
-            $"to undo the import: {context.Options.Program} rollback {CommandHint.Quote(prefix)} --to {revision} --force");
     }
 
     private static void ReportKept(CliConsole console, ImportFile file, ImportPlan plan)

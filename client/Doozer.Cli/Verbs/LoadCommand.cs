@@ -1,5 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer.Protocol;
@@ -33,11 +34,12 @@ internal sealed class LoadCommand : Verb
         For appsettings.json, .env, Consul and etcd, use 'doozer import'.
 
           --overwrite  replace existing files
+          --force      skip the checks of encrypted files and of settings; see 'doozer help put'
 
         {TreeFile.Help}
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Overwrite];
+    internal override IEnumerable<VerbOption> OwnOptions => [Overwrite, Mistakes.Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -62,9 +64,18 @@ internal sealed class LoadCommand : Verb
             throw TreeText.Reject(large.Line, $"{large.Path}: {Session.DescribeLimit(large.Value.Length, bytesMax)}");
         }
 
-        List<TreeFile> missing = await FindAsync(session, files, context.Get(Overwrite), cancellationToken);
+        var mistakes = new Mistakes();
+        var checks = new WriteChecks(session, context.Codec, mistakes);
+        List<TreeFile> missing = await FindAsync(session, checks, files, context.Get(Overwrite), cancellationToken);
         await LoadChecks.RequireLengthAsync(session, missing, cancellationToken);
         await LoadChecks.RequireDirectoriesAsync(session, missing, cancellationToken);
+        if (!context.Get(Mistakes.Force))
+        {
+            IEnumerable<PlannedWrite> writes = missing.Select(file => new PlannedWrite(file.Path, file.Value));
+            await checks.CheckSettingsAsync(writes, isDeleted: _ => false, cancellationToken);
+            mistakes.Enforce(context);
+        }
+
         var writer = new BatchWriter(session, bytesMax, context.Console);
         await writer.WriteAsync(missing, context.Get(Overwrite), cancellationToken);
         int written = missing.Count;
@@ -90,7 +101,7 @@ internal sealed class LoadCommand : Verb
 
     /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
-        Session session, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
+        Session session, WriteChecks checks, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
     {
         var missing = new List<TreeFile>();
         var others = new List<string>();
@@ -107,6 +118,7 @@ internal sealed class LoadCommand : Verb
                 if (there.Rev != DoozerRevision.Missing && there.Value != file.Value)
                 {
                     others.Add(file.Path);
+                    checks.CheckReplacement(new(file.Path, file.Value), there.Value);
                 }
             }
         }

@@ -1,4 +1,5 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer;
@@ -14,7 +15,7 @@ internal sealed class RollbackCommand : Verb
 {
     private static readonly VerbOption<string?> To = VerbOption.Text("--to");
     private static readonly VerbOption<bool> DryRun = VerbOption.Flag("--dry-run");
-    private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
+    private static readonly VerbOption<bool> Force = Mistakes.Force;
 
     internal override string Name => "rollback";
 
@@ -36,7 +37,8 @@ internal sealed class RollbackCommand : Verb
           --to TARGET  a revision, a time such as 2026-05-04T12:30:00Z, or an age such as
                        15m, 2h or 3d; required
           --dry-run    print the changes and write nothing
-          --force      allow several transactions, or the path /
+          --force      allow several transactions, the path /, an encrypted file's return to
+                       plaintext, and a setting that is stored under another spelling
 
         Up to 64 files change in one transaction. A larger rollback is not atomic. If a file
         is modified concurrently, it is kept, the command stops, and the exit code is 1.
@@ -96,7 +98,7 @@ internal sealed class RollbackCommand : Verb
                 + "in 'doozer log', choose the last of the changes that have the same time");
         }
 
-        WarnOfPlaintext(context, plan);
+        await CheckAsync(context, session, path, plan, cancellationToken);
         IReadOnlyList<DoozerTransaction> transactions = plan.ToTransactions(await session.GetBytesMaxAsync(cancellationToken));
         if (context.Get(DryRun))
         {
@@ -135,16 +137,19 @@ internal sealed class RollbackCommand : Verb
         return ExitCode.Success;
     }
 
-    private static void WarnOfPlaintext(VerbContext context, RollbackPlan plan)
+    private static async Task CheckAsync(
+        VerbContext context, Session session, string path, RollbackPlan plan, CancellationToken cancellationToken)
     {
-        foreach (RollbackChange change in plan.Changes)
+        var mistakes = new Mistakes();
+        foreach (RollbackChange change in plan.Changes.Where(change => change.RestoresPlaintext))
         {
-            if (change is { Current: { } current, Target: { } target }
-                && ValueCodec.IsEncrypted(current.Value.Span) && !ValueCodec.IsEncrypted(target.Value.Span))
-            {
-                context.Console.WriteWarning($"{change.Path} returns to plaintext; afterward, run 'doozer encrypt' on it");
-            }
+            mistakes.Add($"{change.Path} is encrypted, and returns to plaintext; "
+                + "choose a later target, or run 'doozer encrypt' on it afterward");
         }
+
+        List<string> restored = [.. plan.Changes.Where(change => change.Target is not null).Select(change => change.Path)];
+        await new WriteChecks(session, context.Codec, mistakes).CheckRestoredSettingsAsync(path, restored, cancellationToken);
+        mistakes.Enforce(context, context.Get(DryRun));
     }
 
     private string RequirePath(VerbContext context)

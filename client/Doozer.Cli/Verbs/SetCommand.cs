@@ -1,10 +1,9 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
-using Doozer.Cli.Copies;
-using Doozer.Cli.Secrets;
 using Google.Protobuf;
-using Orleans.Doozer;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -52,16 +51,30 @@ internal sealed class SetCommand : Verb
     internal static async Task<int> WriteAsync(
         VerbContext context, long revision, string? value, CancellationToken cancellationToken)
     {
-        ByteString body = await EncodingOptions.ReadValueAsync(context, value, cancellationToken);
+        var mistakes = new Mistakes();
+        ByteString body = await EncodingOptions.ReadValueAsync(context, value, mistakes, cancellationToken);
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        if (KeyCheck.FindKeyId(context.Path, body.Span) is { } key && DoozerPath.IsValid(context.Path))
+        var writer = new FileWriter(session);
+        if (!context.Get(Mistakes.Force))
         {
-            var keys = new Dictionary<string, string> { [context.Path] = key };
-            string? application = EncodableFiles.FindApplication(context.Path);
-            await new SecretWarnings(context, session).CheckKeysAsync(application, context.Path, keys, cancellationToken);
+            var checks = new WriteChecks(session, context.Codec, mistakes);
+            PlannedWrite[] writes = [new(context.Path, body)];
+            if (revision != DoozerRevision.Missing)
+            {
+                await checks.CheckReplacementsAsync(writes, cancellationToken);
+            }
+
+            await checks.CheckSettingsAsync(writes, isDeleted: _ => false, cancellationToken);
+            if (!mistakes.IsEmpty)
+            {
+                // A script that creates a file only if it is missing relies on the exit code of a conflict.
+                await writer.RequireRevisionAsync(context.Path, revision, cancellationToken);
+            }
+
+            mistakes.Enforce(context);
         }
 
-        long written = await new FileWriter(session).SetAsync(context.Path, body, revision, cancellationToken);
+        long written = await writer.SetAsync(context.Path, body, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");
         return ExitCode.Success;
     }

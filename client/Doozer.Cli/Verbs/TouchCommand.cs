@@ -1,4 +1,5 @@
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -19,12 +20,24 @@ internal sealed class TouchCommand : Verb
         Creates an empty file if none exists. The exit code is 1 if the file was modified
         concurrently.
 
+          --force  create a setting although it is stored under another spelling
+
         """;
+
+    internal override IEnumerable<VerbOption> OwnOptions => [Mistakes.Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
         Response seen = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = context.Path }, cancellationToken);
+        if (seen.Rev == DoozerRevision.Missing && !context.Get(Mistakes.Force))
+        {
+            var mistakes = new Mistakes();
+            var checks = new WriteChecks(session, context.Codec, mistakes);
+            await checks.CheckSettingsAsync([new(context.Path, seen.Value)], isDeleted: _ => false, cancellationToken);
+            mistakes.Enforce(context);
+        }
+
         await new FileWriter(session).SetAsync(context.Path, seen.Value, seen.Rev, cancellationToken);
         return ExitCode.Success;
     }

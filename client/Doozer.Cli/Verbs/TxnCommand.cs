@@ -1,7 +1,10 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
+using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -49,17 +52,24 @@ internal sealed class TxnCommand : Verb
         'read', it prints '<path> <rev> <len>' and the value on the next line;
         '<path> d <entries>' for a directory; or '<path> missing'.
 
+          --force  skip the checks of encrypted files and of settings; see 'doozer help put'
+
         Exit codes: 0 the conditions held, 1 they did not, 2 an error; nothing was changed,
         unless the message says "outcome unknown".
 
         """;
+
+    internal override IEnumerable<VerbOption> OwnOptions => [Mistakes.Force];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         ByteString body = await context.ReadBodyAsync(cancellationToken);
         TransactionCall call = TransactionText.Parse(body);
         using Session session = await context.OpenSessionAsync(cancellationToken);
+        Mistakes then = await RemoveIfMistakenAsync(context, session, call.Then, cancellationToken);
+        Mistakes otherwise = await RemoveIfMistakenAsync(context, session, call.Otherwise, cancellationToken);
         TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
+        (answer.Succeeded ? then : otherwise).Enforce(context);
         string branch = answer.Succeeded ? "then" : "else";
         context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{branch} {answer.Revision}\n"));
         for (int index = 0; index < answer.Found.Count; index++)
@@ -83,5 +93,32 @@ internal sealed class TxnCommand : Verb
                 context.Output.Write("\n");
             }
         }
+    }
+
+    /// <summary>
+    /// Checks the writes of one branch, and removes them all if one is a mistake. The transaction can then be committed, and the
+    /// command fails only if the conditions select that branch.
+    /// </summary>
+    private static async Task<Mistakes> RemoveIfMistakenAsync(
+        VerbContext context, Session session, RepeatedField<TransactionWrite> branch, CancellationToken cancellationToken)
+    {
+        var mistakes = new Mistakes();
+        if (context.Get(Mistakes.Force))
+        {
+            return mistakes;
+        }
+
+        IEnumerable<TransactionWrite> sets = branch.Where(write => write.Kind == (int)WriteKind.Set);
+        List<PlannedWrite> writes = [.. sets.Select(write => new PlannedWrite(write.Path, write.Value))];
+        HashSet<string> deleted = [.. branch.Where(write => write.Kind == (int)WriteKind.Delete).Select(write => write.Path)];
+        var checks = new WriteChecks(session, context.Codec, mistakes);
+        await checks.CheckReplacementsAsync(writes, cancellationToken);
+        await checks.CheckSettingsAsync(writes, deleted.Contains, cancellationToken);
+        if (!mistakes.IsEmpty)
+        {
+            branch.Clear();
+        }
+
+        return mistakes;
     }
 }

@@ -196,14 +196,15 @@ public sealed class ImportTests : GatewayTest
     }
 
     [Fact]
-    public async Task Import_NullHidesAStoredValue_NeedsOverwriteAndDeletesIt()
+    public async Task Import_NullHidesAStoredValue_NeedsOverwriteAndForceAndDeletesIt()
     {
         Store.Set("/c/shop/proxy", "http://dev");
         Store.Set("/c/Db/Host", "db");
         const string Text = """{"Shop": {"Proxy": null}, "Db": {}}""";
 
         Assert.Equal((1, "http://dev"), ((await ImportAsync(Text, "--prefix", "/c")).ExitCode, TextAt("/c/shop/proxy")));
-        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--overwrite");
+        Assert.Equal(2, (await ImportAsync(Text, "--prefix", "/c", "--overwrite")).ExitCode);
+        CommandResult result = await ImportAsync(Text, "--prefix", "/c", "--overwrite", "--force");
 
         Assert.Equal("imported into /c: 0 new, 0 changed, 0 unchanged, 1 deleted\n", result.Output);
         Assert.Equal((null, "db"), (TextAt("/c/shop/proxy"), TextAt("/c/Db/Host")));
@@ -244,7 +245,7 @@ public sealed class ImportTests : GatewayTest
             return Task.FromResult<Orleans.Doozer.Grains.WriteReply?>(null);
         };
 
-        Assert.Equal(exitCode, (await ImportAsync(text, "--prefix", prefix, "--prune")).ExitCode);
+        Assert.Equal(exitCode, (await ImportAsync(text, "--prefix", prefix, "--prune", "--force")).ExitCode);
         Assert.NotNull(TextAt("/c/old"));
     }
 

@@ -86,7 +86,7 @@ public sealed class SourceMeaningTests : GatewayTest
             Item("L:Max", "50", label: "prod"),
             Item("L:Off", null, label: "prod"),
             Item("L:Key", "{}", KeyVault, "prod"));
-        return AssertImportAsync(input, expected, "--label", labels);
+        return AssertImportAsync(input, expected, "--label", labels, "--force");
     }
 
     [Theory]

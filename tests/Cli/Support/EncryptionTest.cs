@@ -12,6 +12,9 @@ public abstract class EncryptionTest : GatewayTest
 
     private protected string FirstKeyId => EncryptionKeys.Parse(Keys).Load()[0].Id;
 
+    /// <summary>Splits a command line, and adds <c>--force</c> after its verb.</summary>
+    private protected static string[] Forced(string command) => [command.Split(' ')[0], "--force", .. command.Split(' ')[1..]];
+
     private protected Task<CommandResult> WithKeysAsync(params string[] args) => PipeAsync("", args);
 
     private protected Task<CommandResult> PipeAsync(string input, params string[] args) =>

@@ -21,7 +21,10 @@ public sealed partial class LayerTests
         Read(Path.Combine("client", "Orleans.Doozer.Client")).FindAll(source => !Path.HasExtension(source.Folder));
 
     private static readonly string[] CliLayers =
-        ["Bench", "Calls", "CommandLine", "Completion", "Locks", "Cluster", "Copies", "Secrets", "Importing", "Jobs", "Verbs"];
+    [
+        "Bench", "Calls", "CommandLine", "Completion", "Locks", "Cluster", "Copies", "Secrets", "Checks", "Importing", "Jobs",
+        "Verbs",
+    ];
 
     private static readonly List<Source> CliSources =
         Read(Path.Combine("client", "Doozer.Cli")).FindAll(source => !Path.HasExtension(source.Folder));

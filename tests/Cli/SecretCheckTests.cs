@@ -4,8 +4,8 @@ using Orleans.Doozer;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>Tests the warnings about a secret that gets the wrong key, is empty, or stays in plaintext.</summary>
-public sealed class SecretWarningTests : EncryptionTest
+/// <summary>Tests the checks for a secret that gets the wrong key, is empty, or stays in plaintext.</summary>
+public sealed class SecretCheckTests : EncryptionTest
 {
     private const string Shop = "/config/shop";
     private const string Setting = $"{Shop}/Db/Password";
@@ -16,7 +16,7 @@ public sealed class SecretWarningTests : EncryptionTest
     [InlineData($"encrypt {Shop}/Name")]
     [InlineData($"import - --prefix {Shop} --encrypt Token")]
     [InlineData($"import - --prefix {Shop}/Mail --encrypt Token")]
-    public async Task Command_KeyOfAnotherEnvironment_WarnsWithBothIdsAndWrites(string command)
+    public async Task Command_KeyOfAnotherEnvironment_NamesBothIdsAndNeedsForce(string command)
     {
         await WithKeysAsync("put", "--encrypt", Setting, Password);
         Store.Set($"{Shop}/Name", "plain");
@@ -26,8 +26,9 @@ public sealed class SecretWarningTests : EncryptionTest
 
         CommandResult result = await PipeAsync("Token=new", command.Split(' '));
 
-        Assert.Matches($"warning: .*key {FirstKeyId}, but {Setting} is encrypted with key {production}", result.Error);
-        Assert.Equal(0, result.ExitCode);
+        Assert.Matches($"^Error: .*key {FirstKeyId}, but {Setting} is encrypted with key {production}", result.Error);
+        Assert.Equal((2, before), (result.ExitCode, Store.Current.Revision));
+        Assert.Equal(0, (await PipeAsync("Token=new", Forced(command))).ExitCode);
         Assert.NotEqual(before, Store.Current.Revision);
     }
 
@@ -45,7 +46,7 @@ public sealed class SecretWarningTests : EncryptionTest
     }
 
     [Fact]
-    public async Task Put_CiphertextOfAnotherEnvironment_Warns()
+    public async Task Put_CiphertextOfAnotherEnvironment_IsRefused()
     {
         await WithKeysAsync("put", "--encrypt", "/config/staging/Password", Password);
         string staging = FirstKeyId;
@@ -55,10 +56,11 @@ public sealed class SecretWarningTests : EncryptionTest
         CommandResult result = await PipeAsync(Store.Current.GetEntry("/config/staging/Password")!.Text, "put", $"{Shop}/Token");
 
         Assert.Matches($"key {staging}, but {Setting} .*{FirstKeyId}", result.Error);
+        Assert.Null(Store.Current.GetEntry($"{Shop}/Token"));
     }
 
     [Fact]
-    public async Task Put_DuringARotationAndBesideAnotherApplication_DoesNotWarn()
+    public async Task Put_DuringARotationAndBesideAnotherApplication_IsAccepted()
     {
         await WithKeysAsync("put", "--encrypt", "/config/billing/Password", Password);
         Keys = EncryptionKeys.Generate();
@@ -73,11 +75,13 @@ public sealed class SecretWarningTests : EncryptionTest
     [InlineData("", $"put --encrypt {Setting}")]
     [InlineData("\n", $"put --encrypt {Setting}")]
     [InlineData("Db__Password=", $"import - --prefix {Shop} --encrypt Db/*")]
-    public async Task Command_EmptySecret_WarnsAndWrites(string input, string command)
+    public async Task Command_EmptySecret_NeedsForce(string input, string command)
     {
         CommandResult result = await PipeAsync(input, command.Split(' '));
 
         Assert.Contains($"{Setting} is empty", result.Error, StringComparison.Ordinal);
+        Assert.Equal((2, null), (result.ExitCode, Store.Current.GetEntry(Setting)));
+        await PipeAsync(input, Forced(command));
         Assert.Equal(FirstKeyId, KeyIdAt(Setting));
     }
 
@@ -96,15 +100,15 @@ public sealed class SecretWarningTests : EncryptionTest
         Assert.Equal(isNamed, new SettingPattern(pattern, Shop, $"{Shop}/{pattern}").Names($"{Shop}/{setting}"));
 
     [Fact]
-    public async Task Import_PatternMissesNestedSettings_NamesThemAndCountsTheEncryptedOnes()
+    public async Task ImportForce_PatternMissesNestedSettings_NamesThemAndCountsTheEncryptedOnes()
     {
         Store.Set($"{Shop}/Db/Old", "kept");
 
         CommandResult result = await PipeAsync(
-            "Db__Password=a\nDb__Tenants__North=b\nLimit=5\n", "import", "-", "--prefix", Shop, "--encrypt", "Db/*");
+            "Db__Password=a\nDb__Tenants__North=b\nLimit=5\n", "import", "-", "--prefix", Shop, "--encrypt", "Db/*", "--force");
 
         Assert.Equal($"imported into {Shop}: 3 new, 0 changed, 0 unchanged\n", result.Output);
-        Assert.Matches($"Db/Old stays in plaintext.*\n.*Db/Tenants/North stays in plaintext", result.Error);
+        Assert.Matches("Db/Old stays in plaintext.*\n.*Db/Tenants/North stays in plaintext", result.Error);
         Assert.Contains($"encrypted 1 of the 3 new or changed values, with key {FirstKeyId}", result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("Limit", result.Error, StringComparison.Ordinal);
     }
