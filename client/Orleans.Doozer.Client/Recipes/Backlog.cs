@@ -7,17 +7,16 @@ namespace Orleans.Doozer;
 /// <param name="directory">The queue's directory, which must contain nothing else.</param>
 public sealed class Backlog(IDoozer doozer, string directory)
 {
-    private static readonly TimeSpan DeletionGrace = TimeSpan.FromSeconds(2);
-
     /// <summary>Enqueues an item.</summary>
     public Task AddAsync(ReadOnlyMemory<byte> item, CancellationToken cancellationToken = default) =>
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
 
     /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
     /// <param name="cancellationToken">
-    /// Cancels the wait. If the call is already deleting an item, it waits up to 2 s more, and returns that item. Only a deletion
-    /// that fails or takes longer can lose the item.
+    /// Cancels the wait. If the call is already deleting an item, it awaits the outcome for up to the request timeout, and
+    /// returns that item. A call that throws <see cref="OperationCanceledException"/> has removed nothing.
     /// </param>
+    /// <exception cref="DoozerOutcomeUnknownException">A deletion got no answer, so its item may be lost.</exception>
     public async Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default)
     {
         while (true)
@@ -56,18 +55,17 @@ public sealed class Backlog(IDoozer doozer, string directory)
     private async Task<bool> TryDeleteAsync(DoozerEntry item, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, ILockStore.TimeOf(doozer));
-        using var canceling = cancellationToken.Register(() => overdue.CancelAfter(DeletionGrace));
         try
         {
-            // The conditional delete succeeds for only one consumer.
+            // The conditional delete succeeds for only one consumer. Canceling it could lose the item.
             var deleted = await doozer.If(item.Path).IsAt(item.Revision)
                 .Delete(item.Path)
-                .CommitAsync(overdue.Token).ConfigureAwait(false);
+                .CommitAsync(CancellationToken.None).ConfigureAwait(false);
             return deleted.Succeeded;
         }
-        catch (Exception exception) when (exception is OperationCanceledException or DoozerException)
+        catch (DoozerException exception) when (exception is not DoozerOutcomeUnknownException)
         {
+            // The item is still in the queue.
             cancellationToken.ThrowIfCancellationRequested();
             throw;
         }

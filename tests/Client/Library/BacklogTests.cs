@@ -5,7 +5,6 @@ namespace Orleans.Doozer.Client.Tests;
 /// <summary>Tests a consumer that is canceled while it deletes the first of two items.</summary>
 public sealed class BacklogTests : IDisposable
 {
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
     private readonly FakeStore _store = FakeStore.Create().Store;
     private readonly VirtualTime _time = new();
     private readonly CancellationTokenSource _timeout = new();
@@ -27,11 +26,11 @@ public sealed class BacklogTests : IDisposable
     }
 
     [Fact]
-    public async Task Take_CanceledDuringADeletionThatSucceedsInTime_ReturnsTheItem()
+    public async Task Take_CanceledDuringADeletionThatSucceedsSlowly_ReturnsTheItem()
     {
         var taking = await TakeAndCancelAsync();
 
-        _time.Advance(Grace - TimeSpan.FromMilliseconds(1));
+        _time.Advance(TimeSpan.FromSeconds(4));
         _deletion.SetResult(new(DoozerErrorCode.None, null, new(6), 8));
 
         Assert.Equal("first"u8.ToArray(), (await taking.WaitAsync(TestTimes.Hang)).ToArray());
@@ -51,13 +50,13 @@ public sealed class BacklogTests : IDisposable
     }
 
     [Fact]
-    public async Task Take_CanceledDuringADeletionWithoutAReply_IsCanceledAfterTheGrace()
+    public async Task Take_CanceledDuringADeletionWithoutAReply_ReportsTheUnknownOutcome()
     {
         var taking = await TakeAndCancelAsync();
 
-        _time.Advance(Grace);
+        _time.Advance(new DoozerClientOptions().RequestTimeout);
 
-        await AssertCanceledAsync(taking);
+        await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => taking.WaitAsync(TestTimes.Hang));
     }
 
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()

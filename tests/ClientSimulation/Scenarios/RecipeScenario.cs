@@ -66,9 +66,16 @@ internal sealed class RecipeScenario(World world) : Scenario
 
     private async Task ConsumeAsync(AppProcess process)
     {
+        using var timeout = new CancellationTokenSource(
+            world.Pick(world.Seconds(0, 0.05), world.Seconds(0, 2), Timeout.InfiniteTimeSpan), process.Machine);
         try
         {
-            _check.Took(process, await new Backlog(process.Client, RecipeCheck.Backlog).TakeAsync());
+            _check.Took(process, await new Backlog(process.Client, RecipeCheck.Backlog).TakeAsync(timeout.Token));
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            // A cancellation is no excuse for a missing item.
+            world.Count("canceled takes");
         }
         catch (DoozerOutcomeUnknownException)
         {
