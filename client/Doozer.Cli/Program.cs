@@ -17,7 +17,7 @@ internal static class Program
             return Task.FromResult(BoundCommand.Exec(args, CliConsole.OfProcess()));
         }
 
-        ChildExits.ResetInheritedAction();
+        CommandSignals.ResetChildSignal();
         return RunAsync(args, CliConsole.OfProcess(), StopSignals.Listen());
     }
 

@@ -12,6 +12,9 @@ internal sealed class CommandSignals : IDisposable
     internal const int Interrupt = 2;
     internal const int Quit = 3;
 
+    private const int LinuxChildSignal = 17;
+    private const int BsdChildSignal = 20;
+
     // SIGHUP, SIGINT, SIGQUIT, SIGALRM, SIGTERM, SIGVTALRM, SIGPROF and SIGWINCH have these numbers everywhere.
     private static readonly int[] CommonSignals = [HangUp, Interrupt, Quit, 14, 15, 26, 27, 28];
 
@@ -37,6 +40,18 @@ internal sealed class CommandSignals : IDisposable
 
     /// <summary>Forwards a signal to the command; null while there is no command.</summary>
     internal Action<int>? Receiver { get; set; }
+
+    /// <summary>
+    /// Stops ignoring SIGCHLD, which a daemon's children inherit, and which discards their own children's exit codes. Call it
+    /// before the first use of signals or the console, when the runtime reads the action.
+    /// </summary>
+    internal static void ResetChildSignal()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            _ = BoundCommand.SetSignal(OperatingSystem.IsLinux() ? LinuxChildSignal : BsdChildSignal, 0);
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose() => registrations.ForEach(registration => registration.Dispose());

@@ -27,12 +27,12 @@ internal sealed class LockedCommand : IDisposable
 
     private readonly TaskCompletionSource _stopSignaled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Process _process;
-    private readonly Task<Exit> _exited;
+    private readonly Task<int> _exited;
     private readonly CliConsole _console;
     private readonly CommandProcesses _work;
     private volatile bool _isStopping;
 
-    private LockedCommand(Process process, Task<Exit> exited, CliConsole console)
+    private LockedCommand(Process process, Task<int> exited, CliConsole console)
     {
         _process = process;
         _exited = exited;
@@ -148,8 +148,7 @@ internal sealed class LockedCommand : IDisposable
     private static Task<LockedCommand> StartAsync(ProcessStartInfo start, CliConsole console)
     {
         var started = new TaskCompletionSource<LockedCommand>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var exited = new TaskCompletionSource<Exit>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Process? process = null;
+        var exited = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         new Thread(Run) { IsBackground = true }.Start();
         return started.Task;
 
@@ -157,29 +156,15 @@ internal sealed class LockedCommand : IDisposable
         {
             try
             {
-                int? signal = null;
-                if (console.Orphans.Value is { } orphans)
-                {
-                    signal = orphans.Run(start, OnStarted);
-                }
-                else
-                {
-                    OnStarted(Process.Start(start)!);
-                }
-
-                process!.WaitForExit();
-                exited.SetResult(new(process.ExitCode, signal ?? process.ExitCode - SignalExitCodeBase));
+                Process process = console.Orphans.Value?.Start(start) ?? Process.Start(start)!;
+                started.SetResult(new LockedCommand(process, exited.Task, console));
+                process.WaitForExit();
+                exited.SetResult(process.ExitCode);
             }
             catch (Win32Exception exception)
             {
                 started.SetException(exception);
             }
-        }
-
-        void OnStarted(Process child)
-        {
-            process = child;
-            started.SetResult(new LockedCommand(child, exited.Task, console));
         }
     }
 
@@ -191,16 +176,14 @@ internal sealed class LockedCommand : IDisposable
         bool hasExited = _exited.IsCompleted;
         if (hasExited && !await HasInterruptedWorkAsync())
         {
-            int code = (await _exited).Code;
-            WarnOfSurvivors(code);
-            return code;
+            return await _exited;
         }
 
         _isStopping = true;
         _work.SignalAll(Terminate);
         if (hasExited && await WaitWhileHeldAsync(lost))
         {
-            return (await _exited).Code;
+            return await _exited;
         }
 
         using var gracePeriod = new CancellationTokenSource(grace());
@@ -214,16 +197,6 @@ internal sealed class LockedCommand : IDisposable
         return null;
     }
 
-    /// <summary>Names the processes that remain after an exit code with which a shell reports a killed program.</summary>
-    private void WarnOfSurvivors(int code)
-    {
-        if (code > SignalExitCodeBase && _work.Refresh() is { Length: > 0 } survivors)
-        {
-            _console.WriteWarning($"the command exited with {code}, and some of its processes continue without the lock; "
-                + $"unless they are daemons, kill them: {string.Join(' ', survivors)}");
-        }
-    }
-
     /// <summary>Determines whether a signal made the command leave processes behind. Otherwise, they are daemons.</summary>
     private async Task<bool> HasInterruptedWorkAsync()
     {
@@ -232,8 +205,8 @@ internal sealed class LockedCommand : IDisposable
             return false;
         }
 
-        int signal = (await _exited).Signal;
-        if (signal is CommandSignals.HangUp or CommandSignals.Interrupt or CommandSignals.Quit or Kill or Terminate)
+        // A shell exits with the code of a program that was killed, so the code counts even if the command itself was not.
+        if (await _exited > SignalExitCodeBase)
         {
             return true;
         }
@@ -301,9 +274,4 @@ internal sealed class LockedCommand : IDisposable
         // Where orphans are not adopted, this is the last chance to find the descendants.
         _work.Refresh();
     }
-
-    /// <summary>How the command ended.</summary>
-    /// <param name="Code">The exit code.</param>
-    /// <param name="Signal">The signal that killed it, if positive. Without a wait status, the exit code implies it.</param>
-    private sealed record Exit(int Code, int Signal);
 }

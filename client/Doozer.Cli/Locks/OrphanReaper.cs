@@ -36,26 +36,17 @@ internal sealed class OrphanReaper : IDisposable
         return null;
     }
 
-    /// <summary>Starts a command, and blocks until it exits. The runtime then reaps it, to learn its exit code.</summary>
-    /// <returns>The signal that killed the command, 0 if it exited normally, or null if that is unknown.</returns>
-    internal int? Run(ProcessStartInfo start, Action<Process> started)
+    /// <summary>Starts a command. The runtime reaps it, to learn its exit code.</summary>
+    internal Process Start(ProcessStartInfo start)
     {
-        using var exits = new ChildExits();
-        started(Start(start));
-        while (ChildExits.Wait() is (int process, int signal))
+        lock (_lock)
         {
-            if (process == _command)
-            {
-                return signal;
-            }
-
-            lock (_lock)
-            {
-                _ = WaitForProcess(process, 0, NoHang);
-            }
+            _unrelated =
+                [.. ProcessTree.Of(Environment.ProcessId).Select(ProcessTree.Identify).Where(known => known is not null)];
+            Process process = Process.Start(start)!;
+            _command = process.Id;
+            return process;
         }
-
-        return null;
     }
 
     /// <summary>
@@ -73,17 +64,6 @@ internal sealed class OrphanReaper : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _childExited.Dispose();
-
-    private Process Start(ProcessStartInfo start)
-    {
-        lock (_lock)
-        {
-            _unrelated = [.. ProcessTree.Of(Environment.ProcessId).Select(ProcessTree.Identify).Where(known => known is not null)];
-            Process process = Process.Start(start)!;
-            _command = process.Id;
-            return process;
-        }
-    }
 
     private IEnumerable<int> ListAdopted() => ProcessTree.ReadChildren(Environment.ProcessId).Where(child => child != _command);
 

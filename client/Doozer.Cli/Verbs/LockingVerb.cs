@@ -20,9 +20,10 @@ internal abstract class LockingVerb : Verb
         immediately). On Windows, they are killed immediately, and Ctrl-C reaches the
         command through the console.
 
-        Signals that doozer receives are forwarded to the command. If a signal stops it, its
-        descendants receive SIGTERM, and the lock is held until they exit. If doozer is
-        killed with 'kill -9', Linux kills the command too, but not its descendants.
+        Signals that doozer receives are forwarded to the command. If a signal stops it, or
+        its exit code is above 128, as when a shell's program was killed, its descendants
+        receive SIGTERM, and the lock is held until they exit. If doozer is killed with
+        'kill -9', Linux kills the command too, but not its descendants.
 
         The command's environment contains:
           DOOZER_LOCK_TOKEN  the fencing token, which increases with each acquisition; make

@@ -39,6 +39,22 @@ public sealed class CommandStopTests : GatewayTest
         Assert.Equal(137, await FinishCleanupAsync(doozer));
     }
 
+    [SkippableTheory]
+    [InlineData("lock", "KILL", 137)]
+    [InlineData("elect", "USR1", 138)]
+    public async Task Command_ReportsAKilledProgram_KeepsTheLockUntilItsDescendantsExit(string verb, string signal, int exitCode)
+    {
+        using ChildProcess doozer =
+            await StartAsync(verb, $"sh -c 'sh -c \"$0\" & read line; kill -{signal} $$' \"$0\"; exit $?");
+
+        await doozer.Process.StandardInput.WriteLineAsync();
+
+        await ExpectAsync(doozer, "stopping");
+        Assert.Equal(1, Store.Current.Stat("/lock").Length);
+        Assert.Equal(exitCode, await FinishCleanupAsync(doozer));
+        Assert.Equal(0, Store.Current.Stat("/lock").Length);
+    }
+
     [SkippableFact]
     public async Task Lock_LostWhileDescendantsAreAwaited_KillsThemAfterTheGracePeriod()
     {
@@ -102,10 +118,8 @@ public sealed class CommandStopTests : GatewayTest
 
     [SkippableTheory]
     [InlineData(0)]
-    [InlineData(130)]
-    [InlineData(137)]
-    [InlineData(141)]
-    [InlineData(143)]
+    [InlineData(1)]
+    [InlineData(128)]
     public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning(int exitCode)
     {
         using ChildProcess doozer = await StartAsync("lock", $"(read line <&3; echo cleaned) & echo up; exit {exitCode}");
@@ -113,7 +127,7 @@ public sealed class CommandStopTests : GatewayTest
         Assert.Equal(exitCode, await WaitForExitAsync(doozer));
 
         await FinishCleanupAsync(doozer);
-        Assert.Matches(exitCode > 128 ? @"without the lock.*: \d+$" : "^$", await doozer.Process.StandardError.ReadToEndAsync());
+        Assert.Empty(await doozer.Process.StandardError.ReadToEndAsync());
     }
 
     [SkippableFact]
