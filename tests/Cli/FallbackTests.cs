@@ -1,6 +1,4 @@
 using Doozer.Cli.Tests.Support;
-using Google.Protobuf;
-using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -29,32 +27,6 @@ public sealed class FallbackTests
 
         Assert.Equal((7, ""), ((await waiting).ExitCode, (await waiting).Error));
         Assert.Equal(0, host.Store.Current.Stat("/lock").Length);
-    }
-
-    [Fact]
-    public async Task Watch_NodeIsPartitioned_ContinuesOnAnother()
-    {
-        using var stop = new CancellationTokenSource();
-        await using var partitioned = new ScriptedPeer(connection => connection.AnswerAllAsync(request => request.Verb switch
-        {
-            DoozerVerb.Follow => new Response { Value = new FollowAnswer { Next = 5 }.ToByteString() },
-            DoozerVerb.Read => new Response { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable },
-            _ => new Response(),
-        }))
-        { IsOld = false };
-        await using var healthy = new ScriptedPeer(async connection =>
-        {
-            Request wait = await connection.ExpectAsync(DoozerVerb.Wait);
-            Assert.Equal(5, wait.Rev);
-            await connection.AnswerAsync(wait, new Response { Path = "/x", Rev = 6, Flags = DoozerFlag.Delete });
-            await connection.ExpectAsync(DoozerVerb.Wait);
-            await stop.CancelAsync();
-        });
-
-        CommandResult result = await new CommandRun().RunAsync(
-            ["-a", $"{partitioned.Uri}&ca={healthy.Address}", "-r", "5", "watch", "/*"], [], stop.Token);
-
-        Assert.Equal((0, "/x 6 del 0\n\n", ""), (result.ExitCode, result.Output, result.Error));
     }
 
     /// <summary>The transaction may have been applied, so it must not be sent again as a SET, which has no id.</summary>

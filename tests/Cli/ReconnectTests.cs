@@ -225,7 +225,7 @@ public sealed class ReconnectTests
             await AnswerStatusAsync(connection, leader, newest);
             await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Revision), new Response { Rev = newest });
             await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Get), new Response { Rev = 7, Value = ByteString.CopyFromUtf8(leader) });
-            await ExpectWaitAsync(connection, newest + 1);
+            Assert.Equal(newest + 1, (await connection.ExpectAsync(DoozerVerb.Follow)).Rev);
             if (leader == "two")
             {
                 await stop.CancelAsync();

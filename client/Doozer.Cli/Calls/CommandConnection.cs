@@ -44,6 +44,9 @@ internal sealed class CommandConnection : IDisposable
 
     internal bool CanFailOver { get; }
 
+    /// <summary>Gets the highest revision that a node has reported.</summary>
+    internal long NewestRevision => Volatile.Read(ref newestRevision);
+
     internal bool IsOpen => latest?.IsOpen == true;
 
     internal ServerAddress? LastAddress => latest?.Wire.Address;

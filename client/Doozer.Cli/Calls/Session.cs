@@ -34,9 +34,12 @@ internal sealed class Session : IDisposable
         UsesToken = uri.Identity is { IsToken: true };
         Connection = new(uri, console);
         caller = new RawCaller(Connection, OutageTimeout, console.Time);
+        Quorum = new(caller, OutageTimeout, console.Time);
     }
 
     internal CommandConnection Connection { get; }
+
+    internal QuorumCheck Quorum { get; }
 
     /// <summary>Gets or sets the name that the store records with this session's writes.</summary>
     internal string Author { get; set; } = StampText.CurrentAuthor;
@@ -48,8 +51,12 @@ internal sealed class Session : IDisposable
     internal bool UsesToken { get; }
 
     /// <summary>Prints a line on standard error for each outage that lasts.</summary>
-    internal void ReportOutages() => Connection.Notice.Print = () =>
-        console.WriteError($"doozer: lost the connection to {Connection.LastAddress}, reconnecting ...");
+    internal void ReportOutages()
+    {
+        Connection.Notice.Print = () =>
+            console.WriteError($"doozer: lost the connection to {Connection.LastAddress}, reconnecting ...");
+        Quorum.Lost = () => console.WriteError($"doozer: {Connection.LastAddress} cannot reach a quorum, retrying ...");
+    }
 
     /// <summary>Connects now, so that an unreachable cluster is not reported as the timeout of a later wait.</summary>
     internal Task ConnectAsync(CancellationToken cancellationToken) =>
@@ -58,16 +65,6 @@ internal sealed class Session : IDisposable
     /// <summary>Connects, and fails if the node is too old for a feature that needs transactions.</summary>
     internal async Task RequireTransactionsAsync(string feature, CancellationToken cancellationToken) =>
         _ = await TryGetReportAsync(cancellationToken) ?? throw TooOld(feature);
-
-    /// <summary>
-    /// Moves to another node if this one is partitioned. Such a node still answers long polls, with no changes, but it fails a
-    /// linearizable read. The transport acts on that failure.
-    /// </summary>
-    internal Task LeavePartitionedNodeAsync(CancellationToken cancellationToken)
-    {
-        var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
-        return Connection.CanFailOver ? SendAsync(read, cancellationToken) : Task.CompletedTask;
-    }
 
     /// <summary>Sends a read-only request, and retries it unchanged on other nodes until one responds.</summary>
     /// <remarks>
@@ -80,8 +77,21 @@ internal sealed class Session : IDisposable
     }
 
     /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>
-    internal Task<Response> SendAsync(Request request, CancellationToken cancellationToken) =>
-        caller.CallAsync(request, cancellationToken);
+    internal async Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
+    {
+        Task<Response> call = caller.CallAsync(request, cancellationToken);
+        while (WaitsForRevision(request) && !call.IsCompleted)
+        {
+            await ((Task)call).WaitAsync(QuorumCheck.Interval, console.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (WaitsForRevision(request) && !call.IsCompleted)
+            {
+                await Quorum.CheckAsync(cancellationToken);
+            }
+        }
+
+        return await call;
+    }
 
     /// <summary>Lists the files that match a glob at the current revision.</summary>
     internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
@@ -256,6 +266,10 @@ internal sealed class Session : IDisposable
     /// <summary>Creates the error for a feature that the node lacks.</summary>
     internal static ServerErrorException TooOld(string feature) =>
         new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
+
+    /// <summary>Determines whether the node holds a read until it has a later revision. A long poll ends on its own.</summary>
+    private bool WaitsForRevision(Request request) =>
+        request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete) && request.Rev > Connection.NewestRevision;
 
     private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
 }

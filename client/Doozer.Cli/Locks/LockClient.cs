@@ -56,6 +56,19 @@ internal sealed class LockClient : IAsyncDisposable
         return new LockClient(session.Connection, console, options);
     }
 
+    /// <summary>Waits for a change without a lease, whose renewals would reveal a partitioned node.</summary>
+    internal async Task WaitForChangeAsync(string glob, Revision from, CancellationToken cancellationToken)
+    {
+        Task change = Client.WaitAsync(glob, from, cancellationToken);
+        while (await Task.WhenAny(change, Task.Delay(QuorumCheck.Interval, console.Time, cancellationToken)) != change)
+        {
+            // A partitioned node fails this linearizable read, and the transport then moves the wait to another node.
+            await Client.RevisionAsync(cancellationToken: cancellationToken);
+        }
+
+        await change;
+    }
+
     /// <summary>Revokes the lease, which releases the locks.</summary>
     public async ValueTask DisposeAsync()
     {

@@ -3,7 +3,6 @@ using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -26,14 +25,6 @@ internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind 
                   <path> <rev> <set|del> <len> <time> <author>
 
         """ + StampText.Help;
-
-    /// <summary>Waits for the first change to a matching file at or after the revision.</summary>
-    internal static async Task<ChangeRecord> NextAsync(
-        Session session, string glob, long revision, CancellationToken cancellationToken)
-    {
-        var request = new Request { Verb = DoozerVerb.Wait, Path = glob, Rev = revision };
-        return From(OriginalVerbs.ToChange(await session.ReadAsync(request, cancellationToken), revision));
-    }
 
     internal static ChangeRecord From(FileChange change) => new(
         change.File.Path, change.File.Rev, (DoozerEventKind)change.Kind, change.File.Value,

@@ -28,7 +28,8 @@ internal sealed class LeaderCommand : Verb
 
           --watch  print the current leader and each change until interrupted, as lines
                    '<rev> leads <value>' or '<rev> nobody'. <rev> increases with each
-                   new leader.
+                   new leader. It leaves a partitioned node, and fails if no node serves
+                   for 30s.
 
         """;
 
@@ -64,9 +65,9 @@ internal sealed class LeaderCommand : Verb
     private static async Task<int> WatchAsync(
         VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
+        (long, ByteString) last = (-1, ByteString.Empty);
         try
         {
-            (long, ByteString) last = (-1, ByteString.Empty);
             while (true)
             {
                 long revision = await session.GetRevisionAsync(cancellationToken);
@@ -80,13 +81,14 @@ internal sealed class LeaderCommand : Verb
 
                 try
                 {
+                    var feed = new ChangeFeed(session, path, revision + 1);
                     while (true)
                     {
-                        ChangeRecord change = await ChangeRecord.NextAsync(session, path, revision + 1, cancellationToken);
-                        bool leads = change.Kind != DoozerEventKind.Delete;
-                        revision = change.Revision;
-                        last = leads ? (change.Revision, change.Body) : (DoozerRevision.Missing, ByteString.Empty);
-                        await PrintAsync(revision, leads ? change.Body : null);
+                        foreach (FileChange change in await feed.ReadAsync(cancellationToken))
+                        {
+                            bool leads = change.Kind != (int)DoozerEventKind.Delete;
+                            await PrintAsync(change.File.Rev, leads ? change.File.Value : null);
+                        }
                     }
                 }
                 catch (ServerErrorException exception) when (exception.Code == ServerError.TooLate)
@@ -103,6 +105,7 @@ internal sealed class LeaderCommand : Verb
 
         Task PrintAsync(long revision, ByteString? value)
         {
+            last = value is null ? (DoozerRevision.Missing, ByteString.Empty) : (revision, value);
             string state = value is null ? "nobody" : $"leads {ServerError.Printable(value.ToStringUtf8())}";
             context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{revision} {state}\n"));
             return context.Output.FlushAsync(cancellationToken);

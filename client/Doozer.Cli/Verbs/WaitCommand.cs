@@ -1,5 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
+using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -18,7 +19,8 @@ internal sealed class WaitCommand : Verb
     internal override bool HandlesTimeout => true;
 
     internal override string Details => $"""
-        Waits for a change to a file that matches <glob>, prints it, and exits.
+        Waits for a change to a file that matches <glob>, prints it, and exits. Like
+        'doozer watch', it leaves a partitioned node, and fails if no node serves for 30s.
 
         It starts at the current revision, or at the one given with -r, inclusive. Without
         -r, it therefore also prints a change that has just been made.
@@ -48,12 +50,18 @@ internal sealed class WaitCommand : Verb
                 context.Console.WriteError(hint);
             }
 
-            ChangeRecord change = await ChangeRecord.NextAsync(session, context.Path, revision, limit.Token);
-            change.WriteTo(context.Output, context.Get(Long));
+            var feed = new ChangeFeed(session, context.Path, revision);
+            IReadOnlyList<FileChange> changes = await feed.ReadAsync(limit.Token, limit: 1);
+            ChangeRecord.From(changes[0]).WriteTo(context.Output, context.Get(Long));
             return ExitCode.Success;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
+            if (session.Quorum.IsFailing)
+            {
+                throw QuorumCheck.CreateError();
+            }
+
             throw new CommandException("no change within the timeout (-t)");
         }
     }

@@ -1,0 +1,56 @@
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Calls;
+
+/// <summary>
+/// Distinguishes a quiet store from a partitioned node while a command waits. Such a node keeps a wait open, but it fails a
+/// linearizable read. The transport then moves to another address, if there is one.
+/// </summary>
+internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, TimeProvider time)
+{
+    /// <summary>How long a command waits without an answer before each check.</summary>
+    internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private volatile Outage? _outage;
+
+    /// <summary>Gets whether the latest check found no quorum.</summary>
+    internal bool IsFailing => _outage is not null;
+
+    /// <summary>Gets or sets the callback for the first failed check of an outage.</summary>
+    internal Action Lost { get; set; } = static () => { };
+
+    /// <summary>Creates the error of a wait that cannot tell whether the store has changed.</summary>
+    internal static CommandException CreateError() => new(
+        "cannot tell whether the store has changed, because no node that was tried reaches a quorum; "
+        + "check 'doozer status', and add the other nodes to the URI with ca=");
+
+    /// <summary>Marks the end of an outage.</summary>
+    internal void Reset() => _outage = null;
+
+    /// <summary>Sends one linearizable read.</summary>
+    /// <exception cref="CommandException">The checks have failed for the outage timeout.</exception>
+    internal async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        long started = time.GetTimestamp();
+        var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
+        Response response = await caller.CallAsync(read, cancellationToken);
+        if (TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable)
+        {
+            Reset();
+        }
+        else if (_outage is not { } outage)
+        {
+            _outage = new(started);
+            Lost();
+        }
+        else if (time.GetElapsedTime(outage.StartedAt) >= outageTimeout)
+        {
+            throw CreateError();
+        }
+    }
+
+    private sealed record Outage(long StartedAt);
+}
