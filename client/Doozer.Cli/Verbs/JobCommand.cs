@@ -28,8 +28,8 @@ internal sealed class JobCommand : Verb
           doozer job nightly-report '0 2 * * *' -- ./report.sh --all
 
         <cron> is 'minute hour day month weekday'; an optional first field is the second.
-        Sunday is 0 or 7, unlike in Quartz. If both day and weekday are given, both must
-        match, unlike in cron.
+        Sunday is 0 or 7, unlike in Quartz. To require both a day and a weekday, write +
+        before the weekday. An expression that other schedulers read differently is rejected.
         It runs until you interrupt it. 'doozer jobs' shows the last run and its result.
 
           --zone NAME   the time zone of <cron>: an IANA name such as Europe/Berlin, or
@@ -88,16 +88,11 @@ internal sealed class JobCommand : Verb
 
         try
         {
-            JobSchedule.Parse(plan.Cron, plan.Zone);
+            plan = plan with { Cron = CronDialects.Resolve(plan.Cron, plan.Zone) };
         }
         catch (FormatException exception)
         {
             throw new UsageException(exception.Message.Split('\n')[0], Name);
-        }
-
-        if (CronDialects.FindWarning(plan, context.Console.Time.GetUtcNow()) is { } warning)
-        {
-            context.Console.WriteError($"doozer: check the schedule: {warning}");
         }
 
         try

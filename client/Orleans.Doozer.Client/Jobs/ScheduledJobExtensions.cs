@@ -20,7 +20,8 @@ public static class ScheduledJobExtensions
     /// <param name="name">The job's name: any text that is unique in the cluster.</param>
     /// <param name="cron">
     /// The schedule: <c>minute hour day month weekday</c>, such as <c>0 2 * * *</c> for 02:00 every day. An optional first field
-    /// is the second. Sunday is 0 or 7. If both the day and the weekday are given, both must match.
+    /// is the second. Sunday is 0 or 7. To require both a day and a weekday, write <c>+</c> before the weekday.
+    /// An expression that has another meaning in cron, Quartz or EventBridge is rejected.
     /// </param>
     /// <param name="configure">Configures the job.</param>
     /// <typeparam name="T">The job. A new instance is created for each run.</typeparam>
@@ -58,7 +59,8 @@ public static class ScheduledJobExtensions
             throw new ArgumentException($"The job '{name}' is invalid: {problem}.", nameof(configure));
         }
 
-        var plan = new JobPlan(cron, JobZone.Normalize(options.TimeZone), options.StartWithin);
+        var zone = JobZone.Normalize(options.TimeZone);
+        var plan = new JobPlan(ResolveCron(name, cron, zone), zone, options.StartWithin);
         var retries = new JobRetryPolicy(options.MaxRetries, options.RetryDelay);
         var added = new ScheduledJob(name, plan, options.TimeLimit, job) { Retries = retries };
         if (added.Directory.Length > JobFiles.MaxNameLength)
@@ -76,15 +78,6 @@ public static class ScheduledJobExtensions
                 $"There are two jobs '{name}', and only one of them would run. Give each a unique name.", nameof(name));
         }
 
-        try
-        {
-            JobSchedule.Parse(plan.Cron, plan.Zone);
-        }
-        catch (FormatException exception)
-        {
-            throw new ArgumentException($"The job '{name}' is invalid: {exception.Message}", nameof(cron), exception);
-        }
-
         if (!services.Any(service => service.ServiceType == typeof(JobService)))
         {
             services.AddOptions<ScheduledJobsOptions>()
@@ -95,6 +88,18 @@ public static class ScheduledJobExtensions
         }
 
         return services.AddSingleton(added);
+    }
+
+    private static string ResolveCron(string name, string cron, string zone)
+    {
+        try
+        {
+            return CronDialects.Resolve(cron, zone);
+        }
+        catch (FormatException exception)
+        {
+            throw new ArgumentException($"The job '{name}' is invalid: {exception.Message}", nameof(cron), exception);
+        }
     }
 
     private static JobService CreateService(IServiceProvider provider)

@@ -165,14 +165,40 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task Job_QuartzExpressionAndWindowsZone_WarnsAndStoresTheIanaName()
+    public async Task Job_ConfirmedWeekdayAndWindowsZone_StoresThePlainExpressionAndTheIanaName()
     {
         Task<CommandResult> job = new CommandRun().RunAsync(
-            ["-a", Uri, "job", "x", "0 0 9 ? * 2-6", "--zone", "W. Europe Standard Time", "--", "true"], [], _stop.Token);
-        await WaitAsync("0 0 9 ? * 2-6 Europe/Berlin");
+            ["-a", Uri, "job", "x", "0 9 13 * +FRI", "--zone", "W. Europe Standard Time", "--", "true"], [], _stop.Token);
+        await WaitAsync("0 9 13 * FRI Europe/Berlin");
         await _stop.CancelAsync();
 
-        Assert.Contains("'MON-FRI' for Quartz's meaning", (await job).Error, StringComparison.Ordinal);
+        Assert.Equal((0, ""), ((await job).ExitCode, (await job).Error));
+    }
+
+    [SkippableFact]
+    public async Task Job_Idle_ChecksThatItsNodeHasAQuorum()
+    {
+        var run = new CommandRun();
+        var read = new TaskCompletionSource();
+        _host.Store.Set("/job/x/state", """{"plan":{"cron":"0 0 1 1 *","zone":"UTC"},"next":"2027-01-01T00:00:00Z"}""");
+        Task<CommandResult> job = run.RunAsync(["-a", Uri, "job", "x", Never, "--", "true"], [], _stop.Token);
+        await _host.Store.Watching.UntilAsync(1);
+        _host.Store.OnRead = (_, _) => Task.FromResult(read.TrySetResult());
+
+        await run.Time.PassAsync(Calls.QuorumCheck.Interval);
+
+        await read.Task.WaitAsync(TestTimes.Hang);
+        await _stop.CancelAsync();
+        Assert.Equal(0, (await job).ExitCode);
+    }
+
+    [SkippableFact]
+    public async Task Job_QuartzExpression_IsRefused()
+    {
+        CommandResult result = await RunAsync("job", "x", "0 0 9 ? * 2-6", "--", "true");
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains("'MON-FRI' for Quartz's meaning", result.Error, StringComparison.Ordinal);
     }
 
     [SkippableFact]

@@ -3,22 +3,33 @@ using System.Text;
 
 namespace Orleans.Doozer;
 
-/// <summary>Recognizes valid expressions that mean something else in the scheduler they were probably copied from.</summary>
+/// <summary>Rejects valid expressions that mean something else in the scheduler they were probably copied from.</summary>
 internal static class CronDialects
 {
-    private static readonly string[] Weekdays = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT", "SUN"];
+    private static readonly string[] Weekdays = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
-    /// <summary>The difference, the remedy and the next three due times; null when the expression is unambiguous.</summary>
-    public static string? FindWarning(JobPlan plan, DateTimeOffset now)
+    /// <summary>
+    /// Validates the schedule that a program registers, and returns the expression to store. Stored expressions are not
+    /// checked for ambiguity, because only this scheduler has written them.
+    /// </summary>
+    /// <remarks>A <c>+</c> before the weekday confirms that the day must match too. It is not stored.</remarks>
+    /// <exception cref="FormatException">The expression or the zone is invalid, or the expression is ambiguous.</exception>
+    public static string Resolve(string cron, string zone)
     {
-        if (FindDifference(new CronText(plan.Cron).Fields) is not { } difference)
+        var fields = new CronText(cron).Fields;
+        var stored = cron;
+        if (fields is [_, .., ['+', _, ..] weekday])
         {
-            return null;
+            stored = cron.Remove(cron.LastIndexOf(weekday, StringComparison.Ordinal), 1);
         }
 
-        var times = JobSchedule.Parse(plan.Cron, plan.Zone).ListAfter(now).Take(3)
-            .Select(time => time.ToString("ddd yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture));
-        return $"'{plan.Cron}' {difference}. Next due ({plan.Zone}): {string.Join(", ", times)}.";
+        JobSchedule.Parse(stored, zone);
+        if (FindDifference(fields) is { } difference)
+        {
+            throw new FormatException($"'{cron}' is ambiguous: it {difference}");
+        }
+
+        return stored;
     }
 
     // Quartz and EventBridge require a '?' for the day or the weekday, so its position tells which of them was meant.
@@ -26,18 +37,19 @@ internal static class CronDialects
     {
         [_, _, "?", _, _, _] or [_, _, _, _, "?", _] =>
             "begins with the second, but in Amazon EventBridge six fields begin with the minute and end with the year. "
-            + "If it comes from there, remove the last field and write weekdays as names",
-        [_, _, _, "?", _, var weekday] when NameWeekdays(weekday, sunday: 1) is { } quartz && quartz != weekday =>
+            + "If it comes from there, remove the last field and write weekdays as names; otherwise, replace '?' with '*'",
+        [_, _, _, "?", _, [not '+', ..] weekday] when NameQuartzWeekdays(weekday) is { } quartz && quartz != weekday =>
             $"counts weekdays from Sunday = 0, but Quartz counts from Sunday = 1. Replace '{weekday}' with '{quartz}' "
-            + $"for Quartz's meaning, or with '{NameWeekdays(weekday, sunday: 0)}' to keep this one",
-        [.., [not ('*' or '?'), ..] day, _, [not ('*' or '?'), ..] weekday] =>
+            + "for Quartz's meaning, or replace '?' with '*' to keep this one",
+        [.., [not ('*' or '?'), ..] day, _, [not ('*' or '?' or '+'), ..] weekday] =>
             $"is due only when both the day of the month '{day}' and the weekday '{weekday}' match, but cron runs it when "
-            + "either matches. For cron's meaning, use two jobs with '*' in one of these fields each",
+            + "either matches. For cron's meaning, use two jobs with '*' in one of these fields each; "
+            + $"to require both, write '+{weekday}'",
         _ => null,
     };
 
-    /// <summary>Replaces weekday numbers with names; null when the numbering has no such weekday.</summary>
-    private static string? NameWeekdays(string text, int sunday)
+    /// <summary>Replaces Quartz's weekday numbers with names; null when Quartz has no such weekday.</summary>
+    private static string? NameQuartzWeekdays(string text)
     {
         var named = new StringBuilder();
         for (var i = 0; i < text.Length; i++)
@@ -50,7 +62,7 @@ internal static class CronDialects
                 continue;
             }
 
-            var weekday = int.Parse(text.AsSpan(i, digits), CultureInfo.InvariantCulture) - sunday;
+            var weekday = int.Parse(text.AsSpan(i, digits), CultureInfo.InvariantCulture) - 1;
             if (Weekdays.ElementAtOrDefault(weekday) is not { } name)
             {
                 return null;

@@ -56,15 +56,6 @@ internal sealed class JobSchedule : IJobSchedule
         return count;
     }
 
-    /// <summary>The next due times, in the job's time zone.</summary>
-    public IEnumerable<DateTimeOffset> ListAfter(DateTimeOffset moment)
-    {
-        for (var next = After(moment); next is { } due; next = After(due))
-        {
-            yield return due.ToOffset(_zone.GetUtcOffset(due));
-        }
-    }
-
     private long? After(long moment)
     {
         for (moment = Math.Max(moment, 0); moment < LastSecond;)

@@ -15,7 +15,7 @@ public sealed class DueTimeTests
         {
             // Clocks change at these hours, including those of the zones with negative daylight saving time.
             var (last, days) = (Start.AddDays(-1), new HashSet<DateTime>());
-            foreach (var due in JobSchedule.Parse("0 0-2 * * *", zone.Id).ListAfter(last).TakeWhile(due => due.Year < 2028))
+            foreach (var due in ListAfter("0 0-2 * * *", zone.Id, last).TakeWhile(due => due.Year < 2028))
             {
                 if (due <= last)
                 {
@@ -48,7 +48,7 @@ public sealed class DueTimeTests
             var expected = CronExpression.Parse(cron)
                 .GetOccurrences(Start, Start.AddYears(1), JobZone.Find(sameClock), false).ToList();
 
-            Assert.Equal(expected, JobSchedule.Parse(cron, zone).ListAfter(Start).Take(expected.Count));
+            Assert.Equal(expected, ListAfter(cron, zone, Start).Take(expected.Count));
         }
     }
 
@@ -63,6 +63,16 @@ public sealed class DueTimeTests
         var turn = JobRules.FindDue(state, JobSchedule.Parse(cron, state.Plan.Zone), Parse(now));
 
         Assert.Equal(new JobTurn(Parse(first), Parse(last), count, 0), turn);
+    }
+
+    private static IEnumerable<DateTimeOffset> ListAfter(string cron, string zone, DateTimeOffset moment)
+    {
+        var schedule = JobSchedule.Parse(cron, zone);
+        var clock = JobZone.Find(zone);
+        for (var next = schedule.After(moment); next is { } due; next = schedule.After(due))
+        {
+            yield return due.ToOffset(clock.GetUtcOffset(due));
+        }
     }
 
     private static DateTimeOffset Parse(string time) => DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);

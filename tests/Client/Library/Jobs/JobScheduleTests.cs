@@ -48,24 +48,39 @@ public sealed class JobScheduleTests
 
     [Theory]
     [InlineData("0 6 1 * 2", "cron runs it when either matches")]
-    [InlineData("0 6 1 * 2", "Next due (UTC): Tue 2027-06-01 06:00:00, Tue 2028-02-01 06:00:00, Tue 2028-08-01 06:00:00.")]
-    [InlineData("0 0 9 ? * 2-6", "Replace '2-6' with 'MON-FRI' for Quartz's meaning, or with 'TUE-SAT'")]
-    [InlineData("0 30 17 ? * 2#3", "'MON#3' for Quartz's meaning, or with 'TUE#3'")]
+    [InlineData("0 6 1 * 2", "write '+2'")]
+    [InlineData("0 0 9 ? * 2-6", "Replace '2-6' with 'MON-FRI' for Quartz's meaning")]
+    [InlineData("0 30 17 ? * 2#3", "'MON#3' for Quartz's meaning")]
     [InlineData("0 0 9 ? * 6L", "'FRIL' for Quartz's meaning")]
     [InlineData("0 12 * * ? *", "EventBridge")]
     [InlineData("0 12 ? * 2 *", "EventBridge")]
+    public void Add_AmbiguousExpression_IsRefusedButStillLoadsFromTheStore(string cron, string remedy)
+    {
+        var error = Assert.Throws<ArgumentException>(
+            () => new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask));
+
+        Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+        var scheduler = new JobScheduler(new Dictionary<string, JobPlan> { ["report"] = new("0 2 * * *", "UTC") }, new(1), "shop");
+        var stored = $$$"""{"plan":{"cron":"{{{cron}}}","zone":"UTC"}}""";
+        Assert.Null(scheduler.ApplyWrite(JobFiles.StateOf("report"), System.Text.Encoding.UTF8.GetBytes(stored), 1));
+    }
+
+    [Theory]
+    [InlineData("0 6 1 * +2", "0 6 1 * 2")]
+    [InlineData("0 0 9 * * 2-6", null)]
+    [InlineData("0 12 * * * *", null)]
     [InlineData("0 0 9 ? * MON#3", null)]
+    [InlineData("0 0 9 ? * FRIL", null)]
     [InlineData("0 0 9 ? * 0-4", null)]
     [InlineData("0 0 9 1 * ?", null)]
     [InlineData("0 9 * * 1-5", null)]
     [InlineData("0 9 */2 * 1", null)]
     [InlineData("@daily", null)]
-    public void Warning_ForAnExpression_NamesTheDifferenceToOtherSchedulers(string cron, string? expected)
+    public void Add_UnambiguousExpression_IsStoredWithoutThePlus(string cron, string? stored)
     {
-        var warning = CronDialects.FindWarning(new(cron, "UTC"), new(2026, 12, 25, 0, 0, 0, TimeSpan.Zero));
+        var services = new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask);
 
-        Assert.Equal(expected is null, warning is null);
-        Assert.Contains(expected ?? "", warning ?? "", StringComparison.Ordinal);
+        Assert.Equal(stored ?? cron, services.Select(each => each.ImplementationInstance).OfType<ScheduledJob>().Single().Plan.Cron);
     }
 
     [Fact]
