@@ -1,4 +1,5 @@
 using System.Text;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 
 namespace Doozer.Cli;
@@ -32,6 +33,15 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     /// <summary>Gets the reaper of a command's orphans. It reaps all children, so only a whole process can have one.</summary>
     internal Lazy<OrphanReaper?> Orphans { get; init; } = new(() => null);
 
+    /// <summary>The options of the running command, which suggested commands repeat; null until they are parsed.</summary>
+    internal OptionValues? Options { get; init; }
+
+    /// <summary>Makes the commands that a message suggests use the same cluster and store as the running command.</summary>
+    internal string Address(string message) => Options is null ? message : CommandHint.Address(message, Options);
+
+    /// <summary>Returns the text that <see cref="WriteError"/> prints for a message.</summary>
+    internal string FormatError(string message) => Address(ErrorText.Sanitize(message));
+
     internal void WriteWarning(string warning) => WriteError($"doozer: warning: {warning}");
 
     /// <summary>Prints one sanitized line on standard error. It does not fail if the stream has no reader.</summary>
@@ -39,7 +49,7 @@ internal sealed record CliConsole(Stream Input, Stream Output, Stream Error)
     {
         try
         {
-            Error.Write(Encoding.UTF8.GetBytes(ErrorText.Sanitize(line) + "\n"));
+            Error.Write(Encoding.UTF8.GetBytes(FormatError(line) + "\n"));
             Error.Flush();
         }
         catch (IOException)

@@ -24,11 +24,16 @@ internal static class Program
     /// <summary>Runs one command; every failure becomes one line on standard error and an exit code.</summary>
     internal static async Task<int> RunAsync(string[] args, CliConsole console, CancellationToken cancellationToken)
     {
+        CommandTree? tree = null;
         try
         {
-            return args is [Completer.CommandName]
-                ? await Completer.RunAsync(console, VerbList.All, cancellationToken)
-                : await new CommandTree(console, VerbList.All).RunAsync(args, cancellationToken);
+            if (args is [Completer.CommandName])
+            {
+                return await Completer.RunAsync(console, VerbList.All, cancellationToken);
+            }
+
+            tree = new(console, VerbList.All);
+            return await tree.RunAsync(args, cancellationToken);
         }
         catch (OutputClosedException)
         {
@@ -36,30 +41,31 @@ internal static class Program
         }
         catch (UsageException exception)
         {
-            console.WriteError($"Error: {exception.Message}; {exception.Hint}");
+            Report($"{exception.Message}; {exception.Hint}");
             return ExitCode.Of(exception);
         }
         catch (CommandException exception)
         {
-            console.WriteError($"Error: {exception.Message}");
+            Report($"{exception.Message}");
             return ExitCode.Of(exception);
         }
         catch (Exception exception) when (exception is DoozerException or ValueCodecException)
         {
-            console.WriteError($"Error: {exception.Message}");
+            Report($"{exception.Message}");
             return ExitCode.Failure;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            console.WriteError("Error: interrupted");
+            Report("interrupted");
             return ExitCode.Failure;
         }
         catch (Exception exception)
         {
             // This is a bug in the program. It is still reported as one line, without a stack trace.
-            console.WriteError(
-                $"Error: this is a bug in doozer, please report it: {exception.GetType().Name}: {exception.Message}");
+            Report($"this is a bug in doozer, please report it: {exception.GetType().Name}: {exception.Message}");
             return ExitCode.Failure;
         }
+
+        void Report(string message) => (tree?.Console ?? console).WriteError($"Error: {message}");
     }
 }

@@ -19,8 +19,7 @@ internal static class StandardStreams
         return isCi || Console.IsInputRedirected || Console.IsErrorRedirected ? null : new StreamReader(OpenInput());
     }
 
-    // The console stream swallows writes to a closed pipe, so that `doozer watch | head -1` would never end. A FileStream reports
-    // them, but keeps an offset of its own on a seekable file, where two commands sharing one output would overwrite each other.
+    /// <summary>Opens standard output. Control characters are escaped on a terminal, but not in a pipe or a file.</summary>
     internal static Stream OpenOutput()
     {
         if (!IsInherited(1))
@@ -28,6 +27,13 @@ internal static class StandardStreams
             return new ClosedStream();
         }
 
+        return Console.IsOutputRedirected ? OpenRawOutput() : new TerminalStream(OpenRawOutput());
+    }
+
+    // The console stream swallows writes to a closed pipe, so that `doozer watch | head -1` would never end. A FileStream reports
+    // them, but keeps an offset of its own on a seekable file, where two commands sharing one output would overwrite each other.
+    private static Stream OpenRawOutput()
+    {
         if (OperatingSystem.IsWindows())
         {
             return Console.OpenStandardOutput();

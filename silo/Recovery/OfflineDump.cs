@@ -72,8 +72,9 @@ internal static class OfflineDump
             return [glob];
         }
 
-        var grain = GrainQuery.Parse(text)
-            ?? throw new SettingsException($"'{text}' is neither a glob, such as '/config/**', nor a grain ID, such as cart/k7");
+        var cause = Glob.DescribeNames(text) is { } problem ? $"; {problem}" : "";
+        var grain = GrainQuery.Parse(text) ?? throw new SettingsException(
+            $"'{text}' is neither a glob, such as '/config/**', nor a grain ID, such as cart/k7{cause}");
         return [.. grain.Globs.Select(Glob.Parse)];
     }
 }

@@ -1,3 +1,4 @@
+using Orleans.Doozer;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Journal;
 
@@ -27,7 +28,7 @@ internal sealed record Survivors(
             if (cluster is null || cluster == own.ClusterId)
             {
                 yield return $"'{copy}' is not read, although that old journal may have writes that the others lack; "
-                    + $"to include it, give 'doozerd recover' the options --intact-prefix --survivor '{copy}'";
+                    + $"to include it, give 'doozerd recover' the options --intact-prefix --survivor {ShellWord.Quote(copy)}";
             }
         }
     }

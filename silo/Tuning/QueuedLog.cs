@@ -1,4 +1,5 @@
 using System.Text;
+using Orleans.Doozer;
 
 namespace Doozer.Silo;
 
@@ -55,6 +56,12 @@ internal sealed class QueuedLog : TextWriter
         if (string.IsNullOrEmpty(value))
         {
             return;
+        }
+
+        if (this == OfProcess && !Console.IsErrorRedirected)
+        {
+            // Messages quote stored and remote text.
+            value = TerminalText.Escape(Encoding.UTF8.GetBytes(value));
         }
 
         lock (_queue)

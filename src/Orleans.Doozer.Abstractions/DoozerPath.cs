@@ -21,6 +21,9 @@ public static class DoozerPath
     /// <summary>Precedes the hash in a shortened name. No escaped text contains it.</summary>
     internal const string HashMarker = "%~";
 
+    /// <summary>States the alphabet of names in an error.</summary>
+    internal const string NameRule = "a name is made of ASCII letters, digits and . - _ : @ + = , ~ %";
+
     private const int HashedPrefixLength = 32;
 
     private const string NameAlphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:@+=,~%";
@@ -127,6 +130,21 @@ public static class DoozerPath
 
     internal static bool IsNameCharacter(char character) => NameCharacters.Contains(character);
 
+    /// <summary>Names the first character that is not allowed, as in "the character U+00E9 (é)", or returns null.</summary>
+    internal static string? FindBadCharacter(string text, Func<char, bool> isAllowed)
+    {
+        foreach (var rune in text.EnumerateRunes())
+        {
+            if (!rune.IsAscii || !isAllowed((char)rune.Value))
+            {
+                var isVisible = Rune.IsLetterOrDigit(rune) || Rune.IsPunctuation(rune) || Rune.IsSymbol(rune);
+                return $"the character U+{rune.Value:X4}{(isVisible ? $" ({rune})" : "")}";
+            }
+        }
+
+        return null;
+    }
+
     internal static string Shorten(string text) => text.Length <= 64 ? text : text[..64] + "...";
 
     private static string? DescribeNames(string path)
@@ -134,8 +152,7 @@ public static class DoozerPath
         var bad = path.AsSpan().IndexOfAnyExcept(PathCharacters);
         if (bad >= 0)
         {
-            return $"the path '{Shorten(path)}' contains the character U+{(int)path[bad]:X4}; "
-                + "a name is made of ASCII letters, digits and . - _ : @ + = , ~ %";
+            return $"the path '{Shorten(path)}' contains {FindBadCharacter(path[bad..], IsNameCharacter)}; {NameRule}";
         }
 
         if (path[^1] == '/' || path.Contains("//", StringComparison.Ordinal))

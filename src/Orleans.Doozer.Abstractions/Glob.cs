@@ -13,6 +13,9 @@ public sealed class Glob
     /// <summary>Gets a glob that matches every path.</summary>
     public static Glob Everything { get; } = Parse("/**");
 
+    /// <summary>Begins the error for an invalid pattern, and precedes the pattern. It is part of the protocol.</summary>
+    internal const string RejectionPrefix = "invalid glob pattern: ";
+
     private const int AsciiCount = 128;
     private readonly int _words;
     private readonly ulong[] _accepts;      // [character * _words + word]: states that consume this character and move on
@@ -127,8 +130,33 @@ public sealed class Glob
     /// <inheritdoc/>
     public override string ToString() => Pattern;
 
-    private static DoozerBadPathException InvalidPattern(string? pattern) =>
-        new($"invalid glob pattern: {DoozerPath.Shorten(pattern ?? "")}");
+    /// <summary>Describes the invalid character or the empty name in a pattern, or returns null if it has neither.</summary>
+    internal static string? DescribeNames(string pattern)
+    {
+        if (DoozerPath.FindBadCharacter(pattern, character => character == '/' || IsGlobCharacter(character)) is { } bad)
+        {
+            return $"the pattern contains {bad}; {DoozerPath.NameRule}, and the wildcards are ?, * and **";
+        }
+
+        var hasEmptyName = pattern is [_, .., '/'] || pattern.Contains("//", StringComparison.Ordinal);
+        return hasEmptyName ? "the pattern has an empty name; remove any '//' and a trailing '/'" : null;
+    }
+
+    /// <summary>Adds the cause to a node's rejection of a pattern, whose text is fixed by the protocol.</summary>
+    /// <returns>Any other message, and a rejection that already has its cause, unchanged.</returns>
+    internal static string Explain(string message)
+    {
+        var isBare = message.StartsWith(RejectionPrefix, StringComparison.Ordinal)
+            && !message.Contains("; the pattern ", StringComparison.Ordinal)
+            && !message.EndsWith(" are allowed)", StringComparison.Ordinal);
+        return isBare && DescribeNames(message[RejectionPrefix.Length..]) is { } cause ? $"{message}; {cause}" : message;
+    }
+
+    private static DoozerBadPathException InvalidPattern(string? pattern)
+    {
+        var rejection = RejectionPrefix + DoozerPath.Shorten(pattern ?? "");
+        return new(DescribeNames(pattern ?? "") is { } cause ? $"{rejection}; {cause}" : rejection);
+    }
 
     private static bool IsValid([NotNullWhen(true)] string? pattern, int maxLength)
     {

@@ -83,15 +83,25 @@ public sealed record AccessToken(string Name, string Secret, IReadOnlyList<strin
     internal X509Certificate2 CreateCertificate() =>
         ClusterSecret.CreateCertificate(Secret, "orleans.doozer access key 1"u8, SubjectPrefix + Name);
 
-    private static bool IsName(string name) =>
-        name.Length is > 0 and <= MaxNameLength
-        && name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.');
+    private static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && name.All(IsNameCharacter);
+
+    private static bool IsNameCharacter(char character) => char.IsAsciiLetterOrDigit(character) || character is '-' or '.';
 
     private static void RequireName(string name)
     {
+        var rule = $"the name of an access token must have 1 to {MaxNameLength} letters, digits, '-' and '.'";
+        foreach (var rune in name.EnumerateRunes())
+        {
+            if (!rune.IsAscii || !IsNameCharacter((char)rune.Value))
+            {
+                var shown = System.Text.Rune.IsControl(rune) ? "" : $" ({rune})";
+                throw new FormatException($"{rule}, but it contains the character U+{rune.Value:X4}{shown}");
+            }
+        }
+
         if (!IsName(name))
         {
-            throw new FormatException($"the name of an access token must have 1 to {MaxNameLength} letters, digits, '-' and '.'");
+            throw new FormatException(rule);
         }
     }
 }

@@ -228,7 +228,7 @@ public sealed class CommandLineTests
         {
             CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "get", path);
             Assert.Equal(2, result.ExitCode);
-            Assert.Equal($"Error: BAD_PATH: the node rejects the path \"{path}\"; write it like /name/name\n", result.Error);
+            Assert.StartsWith($"Error: BAD_PATH: the node rejects the path \"{path}\"; ", result.Error, StringComparison.Ordinal);
         }
 
         Assert.Equal(paths, seen);

@@ -127,8 +127,8 @@ public sealed class DelAllTests : IAsyncLifetime
     [InlineData(2, "Error: OTHER: invalid glob pattern: a/b; a path begins with a slash: /a/b\n", "watch", "a/b")]
     [InlineData(2, "Error: OTHER: invalid glob pattern: a/b; a path begins with a slash: /a/b\n", "wait", "a/b")]
     [InlineData(2, "Error: OTHER: invalid glob pattern: a/b; a path begins with a slash: /a/b\n", "log", "a/b")]
-    [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; write it like /name/name\n", "set", "a/b", "-1", "x")]
-    [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; write it like /name/name\n", "del", "a/b", "-1")]
+    [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; a path begins with a slash: /a/b\n", "set", "a/b", "-1", "x")]
+    [InlineData(2, "Error: BAD_PATH: the node rejects the path \"a/b\"; a path begins with a slash: /a/b\n", "del", "a/b", "-1")]
     public async Task Path_WithoutLeadingSlash_PrintsAHint(int exitCode, string error, params string[] args)
     {
         _host.Store.Set("/a/b", "x");

@@ -55,7 +55,7 @@ public sealed class CommandTests(SharedNode shared)
         {
             var refused = await DoozerAsync(uri, value, "set", path, "-1");
             Assert.Equal(2, refused.ExitCode);
-            Assert.Contains("'doozer members", refused.Error, StringComparison.Ordinal);
+            Assert.Matches("'doozer -a \"[^\"]+\" members", refused.Error);
         }
 
         foreach (var path in (await DoozerAsync(uri, "", "find", "/")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries))

@@ -45,7 +45,7 @@ internal static class FileList
 
             if (response.HasErrCode)
             {
-                throw ServerError.From(request, response);
+                throw PathErrors.From(request, response);
             }
 
             ReadAnswer page = ReadAnswer.Parser.ParseFrom(response.Value);

@@ -73,7 +73,7 @@ internal sealed class Session : IDisposable
     internal async Task<Response> ReadAsync(Request request, CancellationToken cancellationToken, int expected = 0)
     {
         Response response = await SendAsync(request, cancellationToken);
-        return response.HasErrCode && response.ErrCode != expected ? throw ServerError.From(request, response) : response;
+        return response.HasErrCode && response.ErrCode != expected ? throw PathErrors.From(request, response) : response;
     }
 
     /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>

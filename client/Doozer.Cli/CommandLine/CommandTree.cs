@@ -12,13 +12,12 @@ internal sealed class CommandTree
     private readonly Options options = new();
     private readonly Argument<string[]> arguments = new("arguments") { Arity = ArgumentArity.ZeroOrMore };
     private readonly Command root = new("doozer");
-    private readonly CliConsole console;
     private readonly IReadOnlyList<Verb> verbs;
     private int commandLength;
 
     internal CommandTree(CliConsole console, IReadOnlyList<Verb> verbs)
     {
-        this.console = console;
+        Console = console;
         this.verbs = verbs;
         foreach (Option option in options.All)
         {
@@ -38,6 +37,9 @@ internal sealed class CommandTree
             root.Subcommands.Add(command);
         }
     }
+
+    /// <summary>Gets the console. Once a verb runs, it has the command's options.</summary>
+    internal CliConsole Console { get; private set; }
 
     internal async Task<int> RunAsync(string[] args, CancellationToken cancellationToken)
     {
@@ -136,12 +138,13 @@ internal sealed class CommandTree
 
     private async Task<int> RunAsync(Verb verb, ParseResult parsed, CancellationToken cancellationToken)
     {
-        OptionValues values = options.Read(parsed, console, verb.Name);
-        var output = new OutputWriter(console.Output);
+        OptionValues values = options.Read(parsed, Console, verb.Name);
+        Console = Console with { Options = values };
+        var output = new OutputWriter(Console.Output);
         string[] given = parsed.GetValue(arguments) ?? [];
-        using var deadline = new CancellationTokenSource(Timeout.InfiniteTimeSpan, console.Time);
+        using var deadline = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Console.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var context = new VerbContext(given[..^commandLength], values, console, output)
+        var context = new VerbContext(given[..^commandLength], values, Console, output)
         {
             OwnValues = verb.OwnOptions.ToDictionary(option => option.Name, option => option.Read(parsed, verb.Name)),
             Command = given[^commandLength..],
@@ -170,7 +173,7 @@ internal sealed class CommandTree
 
     private async Task<int> PrintAsync(string text, CancellationToken cancellationToken)
     {
-        var output = new OutputWriter(console.Output);
+        var output = new OutputWriter(Console.Output);
         output.Write(text);
         await output.FlushAsync(cancellationToken);
         return ExitCode.Success;

@@ -45,10 +45,15 @@ internal sealed class Options
             : throw new UsageException($"bad revision \"{text}\": give a whole number", verb);
 
     // An empty name, as from an unset shell variable, must not select the default store.
-    private static string ParseStore(string text, string verb) =>
-        text.Length > 0 && !text.Contains('/', StringComparison.Ordinal) && DoozerPath.IsValid("/" + text)
-            ? text
-            : throw new UsageException($"bad store \"{ServerError.Printable(text)}\": 'doozer status' lists the stores", verb);
+    private static string ParseStore(string text, string verb)
+    {
+        if (DoozerPath.FindBadCharacter(text, DoozerPath.IsNameCharacter) is { } bad)
+        {
+            throw new UsageException($"bad store \"{text}\": it contains {bad}, but {DoozerPath.NameRule}", verb);
+        }
+
+        return text.Length > 0 ? text : throw new UsageException("bad store \"\": give a name, or omit --store", verb);
+    }
 
     // If an option is repeated, the last value wins, as in Go.
     internal static Option<string?> Value(string name, params string[] aliases) => new(name, aliases)

@@ -19,8 +19,14 @@ internal static class ServicePermissions
         };
     }
 
-    private static string Check(string name, string verb) =>
-        name.Length > 0 && name.All(character => char.IsAsciiLetterOrDigit(character) || character is '-' or '.' or '_')
-            ? name
-            : throw new UsageException($"bad name \"{name}\": --for takes letters, digits, '-', '.' and '_'", verb);
+    private static string Check(string name, string verb)
+    {
+        const string Rule = "--for takes letters, digits, '-', '.' and '_'";
+        if (DoozerPath.FindBadCharacter(name, each => char.IsAsciiLetterOrDigit(each) || each is '-' or '.' or '_') is { } bad)
+        {
+            throw new UsageException($"bad name \"{name}\": it contains {bad}, but {Rule}", verb);
+        }
+
+        return name.Length > 0 ? name : throw new UsageException($"bad name \"\": {Rule}", verb);
+    }
 }

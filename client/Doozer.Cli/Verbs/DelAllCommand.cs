@@ -113,7 +113,7 @@ internal sealed class DelAllCommand : Verb
             ? $"; {missing} were gone just before, perhaps by an attempt whose answer was lost"
             : "";
         string kept = ephemeral > 0 ? $"; {ephemeral} stay, because they vanish with a lease ('doozer lease')" : "";
-        context.Output.Write($"deleted {CountFiles(deleted)}{age?.DescribeKept()}{gone}{kept}\n");
+        context.Output.Write(context.Console.Address($"deleted {CountFiles(deleted)}{age?.DescribeKept()}{gone}{kept}\n"));
         if (files.Count > 0)
         {
             context.Console.WriteError(await DescribeUndoAsync(context, revision, cancellationToken));
@@ -157,8 +157,9 @@ internal sealed class DelAllCommand : Verb
         }
         catch (CommandException exception)
         {
+            string option = context.Options.Store is { } store ? $" --store {ShellWord.Of(store)}" : "";
             return $"revision {revision}, which had them, cannot be read now ({exception.Message}); "
-                + $"to restore them from a backup, start with: doozerd dump BACKUP {glob}";
+                + $"to restore them from a backup, start with: doozerd dump BACKUP {glob}{option}";
         }
 
         string program = context.Options.Program;

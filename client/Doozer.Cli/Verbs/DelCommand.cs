@@ -36,7 +36,7 @@ internal sealed class DelCommand : Verb
         {
             throw new CommandException(
                 $"{context.Path} is a directory; to delete the files in it: "
-                + $"{context.Options.Program} delall '{context.Path}/**'");
+                + $"{context.Options.Program} delall {CommandHint.Quote(context.Path.TrimEnd('/') + "/**")}");
         }
     }
 }

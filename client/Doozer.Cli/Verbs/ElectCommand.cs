@@ -33,7 +33,19 @@ internal sealed class ElectCommand : LockingVerb
 
     protected override string DescribeTarget(string name) => $"the leadership of {name}";
 
-    protected override string HolderHint(string name) => $"'doozer leader {name}' shows the leader";
+    protected override string HolderHint(VerbContext context)
+    {
+        string name = context.Arguments[0];
+        string word = ShellWord.Of(name);
+        if (context.Console.FormatError(word) != word)
+        {
+            // An error cannot show this name unchanged, so the suggested command would address another election.
+            return "'doozer locks' shows the holder";
+        }
+
+        string separator = name.StartsWith('-') ? "-- " : "";
+        return $"to see the leader, run: {context.Options.Program} leader {separator}{word}";
+    }
 
     protected override string LockOf(string name) => LockQueueFiles.ElectionPrefix + name;
 

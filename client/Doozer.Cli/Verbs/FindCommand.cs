@@ -1,6 +1,5 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -30,7 +29,7 @@ internal sealed class FindCommand : Verb
         {
             string hint = context.Path.Contains('*', StringComparison.Ordinal)
                 ? "; 'find' takes the path of a directory, and lists all below it"
-                : ServerError.GetLeadingSlashHint(context.Path);
+                : PathErrors.GetHint(context.Path);
             context.Console.WriteError($"No such file or directory: {context.Path}{hint}");
             return ExitCode.Failure;
         }

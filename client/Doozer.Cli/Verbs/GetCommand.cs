@@ -44,7 +44,7 @@ internal sealed class GetCommand : Verb
         Response response = await session.ReadAsync(request, cancellationToken);
         if (response is { Rev: DoozerRevision.Missing, Value.IsEmpty: true })
         {
-            context.Console.WriteError($"No such file: {context.Path}{ServerError.GetLeadingSlashHint(context.Path)}");
+            context.Console.WriteError($"No such file: {context.Path}{PathErrors.GetHint(context.Path)}");
             return ExitCode.NoFile;
         }
 

@@ -68,10 +68,10 @@ internal sealed class GrainCommand : Verb
         }
 
         context.Console.WriteError($"No state or reminder of {grain.Id} was found; 'doozer du /grain' lists the grain types.");
-        string option = cluster.Store is null ? "" : $" --store {cluster.Store}";
         foreach (string glob in grain.Globs.Where(IsState))
         {
-            context.Console.WriteError($"To find a deleted state, run: doozer{option} log '{glob}'");
+            context.Console.WriteError(
+                $"To find a deleted state, run: {context.Options.Program} log {CommandHint.Quote(glob)}");
         }
 
         return ExitCode.NoFile;

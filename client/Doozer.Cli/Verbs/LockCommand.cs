@@ -1,3 +1,5 @@
+using Doozer.Cli.CommandLine;
+
 namespace Doozer.Cli.Verbs;
 
 /// <summary><c>doozer lock</c></summary>
@@ -23,5 +25,5 @@ internal sealed class LockCommand : LockingVerb
 
     protected override string DescribeTarget(string name) => $"the lock {name}";
 
-    protected override string HolderHint(string name) => "'doozer locks' shows the holder";
+    protected override string HolderHint(VerbContext context) => "'doozer locks' shows the holder";
 }

@@ -84,7 +84,7 @@ internal abstract class LockingVerb : Verb
     protected abstract string DescribeTarget(string name);
 
     /// <summary>Returns the hint that explains how to find the holder after a timeout.</summary>
-    protected abstract string HolderHint(string name);
+    protected abstract string HolderHint(VerbContext context);
 
     /// <summary>Returns the name of the lock for the verb's name argument.</summary>
     protected virtual string LockOf(string name) => name;
@@ -104,7 +104,7 @@ internal abstract class LockingVerb : Verb
         try
         {
             held = await AcquireAsync(context, client.Client, started, cancellationToken) ?? throw new ExitException(
-                $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(name)}", ExitCode.LockTimeout);
+                $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(context)}", ExitCode.LockTimeout);
         }
         catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
         {

@@ -57,7 +57,9 @@ internal sealed class MembersCommand : Verb
         ClusterState state = await survey.SurveyAsync(cancellationToken);
         if (action.Length == 0)
         {
-            context.Output.Write(context.Get(Json) ? StatusDocument.Of(StoreStates.Of(state)) : StatusText.MembersOf(state));
+            context.Output.Write(context.Get(Json)
+                ? StatusDocument.Of(StoreStates.Of(state))
+                : context.Console.Address(StatusText.MembersOf(state)));
             return ExitCode.Success;
         }
 
@@ -86,7 +88,8 @@ internal sealed class MembersCommand : Verb
 
         int Report(string outcome, ClusterState after)
         {
-            context.Output.Write($"node {state.Short(node.Id)} ({node.Address}) {outcome}\n{after.Summary}\n");
+            context.Output.Write($"node {state.Short(node.Id)} ({node.Address}) {context.Console.Address(outcome)}\n");
+            context.Output.Write($"{after.Summary}\n");
             return ExitCode.Success;
         }
     }

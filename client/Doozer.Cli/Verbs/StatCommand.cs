@@ -43,7 +43,7 @@ internal sealed class StatCommand : Verb
         Response response = await session.ReadAsync(request, cancellationToken);
         if (response.Rev == DoozerRevision.Missing)
         {
-            context.Console.WriteError($"No such file or directory: {context.Path}{ServerError.GetLeadingSlashHint(context.Path)}");
+            context.Console.WriteError($"No such file or directory: {context.Path}{PathErrors.GetHint(context.Path)}");
             return ExitCode.Failure;
         }
 

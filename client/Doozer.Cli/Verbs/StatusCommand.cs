@@ -100,7 +100,8 @@ internal sealed class StatusCommand : Verb
 
             RequireCluster(stores.Selected.ClusterId, expectedId);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            context.Output.Write(context.Get(Json) ? StatusDocument.Of(stores, locks) : StatusText.Of(stores, locks));
+            context.Output.Write(
+                context.Get(Json) ? StatusDocument.Of(stores, locks) : context.Console.Address(StatusText.Of(stores, locks)));
 
             // A full store must not fail the rolling restart that gives it more room.
             return context.Get(Wait) || stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;

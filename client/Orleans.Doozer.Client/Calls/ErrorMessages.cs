@@ -9,11 +9,20 @@ internal static class ErrorMessages
     /// <param name="detail">The store's message, if any.</param>
     /// <param name="path">The request's path, or null if it has no single path.</param>
     /// <param name="expected">The revision that a write expected.</param>
-    public static DoozerException CreateException(
-        DoozerErrorCode code, string? detail, string? path, Revision? expected = null) =>
-        DoozerException.From(code, code == DoozerErrorCode.BadPath && path is not null
-            ? DoozerPath.Describe(path) ?? detail
-            : detail ?? (path is null ? null : Describe(code, path, expected)));
+    public static DoozerException CreateException(DoozerErrorCode code, string? detail, string? path, Revision? expected = null)
+    {
+        if (code == DoozerErrorCode.BadPath && path is not null)
+        {
+            return DoozerException.From(code, DoozerPath.Describe(path) ?? detail);
+        }
+
+        if (detail is not null)
+        {
+            return DoozerException.From(code, Glob.Explain(detail));
+        }
+
+        return DoozerException.From(code, path is null ? null : Describe(code, path, expected));
+    }
 
     /// <summary>Creates the exception for a transaction that has failed.</summary>
     public static DoozerException CreateException(WriteReply reply, DoozerTransaction transaction) =>

@@ -87,7 +87,9 @@ internal sealed partial class EndpointAnnouncer(
         if (!Uri.TryCreate($"http://{_service}/", UriKind.Absolute, out var uri)
             || !uri.Host.Equals(_service, StringComparison.OrdinalIgnoreCase))
         {
-            _registration.Report("the name is not a valid host name; use letters, digits, '-' and '.'");
+            var bad = DoozerPath.FindBadCharacter(_service, each => char.IsAsciiLetterOrDigit(each) || each is '-' or '.');
+            var cause = bad is null ? "" : $", because it contains {bad}";
+            _registration.Report($"the name is not a valid host name{cause}; use letters, digits, '-' and '.'");
         }
 
         try

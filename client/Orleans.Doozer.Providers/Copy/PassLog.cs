@@ -104,7 +104,7 @@ internal sealed class PassLog(ProviderCopy copy, bool isLast)
         lock (_lock)
         {
             _shownAt = Stopwatch.GetTimestamp();
-            copy.Progress.WriteLine(progress);
+            copy.Progress.WriteLine(TerminalText.EscapeFor(copy.Progress, progress));
         }
     }
 

@@ -29,17 +29,20 @@ internal static class CopyCommand
             var copy = await plan.CreateAsync(
                 movesIn: words[0] == "in", overwrite: words is [.., "overwrite"], cancellationToken);
             var report = await (isLast ? copy.FinishAsync(cancellationToken) : copy.RehearseAsync(cancellationToken));
-            await options.Output.WriteLineAsync(string.Join(Environment.NewLine, [.. plan.DescribeSkipped(), report.ToString()]));
+            await PrintAsync(string.Join(Environment.NewLine, [.. plan.DescribeSkipped(), report.ToString()]));
             return report.Succeeded ? Succeeded : Failed;
         }
         catch (Exception exception) when (exception is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
         {
             // The application's own callbacks run here, and can throw anything.
             var pass = isLast ? "last pass" : "rehearsal";
-            await options.Output.WriteLineAsync(Describe(exception));
-            await options.Output.WriteLineAsync($"The {pass} FAILED. The source is unchanged.");
+            await PrintAsync(Describe(exception));
+            await PrintAsync($"The {pass} FAILED. The source is unchanged.");
             return Failed;
         }
+
+        // Reports quote the keys of stored records.
+        Task PrintAsync(string text) => options.Output.WriteLineAsync(TerminalText.EscapeFor(options.Output, text));
     }
 
     private static string Describe(Exception exception) => exception is OrleansConfigurationException

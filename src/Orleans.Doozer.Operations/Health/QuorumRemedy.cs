@@ -101,7 +101,7 @@ internal static class QuorumRemedy
         string store = state.OtherStores.Any() ? $" of store {ServerError.Printable(state.Store)}" : "";
         return $"{merge}{Condition}: {stopOthers}stop the node at {AddressOf(best)}, which has the newest data{store}, "
             + "and start it once at a terminal with --recover and its usual options, such as -d:\n"
-            + $"    doozerd -l {AddressOf(best)} -a {NodeList(state)} --recover";
+            + $"    doozerd -l {ShellWord.Of(AddressOf(best))} -a {NodeList(state)} --recover";
     }
 
     private static bool HasLostDisks(ClusterState state) => Replaced(state).Count > state.Voters.Count - state.Quorum;
@@ -113,8 +113,8 @@ internal static class QuorumRemedy
         state.Nodes.Where(node => node is { Report.Joined: true, IsInMemory: false });
 
     // Without a quorum the address of a stopped voter may be unknown, so the addresses that the user named are included.
-    private static string NodeList(ClusterState state) =>
-        string.Join(',', AddressesOf(state.Nodes.Where(node => node.Votes || node.IsReachable || node.Id.Length == 0)));
+    private static string NodeList(ClusterState state) => ShellWord.Of(
+        string.Join(',', AddressesOf(state.Nodes.Where(node => node.Votes || node.IsReachable || node.Id.Length == 0))));
 
     private static List<string> AddressesOf(IEnumerable<NodeState> nodes) =>
         [.. nodes.Select(AddressOf).Where(address => address.Length > 0).Distinct().Order(StringComparer.Ordinal)];

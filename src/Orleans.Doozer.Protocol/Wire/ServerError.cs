@@ -30,7 +30,6 @@ internal static class ServerError
 
     private const int DetailCharactersMax = 500;
     private const string Denied = "permission denied";
-    private const string BadPattern = "invalid glob pattern: ";
 
     /// <summary>Recognizes a denial by its text, which is part of the protocol: the original verbs have no code for it.</summary>
     internal static bool IsAccessDenied(Response response) =>
@@ -45,7 +44,6 @@ internal static class ServerError
         bool isDenied = IsAccessDenied(response);
         string name = isDenied ? "" : $"{Name(response.ErrCode)}: ";
         string text = $"{name}{(isExplained && !request.HasPath ? detail : Describe(request, response.ErrCode, detail))}";
-        text += detail.StartsWith(BadPattern, StringComparison.Ordinal) ? GetLeadingSlashHint(detail[BadPattern.Length..]) : "";
         bool isRepeated = response.ErrCode == Other || detail.Length == 0 || isExplained;
         return new ServerErrorException(response.ErrCode, isRepeated ? text : $"{text} ({detail})")
         {
@@ -54,10 +52,6 @@ internal static class ServerError
             Reason = response.HasReason ? response.Reason : response.ErrCode,
         };
     }
-
-    /// <summary>Returns a hint for an error message if the path lacks its leading slash; otherwise, an empty string.</summary>
-    internal static string GetLeadingSlashHint(string path) =>
-        path.StartsWith('/') ? "" : $"; a path begins with a slash: /{path}";
 
     internal static string Name(int code) => code switch
     {
@@ -83,7 +77,7 @@ internal static class ServerError
         ReadOnly => "no reachable node accepts writes; add other nodes to the URI with ca=",
         TooLate => $"revision {request.Rev} is no longer in the history; use a later one ('doozer rev' prints the current one)",
         RevisionMismatch => $"the file has another revision; 'doozer stat {request.Path}' prints it",
-        BadPath => $"the node rejects the path \"{request.Path}\"; write it like /name/name",
+        BadPath => $"the node rejects the path \"{request.Path}\"",
         MissingArgument => "the node expects a field that this client did not send; its version may be newer than this client",
         Range => "the position is past the end of the directory",
         NotDirectory => $"a part of {request.Path} is a file, not a directory",

@@ -27,13 +27,14 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
 
         if (options.Stores.Count == 0 || options.Stores.Any(name => !IsName(name)))
         {
-            return "every store needs a name of ASCII letters, digits, '.', '-' and '_', without '/' and '#'";
+            return "every store needs a name of ASCII letters, digits, '.', '-' and '_', without '/' and '#'"
+                + string.Concat(options.Stores.Select(DescribeCharacter));
         }
 
         if (!IsName(options.ClusterName))
         {
             return $"the cluster name '{options.ClusterName}' must be ASCII letters, digits, '.', '-' and '_', and not empty "
-                + "(doozerd: -c)";
+                + $"(doozerd: -c){DescribeCharacter(options.ClusterName)}";
         }
 
         return DescribeNumbers(options);
@@ -66,4 +67,7 @@ internal sealed class DoozerOptionsValidator(IOptions<DoozerOptions> options) : 
 
     internal static bool IsName(string? name) =>
         name is { Length: > 0 and <= 64 } && DoozerPath.IsValid("/" + name) && !name.Contains('/', StringComparison.Ordinal);
+
+    private static string DescribeCharacter(string? name) =>
+        DoozerPath.FindBadCharacter(name ?? "", DoozerPath.IsNameCharacter) is { } bad ? $"; '{name}' contains {bad}" : "";
 }

@@ -40,7 +40,7 @@ public static class FenceMarkers
 
     /// <summary>Names the command that exports the files of a stopped node.</summary>
     public static string DescribeExport(string directory) =>
-        $"'doozerd -d {Path.GetFullPath(directory)} --dump' exports its files for 'doozer load'.";
+        $"'doozerd -d {ShellWord.Of(Path.GetFullPath(directory))} --dump' exports its files for 'doozer load'.";
 
     /// <summary>Verifies that a journal has no marker record.</summary>
     /// <exception cref="JournalException">The node is fenced.</exception>

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Doozer.Cli.Tests.Support;
 
@@ -66,7 +67,15 @@ internal sealed class CommandRun
 }
 
 /// <summary>The exit code and output of a run.</summary>
-internal sealed record CommandResult(int ExitCode, byte[] OutputBytes, string Error)
+/// <remarks>
+/// Suggested commands repeat the address, whose port differs in each run. <see cref="Output"/> and <see cref="Error"/> omit it.
+/// </remarks>
+internal sealed partial record CommandResult(int ExitCode, byte[] OutputBytes, string ExactError)
 {
-    internal string Output => Encoding.UTF8.GetString(OutputBytes);
+    internal string Output => SuggestedAddress().Replace(Encoding.UTF8.GetString(OutputBytes), "");
+
+    internal string Error => SuggestedAddress().Replace(ExactError, "");
+
+    [GeneratedRegex("(?<='doozer) -a \"[^\"]*\"")]
+    private static partial Regex SuggestedAddress();
 }

@@ -64,6 +64,19 @@ public sealed class GlobTests
         Assert.Throws<DoozerBadPathException>(() => Glob.Parse(pattern!));
     }
 
+    [Theory]
+    [InlineData("/*/ä", "U+00E4 (ä)")]
+    [InlineData("/a; b", "U+003B (;)")]
+    [InlineData("/*/", "empty name")]
+    public void Pattern_Malformed_HasItsCauseInTheErrorOnce(string pattern, string cause)
+    {
+        var message = Assert.Throws<DoozerBadPathException>(() => Glob.Parse(pattern)).Message;
+
+        Assert.Contains(cause, message, StringComparison.Ordinal);
+        Assert.Equal(message, Glob.Explain(Glob.RejectionPrefix + pattern));
+        Assert.Equal(message, Glob.Explain(message));
+    }
+
     [Fact]
     public void Pattern_AtTheLimit_IsValidAndOneLongerIsNot()
     {

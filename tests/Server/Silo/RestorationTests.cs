@@ -145,7 +145,7 @@ public sealed class RestorationTests : IDisposable
         var state = StateMachine.CreateGenesis([new(null, WriteKind.Set, "/kept", "a\nb"u8.ToArray(), Revision.Missing)], new());
         await File.WriteAllBytesAsync(file, [.. Backup.Encode(state.Current, Glob.Everything).SelectMany(chunk => chunk)]);
         await RestoreAsync(file, "-d", data);
-        Assert.Contains($"doozerd -d {data} --dump", await FenceMarkers.WriteAsync(data, "it is over."),
+        Assert.Contains($"doozerd -d {ShellWord.Of(data)} --dump", await FenceMarkers.WriteAsync(data, "it is over."),
             StringComparison.Ordinal);
         using var output = new MemoryStream();
 

@@ -1,0 +1,29 @@
+using System.Text;
+using Orleans.Doozer;
+
+namespace Doozer.Cli;
+
+/// <summary>Standard output on a terminal. Every command writes through it, so none can pass on an escape sequence.</summary>
+internal sealed class TerminalStream(Stream terminal) : Stream
+{
+    public override bool CanRead => false;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => true;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    public override void Write(byte[] buffer, int offset, int count) =>
+        terminal.Write(Encoding.UTF8.GetBytes(TerminalText.Escape(buffer.AsSpan(offset, count))));
+
+    public override void Flush() => terminal.Flush();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+}
