@@ -20,9 +20,10 @@ internal abstract class LockingVerb : Verb
         immediately). On Windows, they are killed immediately, and Ctrl-C reaches the
         command through the console.
 
-        Signals that doozer receives are forwarded to the command. If a signal stops it, its
-        descendants receive SIGTERM, and the lock is held until they exit. If doozer is
-        killed with 'kill -9', Linux kills the command too, but not its descendants.
+        Signals that doozer receives are forwarded to the command. If a signal stops it, or
+        its exit code is above 128, as when a shell's program was killed, its descendants
+        receive SIGTERM, and the lock is held until they exit. If doozer is killed with
+        'kill -9', Linux kills the command too, but not its descendants.
 
         The command's environment contains:
           DOOZER_LOCK_TOKEN  the fencing token, which increases with each acquisition; make
@@ -83,7 +84,7 @@ internal abstract class LockingVerb : Verb
     protected abstract string DescribeTarget(string name);
 
     /// <summary>Returns the hint that explains how to find the holder after a timeout.</summary>
-    protected abstract string HolderHint(string name);
+    protected abstract string HolderHint(VerbContext context);
 
     /// <summary>Returns the name of the lock for the verb's name argument.</summary>
     protected virtual string LockOf(string name) => name;
@@ -103,7 +104,7 @@ internal abstract class LockingVerb : Verb
         try
         {
             held = await AcquireAsync(context, client.Client, started, cancellationToken) ?? throw new ExitException(
-                $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(name)}", ExitCode.LockTimeout);
+                $"{DescribeTarget(name)} was not acquired within the timeout; {HolderHint(context)}", ExitCode.LockTimeout);
         }
         catch (DoozerException exception) when (exception is DoozerUnavailableException or DoozerOutcomeUnknownException)
         {
