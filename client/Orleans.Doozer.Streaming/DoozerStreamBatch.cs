@@ -44,27 +44,62 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets the token, whose sequence number is the revision of the batch's file.</summary>
     public StreamSequenceToken SequenceToken => new EventSequenceTokenV2(_revision);
 
-    /// <summary>Reads a queued or failed batch from its file.</summary>
+    /// <summary>Gets the ID that all calls with this batch to one subscription share, or 0 if the caller needs no receipt.</summary>
+    [Id(4)]
+    internal long Delivery { get; private init; }
+
+    /// <summary>Gets the name of the provider that delivers the batch.</summary>
+    [Id(5)]
+    internal string? Provider { get; private init; }
+
+    /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
+    [field: NonSerialized]
+    internal Type? HandlerType { get; private set; }
+
+    /// <summary>Gets the types of the events that the last enumeration has skipped. Null stands for a null event.</summary>
+    [field: NonSerialized]
+    internal List<Type?>? SkippedTypes { get; private set; }
+
+    /// <summary>Reads a queued or failed batch from its file. An encrypted one needs its key in
+    /// <c>DOOZER_ENCRYPTION_KEY</c> or <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>
     /// <param name="file">A file below <c>/orleans-stream</c>.</param>
     /// <param name="serializer">The Orleans serializer of an application that knows the events' types.</param>
-    /// <exception cref="FormatException">The file is not a batch.</exception>
-    public static DoozerStreamBatch Parse(DoozerEntry file, Serializer serializer)
+    /// <exception cref="FormatException">The file is not a batch, or cannot be decrypted.</exception>
+    public static DoozerStreamBatch Parse(DoozerEntry file, Serializer serializer) => Parse(file, serializer, keys: null);
+
+    /// <summary>Reads a queued or failed batch from its file, with the application's own encryption keys.</summary>
+    /// <param name="file">A file below <c>/orleans-stream</c>.</param>
+    /// <param name="serializer">The Orleans serializer of an application that knows the events' types.</param>
+    /// <param name="keys">The keys, or null for those of the process.</param>
+    /// <exception cref="FormatException">The file is not a batch, or cannot be decrypted.</exception>
+    public static DoozerStreamBatch Parse(DoozerEntry file, Serializer serializer, EncryptionKeys? keys)
     {
         ArgumentNullException.ThrowIfNull(file);
         ArgumentNullException.ThrowIfNull(serializer);
-        return BatchFile.TryRead(file, serializer) ?? throw new FormatException(
-            $"{file.Path} cannot be read as stream events, because it lacks a batch's header. Inspect it with 'doozer get'.");
+        if (!new BatchDecoder(serializer, ValueCodec.Create(keys)).TryRead(file, out var batch, out var problem))
+        {
+            throw new FormatException($"The stream events cannot be read: {problem}.");
+        }
+
+        return batch;
     }
 
     /// <summary>Deserializes the events, and returns those of type <typeparamref name="T"/> with their tokens.</summary>
     public IEnumerable<Tuple<T, StreamSequenceToken>> GetEvents<T>()
     {
-        var events = _serializer.Deserialize<List<object>>(_events.Span)!;
+        var events = ReadEvents();
+        HandlerType = typeof(T);
+        SkippedTypes = null;
         for (var index = 0; index < events.Count; index++)
         {
             if (events[index] is T item)
             {
                 yield return new(item, new EventSequenceTokenV2(_revision, index));
+            }
+            else
+            {
+                SkippedTypes ??= [];
+                SkippedTypes.Add(events[index]?.GetType());
             }
         }
     }
@@ -81,4 +116,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
         RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_context.Span));
         return true;
     }
+
+    internal List<object?> ReadEvents() => _serializer.Deserialize<List<object?>>(_events.Span)!;
+
+    /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>
+    internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision) =>
+        new(StreamId, revision, _context, _events, _serializer) { Provider = provider, Delivery = delivery };
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;
@@ -8,8 +9,10 @@ namespace Orleans.Doozer;
 /// <summary>Stores small grain state in a Doozer cluster.</summary>
 internal sealed class DoozerGrainStorage(
     IDoozer doozer, StateFiles files, IGrainStorageSerializer serializer, IActivatorProvider activators, TimeProvider time)
-    : IGrainStorage
+    : IGrainStorage, IDoozerGrainStorage
 {
+    private const int ScanPageFiles = 500;
+
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
 
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
@@ -31,6 +34,27 @@ internal sealed class DoozerGrainStorage(
     /// <inheritdoc cref="StateFiles.ListAsync"/>
     public IAsyncEnumerable<StoredState> ListAsync(CancellationToken cancellationToken) =>
         files.ListAsync(doozer, Codec, cancellationToken);
+
+    public async IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var glob = $"{files.Root}/{DoozerPath.Escape(grainPrefix)}*/*";
+        string? after = null;
+        DoozerPage page;
+        do
+        {
+            page = await doozer.ReadPageAsync(glob, after, ScanPageFiles, default, cancellationToken).ConfigureAwait(false);
+            foreach (var file in page.Entries)
+            {
+                after = file.Path;
+                if (!OrleansFiles.IsLeftByClear(file.Path, file.Value.Span)
+                    && serializer.Deserialize<T>(Codec.Decode(file.Path, file.Value)) is { } state)
+                {
+                    yield return state;
+                }
+            }
+        }
+        while (page.HasMore);
+    }
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);

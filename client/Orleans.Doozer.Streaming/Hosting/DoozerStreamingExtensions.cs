@@ -9,7 +9,7 @@ namespace Orleans.Hosting;
 public static class DoozerStreamingExtensions
 {
     /// <summary>Adds durable streams to a silo, through the application's own <see cref="IDoozer"/>, such as that of an embedded
-    /// store. Every silo must add the provider.</summary>
+    /// store. Only the silos that add the provider read its queues.</summary>
     /// <param name="builder">The silo.</param>
     /// <param name="name">The name for <c>GetStreamProvider</c>.</param>
     /// <param name="configure">Configures the provider.</param>
@@ -18,7 +18,7 @@ public static class DoozerStreamingExtensions
         StreamRegistration.AddTo(builder, name, cluster: null, configure);
 
     /// <summary>Adds durable streams in a separate Doozer cluster to a silo.
-    /// Every silo must add the provider.</summary>
+    /// Only the silos that add the provider read its queues.</summary>
     /// <param name="builder">The silo.</param>
     /// <param name="name">The name for <c>GetStreamProvider</c>.</param>
     /// <param name="cluster">One or more nodes of the Doozer cluster: <c>doozer:?ca=host:8046&amp;ca=host:8046</c>.</param>

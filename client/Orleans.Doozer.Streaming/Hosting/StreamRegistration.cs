@@ -1,5 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Streams;
 
@@ -13,8 +15,7 @@ internal sealed record StreamRegistration(string Name)
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddServices(builder.Services, name, cluster, configure);
-        builder.Services.AddHostedService<BacklogMeter>();
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, SubscriberFailureFilter>());
+        AddSiloServices(builder.Services, name);
         return builder.AddPersistentStreams(name, CreateAdapter, static _ => { });
     }
 
@@ -33,6 +34,22 @@ internal sealed record StreamRegistration(string Name)
 
     private static StreamAdapter CreateAdapter(IServiceProvider services, string name) => new(services, name);
 
+    private static void AddSiloServices(IServiceCollection services, string name)
+    {
+        services.TryAddSingleton(_ => OrleansInternals.Create());
+        services.TryAddSingleton<BacklogMeter>();
+        services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
+        services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));
+        services.AddKeyedSingleton(name, (provider, _) => new SubscriptionFinder(provider, StoreOf(provider)));
+        services.TryAddKeyedTransient<IStreamQueueBalancer>(name, (provider, _) => new QueueBalancer(provider, name));
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => new ProviderUpkeep(provider, name));
+
+        // An agent only owns its queue, so polling its reader would waste a timer.
+        services.PostConfigure<StreamPullingAgentOptions>(name, agent => agent.GetQueueMsgsTimerPeriod = TimeSpan.FromHours(1));
+
+        StreamStore StoreOf(IServiceProvider provider) => provider.GetRequiredKeyedService<StreamStore>(name);
+    }
+
     private static void AddServices(
         IServiceCollection services, string name, string? cluster, Action<DoozerStreamOptions>? configure)
     {
@@ -50,9 +67,12 @@ internal sealed record StreamRegistration(string Name)
         services.Configure(name, configure ?? (_ => { }));
         services.TryAddKeyedSingleton(DoozerClock.ServiceKey, TimeProvider.System);
         services.AddKeyedSingleton(name, (provider, _) => new StreamStore(provider, name, cluster));
+        services.AddKeyedSingleton(name, (provider, _) => new StreamEncryption(
+            provider.GetRequiredKeyedService<StreamStore>(name),
+            provider.GetKeyedService<SiloSurvey>(name),
+            provider.GetRequiredService<ILogger<StreamEncryption>>()));
         services.AddSingleton(new StreamRegistration(name));
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, SubscriberFailureFilter>());
-        services.AddSingleton(new UnencryptedFeature($"The stream provider '{name}'"));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, ReceiptFilter>());
         services.AddSingleton<IConfigurationValidator>(provider => new StreamSettingsValidator(provider, name, cluster));
     }
 }

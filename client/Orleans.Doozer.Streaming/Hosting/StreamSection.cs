@@ -11,16 +11,20 @@ internal sealed class StreamSection
     private const string ConnectionString = "ConnectionString";
     private const string Store = nameof(DoozerStreamOptions.Store);
     private const string MaxAttempts = nameof(DoozerStreamOptions.MaxAttempts);
-    private static readonly string[] Keys = ["ProviderType", ServiceKey, ConnectionName, ConnectionString, Store, MaxAttempts];
+    private const string Encrypt = nameof(DoozerStreamOptions.Encrypt);
+    private static readonly string[] Keys =
+        ["ProviderType", ServiceKey, ConnectionName, ConnectionString, Store, MaxAttempts, Encrypt];
 
     private readonly IConfigurationSection _section;
     private readonly int? _maxAttempts;
+    private readonly bool? _encrypt;
 
     public StreamSection(IConfigurationSection section, IConfiguration configuration)
     {
         _section = section;
         RejectUnknownKeys();
         _maxAttempts = ReadMaxAttempts();
+        _encrypt = ReadEncrypt();
         Cluster = ReadCluster(configuration);
     }
 
@@ -31,6 +35,7 @@ internal sealed class StreamSection
     {
         options.Store = Read(Store) ?? options.Store;
         options.MaxAttempts = _maxAttempts ?? options.MaxAttempts;
+        options.Encrypt = _encrypt ?? options.Encrypt;
     }
 
     // An empty value is accepted, because a later configuration source cannot remove the key of another provider type.
@@ -60,6 +65,21 @@ internal sealed class StreamSection
         }
 
         return attempts;
+    }
+
+    private bool? ReadEncrypt()
+    {
+        if (Read(Encrypt) is not { } text)
+        {
+            return null;
+        }
+
+        if (!bool.TryParse(text, out var encrypt))
+        {
+            throw CreateError($"{Encrypt} is neither true nor false. Write one of them, or remove the setting.");
+        }
+
+        return encrypt;
     }
 
     // Aspire sets ServiceKey. The errors quote no value, because a misplaced URI may contain a token.

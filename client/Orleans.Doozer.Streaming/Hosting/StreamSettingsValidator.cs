@@ -9,7 +9,7 @@ internal sealed class StreamSettingsValidator(IServiceProvider services, string 
 {
     public void ValidateConfiguration()
     {
-        if (FindProblem() is { } problem)
+        if ((FindProblem() ?? FindSiloProblem()) is { } problem)
         {
             throw new OrleansConfigurationException($"The stream provider '{name}' cannot start: {problem}");
         }
@@ -38,8 +38,8 @@ internal sealed class StreamSettingsValidator(IServiceProvider services, string 
         var agent = services.GetOptionsByName<StreamPullingAgentOptions>(name);
         if (agent.BatchContainerBatchSize > 1)
         {
-            return "with BatchContainerBatchSize above 1, Orleans moves past events before it has delivered them, which could "
-                + "lose them. Remove the setting, and publish batches with OnNextBatchAsync.";
+            return "it delivers each publication separately. Remove the setting BatchContainerBatchSize, and publish batches "
+                + "with OnNextBatchAsync.";
         }
 
         if (agent.InitialSubscriptionStartPosition != StreamSubscriptionStartPosition.Latest)
@@ -49,5 +49,20 @@ internal sealed class StreamSettingsValidator(IServiceProvider services, string 
         }
 
         return null;
+    }
+
+    private string? FindSiloProblem()
+    {
+        try
+        {
+            // Only a silo has this service.
+            services.GetService<OrleansInternals>();
+            return null;
+        }
+        catch (MissingMemberException exception)
+        {
+            return $"this version of Orleans lacks a part that it needs. {exception.Message} Use the version of Orleans that "
+                + "the package Orleans.Doozer.Streaming references, or upgrade that package.";
+        }
     }
 }

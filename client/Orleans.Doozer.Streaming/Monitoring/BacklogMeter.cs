@@ -5,7 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Publishes the backlog of all queues as gauges. It reads the store only while they have a listener.</summary>
+/// <summary>
+/// Publishes the backlog of all queues as gauges, and counts dropped batches. It reads the store only while the gauges have a
+/// listener.
+/// </summary>
 internal sealed partial class BacklogMeter : BackgroundService
 {
     public const string MeterName = "Orleans.Doozer.Streaming";
@@ -15,6 +18,7 @@ internal sealed partial class BacklogMeter : BackgroundService
     private readonly ConcurrentDictionary<StreamStore, QueueBacklog[]> _samples = [];
     private readonly Meter _meter = new(MeterName);
     private readonly Instrument[] _gauges;
+    private readonly Counter<long> _dropped;
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
 
@@ -22,6 +26,8 @@ internal sealed partial class BacklogMeter : BackgroundService
     {
         _services = services;
         _logger = logger;
+        _dropped = _meter.CreateCounter<long>(
+            "doozer.stream.dropped", "{batch}", "Batches that this silo has deleted because their stream had no subscriber.");
         _gauges =
         [
             CreateGauge("doozer.stream.age", "s", "Age of the oldest batch in a queue.", static queue => queue.Age.TotalSeconds),
@@ -30,6 +36,9 @@ internal sealed partial class BacklogMeter : BackgroundService
                 "doozer.stream.failed", "{batch}", "Failed batches of a queue that are kept.", static queue => queue.Failed),
         ];
     }
+
+    public void CountDrop(string provider, int queue) =>
+        _dropped.Add(1, new("doozer.stream.provider", provider), new("doozer.stream.queue", queue));
 
     public override void Dispose()
     {

@@ -21,11 +21,6 @@ internal static class BacklogReader
         try
         {
             var queues = Enumerable.Range(0, StreamFiles.QueueCount);
-            if (await CountAsync(store, store.Files.Root, either.Token).ConfigureAwait(false) == 0)
-            {
-                return [.. queues.Select(static queue => new QueueBacklog(queue, 0, TimeSpan.Zero, 0))];
-            }
-
             return await Task.WhenAll(queues.Select(queue => ReadQueueAsync(store, queue, either.Token))).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -1,3 +1,8 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
+using Orleans.Runtime.Providers;
+using Orleans.Serialization;
 using Orleans.Streams;
 
 #pragma warning disable CA2007 // Every continuation must return to the agent's scheduler, which protects the state.
@@ -5,81 +10,68 @@ using Orleans.Streams;
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>
-/// Connects a <see cref="QueueState"/> to the store and to Orleans' pulling agent, for which it is both the receiver and the
-/// cache. Creating it makes no request, because Orleans does not start a failed agent again.
+/// Reads one queue, and schedules the work that its <see cref="QueueState"/> asks for. Orleans' pulling agent only starts and
+/// stops it, and never gets a batch. Starting it makes no request, because Orleans does not start a failed agent again.
 /// </summary>
-internal sealed class QueueReader(IDoozer doozer, string directory, QueueState state, TimeProvider time, ReaderLog log)
-    : IQueueAdapterReceiver, IQueueCache, IDisposable
+internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
 {
     private const int PageFiles = 500;
 
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(1);
 
-    // The agent releases inactive streams only between its calls.
-    private static readonly TimeSpan MaxCallTime = TimeSpan.FromMinutes(1);
+    // Calls that end in this time are not repeated by the next reader. Waiting longer would use up the silo's stop.
+    private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(2);
 
-    private readonly string _glob = directory + "/*";
-    private readonly long _started = time.GetTimestamp();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly List<Task> _calls = [];
     private readonly List<Task> _removals = [];
-    private readonly ReadTrigger _trigger = new(doozer, directory + "/*", time);
+    private readonly StreamStore _store;
+    private readonly QueueState _state;
+    private readonly QueueWorker _worker;
+    private readonly ReadTrigger _trigger;
+    private readonly ReaderLog _log;
+    private readonly string _glob;
+    private readonly long _startedAt;
+    private Task _sweeping = Task.CompletedTask;
+    private bool _isStartingWork;
 
-    private TimeSpan Now => time.GetElapsedTime(_started);
-
-    public Task Initialize(TimeSpan timeout) => Task.CompletedTask;
-
-    public int GetMaxAddCount() => PageFiles;
-
-    public Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount) =>
-        GetQueueMessagesAsync(maxCount, CancellationToken.None);
-
-    /// <summary>Waits for new batches. After an empty result, the agent would pause for its polling period.</summary>
-    public async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount, CancellationToken cancellationToken)
+    public QueueReader(IServiceProvider services, StreamStore store, int queue)
     {
-        // The agent's timer suppresses the flow of the execution context until the first wait, which would lose the scope.
-        if (ExecutionContext.IsFlowSuppressed())
-        {
-            await Task.Yield();
-        }
-
-        using var scope = UnsampledScope.Start();
-        var end = Now + MaxCallTime;
-        while (!cancellationToken.IsCancellationRequested && Now < end)
-        {
-            Send(state.Sweep(Now));
-            if (state.IsFull)
-            {
-                break;
-            }
-
-            if (!_trigger.Fired.IsCompleted && !state.IsRescanDue(Now))
-            {
-                await WaitAsync(cancellationToken);
-            }
-            else if (await ReadAsync(maxCount, cancellationToken) is { Count: > 0 } batches)
-            {
-                return batches;
-            }
-        }
-
-        return [];
+        var directory = store.Files.QueueOf(queue);
+        var decoder = new BatchDecoder(services.GetRequiredService<Serializer>(), store.Keys.Codec);
+        _store = store;
+        _glob = directory + "/*";
+        _log = new(services.GetRequiredService<ILogger<QueueReader>>(), store.Files, directory, store.Time);
+        _state = new(ReadPolicy(services, store.Provider), decoder);
+        _worker = new(services, store, queue, decoder, _log);
+        _trigger = new(store.Client, _glob, store.Time);
+        _startedAt = store.Time.GetTimestamp();
     }
 
-    public IQueueCacheCursor GetCacheCursor(StreamId streamId, StreamSequenceToken? token) => state.OpenCursor(streamId, token);
+    private TimeSpan Now => _store.Time.GetElapsedTime(_startedAt);
 
-    public Task Shutdown(TimeSpan timeout) => Shutdown(timeout, CancellationToken.None);
-
-    public async Task Shutdown(TimeSpan timeout, CancellationToken cancellationToken)
+    public Task Initialize(TimeSpan timeout)
     {
-        using var scope = UnsampledScope.Start();
-        Send(state.Stop());
+        RunAsync().Ignore();
+        return Task.CompletedTask;
+    }
+
+    public Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount) => Task.FromResult<IList<IBatchContainer>>([]);
+
+    public Task MessagesDeliveredAsync(IList<IBatchContainer> messages) => Task.CompletedTask;
+
+    public async Task Shutdown(TimeSpan timeout)
+    {
         try
         {
-            await Task.WhenAll(_removals).WaitAsync(timeout, time, cancellationToken);
-        }
-        catch (Exception exception) when (exception is TimeoutException or OperationCanceledException)
-        {
-            log.StoppedBeforeRemoval();
+            _stopping.Cancel();
+            await TryWaitAsync(_calls, StopGrace);
+            _state.Stop().ForEach(Start);
+            if (!await TryWaitAsync(_removals, timeout))
+            {
+                _log.StoppedBeforeRemoval();
+            }
         }
         finally
         {
@@ -87,90 +79,205 @@ internal sealed class QueueReader(IDoozer doozer, string directory, QueueState s
         }
     }
 
-    // The source has no timer to release, and the calls that it cancels still read its token.
+    // The sources have no timer to release, and the calls that they cancel still read their tokens.
     public void Dispose()
     {
         _stopping.Cancel();
+        _stopped.Cancel();
         _trigger.Dispose();
     }
 
-    // The state caches a page when it is read, and pauses the reading itself, so the agent's cache management has nothing to do.
-    public void AddToCache(IList<IBatchContainer> messages)
+    private static RetryPolicy ReadPolicy(IServiceProvider services, string provider)
     {
+        // Orleans takes a time that is not positive for no limit.
+        var attemptTime = services.GetOptionsByName<StreamPullingAgentOptions>(provider).MaxEventDeliveryTime;
+        var backoff = services.GetKeyedService<IMessageDeliveryBackoffProvider>(provider);
+        return new(
+            services.GetOptionsByName<DoozerStreamOptions>(provider).MaxAttempts,
+            attemptTime > TimeSpan.Zero ? attemptTime : TimeSpan.MaxValue,
+            backoff is null ? RetryPolicy.DefaultBackoff : backoff.Next);
     }
 
-    public bool IsUnderPressure() => false;
-
-    public bool TryPurgeFromCache(out IList<IBatchContainer> purgedItems)
+    private async Task RunAsync()
     {
-        purgedItems = [];
-        return false;
+        // The agent suppresses the flow of the execution context until the first wait.
+        await Task.Yield();
+        while (!_stopping.IsCancellationRequested)
+        {
+            if (_state.IsFull)
+            {
+                await PauseAsync(QueueState.SweepInterval);
+            }
+            else if (!_trigger.Fired.IsCompleted && Now < _state.RescanAt)
+            {
+                await WaitForFilesAsync();
+            }
+            else
+            {
+                var hasRead = await TryReadAsync();
+                StartDueWork();
+                if (!hasRead)
+                {
+                    _trigger.Fire();
+                    await PauseAsync(FailurePause);
+                }
+            }
+        }
     }
 
-    public Task MessagesDeliveredAsync(IList<IBatchContainer> messages) => Task.CompletedTask;
-
-    private async Task WaitAsync(CancellationToken cancellationToken)
+    private async Task WaitForFilesAsync()
     {
         // Timers have a resolution of a millisecond, and a shorter wait would spin.
-        var milliseconds = Math.Max(1, Math.Ceiling((state.WakeAt - Now).TotalMilliseconds));
-        using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(_trigger.Fired, Task.Delay(TimeSpan.FromMilliseconds(milliseconds), time, done.Token));
-        done.Cancel();
+        var milliseconds = Math.Max(1, Math.Ceiling((_state.RescanAt - Now).TotalMilliseconds));
+        await ((Task)_trigger.Fired.WaitAsync(TimeSpan.FromMilliseconds(milliseconds), _store.Time, _stopping.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    private async Task<List<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellationToken)
+    private async Task<bool> TryReadAsync()
     {
+        using var scope = UnsampledScope.Start();
         try
         {
             if (_trigger.Fired.IsCompleted)
             {
-                state.OnAppended(await _trigger.Fired);
+                _state.OnAppended(await _trigger.Fired);
             }
 
-            var request = state.BeginRead(Now);
-            var page = await doozer.ReadPageAsync(_glob, request.After, maxCount, request.Read, cancellationToken);
-            var batches = state.OnPage(page, Now);
+            var request = _state.BeginRead(Now);
+            var page = await _store.Client.ReadPageAsync(_glob, request.After, PageFiles, request.Read, _stopping.Token);
+            _stopping.Token.ThrowIfCancellationRequested();
+            if (_state.OnPage(page, Now) is { } locked)
+            {
+                _log.KeyMissing(locked);
+                return false;
+            }
+
             _trigger.Arm(page);
-            return batches;
+            return true;
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The agent is stopping, and would log the exception as an error.
-            return [];
+            return false;
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception)
         {
-            log.ReadFailed(exception);
-            state.OnReadFailed();
-            _trigger.Fire();
-            await Task.Delay(FailurePause, time, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            return [];
+            // Nothing restarts this loop, so it also survives a lack of memory.
+            _log.ReadFailed(exception);
+            _state.OnReadFailed();
+            return false;
         }
     }
 
-    private void Send(List<Removal> removals)
+    private async Task SweepAsync()
     {
-        _removals.RemoveAll(static removal => removal.IsCompleted);
-        _removals.AddRange(removals.Select(RemoveAsync));
+        while (_state.IsBusy && !_stopping.IsCancellationRequested)
+        {
+            await PauseAsync(QueueState.SweepInterval);
+            _calls.RemoveAll(static call => call.IsCompleted);
+            _removals.RemoveAll(static removal => removal.IsCompleted);
+            _state.Sweep(Now);
+            StartDueWork();
+        }
+    }
+
+    private void StartDueWork()
+    {
+        // Work that completes at once calls this again, and the running loop takes its results.
+        if (_isStartingWork || _stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
+        _isStartingWork = true;
+        try
+        {
+            while (_state.TakeDue(Now) is { } work)
+            {
+                Start(work);
+            }
+        }
+        finally
+        {
+            _isStartingWork = false;
+        }
+
+        if (_sweeping.IsCompleted && _state.IsBusy)
+        {
+            _sweeping = SweepAsync();
+        }
+    }
+
+    private void Start(Work work)
+    {
+        switch (work)
+        {
+            case Lookup lookup:
+                LookUpAsync(lookup).Ignore();
+                break;
+            case Call call:
+                _calls.Add(CallAsync(call));
+                break;
+            case Removal removal:
+                _removals.Add(RemoveAsync(removal));
+                break;
+            case FailedAttempt attempt:
+                _worker.ReportAsync(attempt).Ignore();
+                break;
+            case Drop drop:
+                _worker.Report(drop);
+                break;
+        }
+    }
+
+    private async Task LookUpAsync(Lookup lookup)
+    {
+        if (await _worker.TryFindAsync(lookup, _stopping.Token) is { } subscriptions)
+        {
+            _state.OnFound(lookup, subscriptions);
+        }
+        else
+        {
+            _state.OnLookupFailed(lookup, Now);
+        }
+
+        StartDueWork();
+    }
+
+    private async Task CallAsync(Call call)
+    {
+        var answer = await _worker.CallAsync(call, _stopping.Token);
+        _state.OnAnswered(call, answer, Now);
+        StartDueWork();
     }
 
     private async Task RemoveAsync(Removal removal)
     {
         try
         {
-            var result = await doozer.CommitAsync(removal.Transaction, cancellationToken: _stopping.Token);
-            state.OnRemoved(removal, result.Revision);
-            log.Removed(removal);
+            var revision = await _worker.RemoveAsync(removal, _stopped.Token);
+            _state.OnRemoved(removal, revision);
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopped.IsCancellationRequested)
         {
             // Shutdown has logged that the files remain.
         }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
+        catch (Exception exception)
         {
-            state.OnRemovalFailed(removal);
-            log.RemovalFailed(exception);
+            _state.OnRemovalFailed(removal);
+            _log.RemovalFailed(exception);
         }
+
+        StartDueWork();
+    }
+
+    private async Task PauseAsync(TimeSpan pause) => await Task.Delay(pause, _store.Time, _stopping.Token)
+        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    private async Task<bool> TryWaitAsync(List<Task> tasks, TimeSpan timeout)
+    {
+        var all = Task.WhenAll(tasks);
+        await all.WaitAsync(timeout, _store.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return all.IsCompleted;
     }
 }

@@ -2,65 +2,93 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Logs for the reader of one queue. During an outage, it repeats each warning once a minute.</summary>
-internal sealed partial class ReaderLog(ILogger logger, string directory, TimeProvider time)
+/// <summary>Logs for the reader of one queue. A warning that can repeat quickly appears once a minute.</summary>
+internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, string directory, TimeProvider time)
 {
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
-
-    private long? _readWarnedAt;
-    private long? _removalWarnedAt;
+    private readonly WarningLimit _reads = new(time);
+    private readonly WarningLimit _removals = new(time);
+    private readonly WarningLimit _lookups = new(time);
+    private readonly WarningLimit _attempts = new(time);
+    private readonly WarningLimit _filters = new(time);
+    private readonly WarningLimit _drops = new(time);
+    private readonly WarningLimit _absences = new(time);
 
     public void ReadFailed(Exception exception)
     {
-        var level = ChooseLevel(ref _readWarnedAt);
+        var level = _reads.NextLevel();
         LogReadFailed(logger, level, exception, directory);
+    }
+
+    public void KeyMissing(DoozerEntry file)
+    {
+        var level = _reads.NextLevel();
+        LogKeyMissing(logger, level, directory, file.Path);
     }
 
     public void RemovalFailed(Exception exception)
     {
-        var level = ChooseLevel(ref _removalWarnedAt);
+        var level = _removals.NextLevel();
         LogRemovalFailed(logger, level, exception, directory);
+    }
+
+    public void SubscriptionsFailed(StreamId stream, Exception exception)
+    {
+        var level = _lookups.NextLevel();
+        LogSubscriptionsFailed(logger, level, exception, stream);
+    }
+
+    public void Found(StreamId stream, List<Subscription> subscriptions)
+    {
+        if (subscriptions.Find(static each => each.Obstacle?.Kind == AnswerKind.Absent) is { } absent)
+        {
+            var level = _absences.NextLevel();
+            LogAbsent(logger, level, stream, absent.Subscriber.Type, absent.Obstacle!.Reason);
+        }
+    }
+
+    public void AttemptFailed(FailedAttempt attempt)
+    {
+        var level = _attempts.NextLevel();
+        LogAttemptFailed(logger, level, attempt.Answer.Exception, attempt.Subscription.Subscriber, attempt.Stream);
+    }
+
+    public void NotificationFailed(FailedAttempt attempt, Exception exception) =>
+        LogNotificationFailed(logger, exception, attempt.Subscription.Subscriber);
+
+    public void FilterFailed(StreamId stream, Exception exception)
+    {
+        var level = _filters.NextLevel();
+        LogFilterFailed(logger, level, exception, stream);
+    }
+
+    public void Dropped(StreamId stream)
+    {
+        var level = _drops.NextLevel();
+        LogDropped(logger, level, stream, directory);
     }
 
     public void StoppedBeforeRemoval() => LogStoppedBeforeRemoval(logger, directory);
 
-    public void Removed(Removal removal)
+    public void Moved(Move move)
     {
-        if (removal.FailedPath is not { } path)
+        var path = files.FailedPathOf(move.Path);
+        if (move.Batch is { } batch)
         {
-            return;
-        }
-
-        if (removal.Stream is { } stream)
-        {
-            LogUndelivered(logger, stream, path);
+            LogUndelivered(logger, batch.Stream, path, move.Failures.Count, move.Failures[0]);
         }
         else
         {
-            LogForeignFile(logger, directory, path);
+            LogUnreadable(logger, path, move.Failures[0]);
         }
-    }
-
-    private LogLevel ChooseLevel(ref long? warnedAt)
-    {
-        if (warnedAt is { } last && time.GetElapsedTime(last) < WarningInterval)
-        {
-            return LogLevel.Debug;
-        }
-
-        warnedAt = time.GetTimestamp();
-        return LogLevel.Warning;
     }
 
     [LoggerMessage(1, LogLevel.Error,
-        "Events of the stream {Stream} were not delivered, because a subscriber failed in all attempts. They are kept in {Path}. "
-        + "Repair the subscriber, and deliver them again as docs/guides/streams.md describes.")]
-    private static partial void LogUndelivered(ILogger logger, StreamId stream, string path);
+        "Events of the stream {Stream} are kept in {Path}, because {Count} of its subscribers did not handle them. {Failure}. "
+        + "After the repair, deliver them again as docs/guides/streams.md describes.")]
+    private static partial void LogUndelivered(ILogger logger, StreamId stream, string path, int count, Failure failure);
 
-    [LoggerMessage(2, LogLevel.Error,
-        "A file in the queue {Queue} was not delivered, because it is not a batch of events. It is kept in {Path}. "
-        + "Inspect it with 'doozer get', and delete it.")]
-    private static partial void LogForeignFile(ILogger logger, string queue, string path);
+    [LoggerMessage(2, LogLevel.Error, "A queued file was not delivered, and is kept in {Path}: {Failure}.")]
+    private static partial void LogUnreadable(ILogger logger, string path, Failure failure);
 
     [LoggerMessage(EventId = 3, Message =
         "The queue {Queue} was not read, so its events are delayed. The reader keeps trying. If this continues, check "
@@ -76,4 +104,35 @@ internal sealed partial class ReaderLog(ILogger logger, string directory, TimePr
         "Finished events were not removed from the queue {Queue}, because its reader stopped before the store answered. "
         + "The next reader may deliver them again.")]
     private static partial void LogStoppedBeforeRemoval(ILogger logger, string queue);
+
+    [LoggerMessage(EventId = 6, Message =
+        "The events of the stream {Stream} are delayed, because its subscriptions could not be read or updated. The reader keeps "
+        + "trying. If this continues, check the grain storage PubSubStore and 'doozer status'.")]
+    private static partial void LogSubscriptionsFailed(ILogger logger, LogLevel level, Exception exception, StreamId stream);
+
+    [LoggerMessage(EventId = 7, Message =
+        "The subscriber {Subscriber} of the stream {Stream} has failed an attempt. After its last attempt, the events move to "
+        + "'failed'.")]
+    private static partial void LogAttemptFailed(
+        ILogger logger, LogLevel level, Exception? exception, GrainId subscriber, StreamId stream);
+
+    [LoggerMessage(8, LogLevel.Debug, "The subscriber {Subscriber} was not notified of its failed attempt")]
+    private static partial void LogNotificationFailed(ILogger logger, Exception exception, GrainId subscriber);
+
+    [LoggerMessage(EventId = 9, Message =
+        "Events of the stream {Stream} are delivered unfiltered, because the IStreamFilter failed. Repair the filter.")]
+    private static partial void LogFilterFailed(ILogger logger, LogLevel level, Exception exception, StreamId stream);
+
+    [LoggerMessage(EventId = 10, Message =
+        "Events of the stream {Stream} were deleted from {Queue}, because the stream has no subscriber. If it should have one, "
+        + "check its namespace and key. The metric doozer.stream.dropped counts all such batches.")]
+    private static partial void LogDropped(ILogger logger, LogLevel level, StreamId stream, string queue);
+
+    [LoggerMessage(EventId = 11, Message = "Events of the stream {Stream} wait for '{Class}': {Reason}.")]
+    private static partial void LogAbsent(ILogger logger, LogLevel level, StreamId stream, GrainType @class, string reason);
+
+    [LoggerMessage(EventId = 12, Message =
+        "The queue {Queue} waits, because this silo lacks the encryption key of {Path}. Give all silos the same keys. After the "
+        + "time of all attempts, such files move to 'failed'.")]
+    private static partial void LogKeyMissing(ILogger logger, LogLevel level, string queue, string path);
 }

@@ -14,6 +14,9 @@ internal static class BatchFile
     /// <summary>The largest file, which is the default limit of a value.</summary>
     public const int MaxBytes = 1 << 20;
 
+    /// <summary>The most that a stream's namespace and key may have together. Grain IDs and logs repeat them.</summary>
+    public const int MaxStreamIdBytes = 16 << 10;
+
     private const string Format = "batch/1";
 
     // This approximates the path and the objects that accompany a value, so that tiny batches reach the limits too.
@@ -24,27 +27,35 @@ internal static class BatchFile
 
     public static byte[] Write(StreamId stream, List<object> events, Dictionary<string, object>? context, Serializer serializer)
     {
+        if (stream.FullKey.Length > MaxStreamIdBytes)
+        {
+            throw new DoozerException(
+                DoozerErrorCode.LimitExceeded,
+                $"the events were not published: their stream's namespace and key have {stream.FullKey.Length} bytes, and the limit "
+                    + "is 16 KiB; use a shorter key, such as a hash");
+        }
+
         var contextBytes = context is { Count: > 0 } ? serializer.SerializeToArray(context) : [];
         var header = $"{Format} {Escape(stream.Namespace)} {Escape(stream.Key)} {contextBytes.Length}\n";
         return [.. Encoding.ASCII.GetBytes(header), .. contextBytes, .. serializer.SerializeToArray(events)];
     }
 
-    /// <summary>Returns the batch of a file, which shares the file's memory, or null if the file has another format.</summary>
-    public static DoozerStreamBatch? TryRead(DoozerEntry file, Serializer serializer)
+    /// <summary>Returns the batch of a plain value, which shares its memory, or null if the value has another format.</summary>
+    public static DoozerStreamBatch? TryRead(ReadOnlyMemory<byte> value, Revision revision, Serializer serializer)
     {
-        var end = file.Value.Span.IndexOf((byte)'\n');
+        var end = value.Span.IndexOf((byte)'\n');
         if (end < 0)
         {
             return null;
         }
 
-        var fields = Encoding.ASCII.GetString(file.Value.Span[..end]).Split(' ', 5);
-        if (fields is not [Format, var space, { Length: > 0 } key, var length])
+        var fields = Encoding.ASCII.GetString(value.Span[..end]).Split(' ', 5);
+        if (fields is not [Format, var space, var key, var length])
         {
             return null;
         }
 
-        var body = file.Value[(end + 1)..];
+        var body = value[(end + 1)..];
         if (!int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out var split) || split >= body.Length)
         {
             return null;
@@ -57,8 +68,12 @@ internal static class BatchFile
             return null;
         }
 
-        return new(StreamId.Create(spaceBytes, Unescape(key)), file.Revision, body[..split], body[split..], serializer);
+        return new(CreateStreamId(spaceBytes, Unescape(key)), revision, body[..split], body[split..], serializer);
     }
+
+    // Only the overload for text accepts an empty key.
+    private static StreamId CreateStreamId(byte[] space, byte[] key) =>
+        key.Length == 0 ? StreamId.Create(Encoding.UTF8.GetString(space), "") : StreamId.Create(space, key);
 
     private static string Escape(ReadOnlyMemory<byte> name) =>
         Encoding.ASCII.GetString(WebUtility.UrlEncodeToBytes(name.ToArray(), 0, name.Length));

@@ -14,14 +14,15 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
 
     private readonly ConcurrencyLimiter _window = new(new() { PermitLimit = WindowBytes, QueueLimit = MaxWaitingBytes });
 
-    public async Task AppendAsync(string queue, byte[] file)
+    /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
+    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
     {
         if (file.Length > BatchFile.MaxBytes)
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded,
-                $"the events were not published: their batch has {file.Length} bytes, and the limit is 1 MiB; publish smaller "
-                    + "batches, or store the data elsewhere and publish its address");
+                $"the events were not published: their batch has {file.Length} bytes as stored, and the limit is 1 MiB; publish "
+                    + "smaller batches, or store the data elsewhere and publish its address");
         }
 
         using var room = await EnterAsync(Math.Min(BatchFile.CostOf(file.Length), WindowBytes)).ConfigureAwait(false);
@@ -30,7 +31,8 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
             throw CreateOverloadException($"{MaxWaitingBytes >> 20} MiB of this process's events are waiting for the store");
         }
 
-        await doozer.Transaction().Append(queue, file).CommitAsync().ConfigureAwait(false);
+        var result = await doozer.CommitAsync(new([condition], [new(WriteKind.Append, queue, file)], [])).ConfigureAwait(false);
+        return result.Succeeded;
     }
 
     public void Dispose() => _window.Dispose();

@@ -2,7 +2,8 @@ namespace Orleans.Doozer.Streaming;
 
 /// <summary>
 /// Defines the paths of a provider: <c>/orleans-stream/SERVICE/PROVIDER/QUEUE/NAME</c> for a queued batch, and
-/// <c>/orleans-stream/SERVICE/PROVIDER/failed/QUEUE/NAME</c> for a failed one.
+/// <c>/orleans-stream/SERVICE/PROVIDER/failed/QUEUE/NAME</c> for a failed one. The other files lie deeper or higher, so that the
+/// globs of those two do not match them.
 /// </summary>
 internal sealed class StreamFiles(string serviceId, string provider)
 {
@@ -16,10 +17,29 @@ internal sealed class StreamFiles(string serviceId, string provider)
 
     public string Failed => $"{Root}/failed";
 
+    public string Reasons => $"{Failed}/reasons";
+
+    public string Subscribers => $"{Root}/subscribers";
+
+    public string EncryptionMarker => field ??= $"{Root}/encrypted";
+
+    /// <summary>Returns the grain class of a path from <see cref="SubscriberOf"/>.</summary>
+    public static GrainType ClassOf(string subscriber) => GrainType.Create(DoozerPath.Unescape(subscriber.Split('/')[^2]));
+
     public string QueueOf(int queue) => $"{Root}/{queue}";
 
     public string FailedOf(int queue) => $"{Failed}/{queue}";
 
     /// <summary>Returns the path to which a queued file moves if it fails.</summary>
     public string FailedPathOf(string queued) => Failed + queued[Root.Length..];
+
+    /// <summary>Returns the directory to which the records of a queued file's failures are appended.</summary>
+    public string ReasonsOf(string queued) => Reasons + queued[Root.Length..];
+
+    /// <summary>Returns the failed file that a record describes.</summary>
+    public string FailedPathOfRecord(string record) => Failed + DoozerPath.Parent(record)[Reasons.Length..];
+
+    /// <summary>Returns the path that records an implicit subscription. Its pattern can be too long for a name.</summary>
+    public string SubscriberOf(GrainType type, string pattern) =>
+        $"{Subscribers}/{DoozerPath.Escape($"{type}")}/{StableHash.ComputeHash(pattern):x8}";
 }

@@ -8,6 +8,7 @@ namespace Orleans.Doozer.Streaming;
 internal sealed class StreamStore : IAsyncDisposable, IDisposable
 {
     private readonly DoozerClient? _ownClient;
+    private readonly Lazy<StreamKeys> _keys;
 
     /// <param name="services">The application's services.</param>
     /// <param name="provider">The provider's name.</param>
@@ -15,6 +16,9 @@ internal sealed class StreamStore : IAsyncDisposable, IDisposable
     public StreamStore(IServiceProvider services, string provider, string? cluster)
     {
         Provider = provider;
+
+        // The keys need the grain storages, which cannot be created yet while the silo validates its settings.
+        _keys = new(() => StreamKeys.Of(services, provider));
         Files = new(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId, provider);
         Time = services.GetRequiredKeyedService<TimeProvider>(DoozerClock.ServiceKey);
         var store = services.GetOptionsByName<DoozerStreamOptions>(provider).Store;
@@ -38,6 +42,8 @@ internal sealed class StreamStore : IAsyncDisposable, IDisposable
     public StreamFiles Files { get; }
 
     public TimeProvider Time { get; }
+
+    public StreamKeys Keys => _keys.Value;
 
     /// <summary>Gets the place of the events. Clients compare it with that of the silos, so its text is wire format.</summary>
     public string Location => $"{Files.Root} in the store '{Client.Store}'";

@@ -6,14 +6,22 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Measures how much of the host's shutdown timeout has passed, in real time like that timeout. As a hosted service, it starts
-/// with the host's own timer, which can be long before or after a callback of <c>ApplicationStopping</c>.
+/// Measures how much of the host's shutdown timeout has passed, in real time like that timeout. It starts at
+/// <c>ApplicationStopping</c> or at its own <c>StoppingAsync</c>, whichever is first. Either can come late: the host awaits the
+/// <c>StoppingAsync</c> of later services before this one, and after a direct <c>StopAsync</c>, it raises the event after all.
 /// </summary>
-internal sealed class ShutdownClock(IServiceProvider services) : IHostedLifecycleService
+internal sealed class ShutdownClock : IHostedLifecycleService
 {
     private readonly Stopwatch _sinceStopBegan = new();
+    private readonly IServiceProvider _services;
 
-    public TimeSpan Timeout => ReadTimeout(services);
+    public ShutdownClock(IServiceProvider services)
+    {
+        _services = services;
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_sinceStopBegan.Start);
+    }
+
+    public TimeSpan Timeout => ReadTimeout(_services);
 
     public TimeSpan Elapsed => _sinceStopBegan.Elapsed;
 
@@ -40,11 +48,9 @@ internal sealed class ShutdownClock(IServiceProvider services) : IHostedLifecycl
         return TimeSpan.FromTicks(Math.Max((timeout - elapsed).Ticks / 2, 0));
     }
 
-    public void Start() => _sinceStopBegan.Start();
-
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
-        Start();
+        _sinceStopBegan.Start();
         return Task.CompletedTask;
     }
 

@@ -1,148 +1,70 @@
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>
-/// Decides when a batch is finished: when all cursors of its own stream have passed it. A slow subscriber therefore holds back no
-/// other stream.
+/// Bounds the memory of the batches' contents. The store has them too, so a slow subscriber's backlog need not hold up its queue:
+/// the reader releases the contents, and reads each again when its turn comes.
 /// </summary>
-internal sealed class BatchCache(int maxAttempts, RemovalQueue removals)
+internal sealed class BatchCache
 {
-    /// <summary>
-    /// The amount of finished batches that stays cached. A new subscriber has no cursor until its handshake ends, and then asks
-    /// for the batches since its subscription.
-    /// </summary>
-    public const int MaxRecentBytes = 1 << 20;
+    /// <summary>The amount of cached contents at which reading pauses.</summary>
+    public const int MaxCachedBytes = 4 << 20;
 
-    private readonly Dictionary<StreamId, StreamBatches> _streams = [];
-    private readonly List<StreamBatches> _active = [];
-    private readonly LinkedList<CachedBatch> _recent = [];
+    /// <summary>The amount of batches in calls at which further calls wait.</summary>
+    public const int MaxCallBytes = 16 << 20;
 
-    public long UnfinishedBytes { get; private set; }
+    // Subscribers that keep up make room for a page sooner than this.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
-    public long RecentBytes { get; private set; }
+    private readonly HashSet<PendingBatch> _cached = [];
+    private TimeSpan _addedAt;
 
-    public int StreamCount => _streams.Count;
+    public long CachedBytes { get; private set; }
 
-    public void Add(DoozerEntry file, DoozerStreamBatch batch)
+    public long CallBytes { get; private set; }
+
+    public bool IsFull => CachedBytes >= MaxCachedBytes;
+
+    public void Add(PendingBatch batch)
     {
-        var stream = GetStream(batch.StreamId);
-        UnfinishedBytes += stream.Add(file, batch).Bytes;
-        Activate(stream);
+        _cached.Add(batch);
+        CachedBytes += batch.Bytes;
+        _addedAt = batch.ReadAt;
     }
 
-    /// <summary>Opens a cursor at the batch with a revision, or after the last batch if that is null.</summary>
-    public BatchCursor OpenCursor(StreamId id, long? revision)
+    public void Release(PendingBatch batch)
     {
-        var stream = GetStream(id);
-        var start = revision is null ? stream.End : stream.IndexOf(revision.Value);
-        while (stream.Unfinished > start)
+        if (_cached.Remove(batch))
         {
-            Reopen(stream);
-        }
-
-        var cursor = new BatchCursor(this, stream, start, maxAttempts);
-        stream.Cursors.Add(cursor);
-        Activate(stream);
-        return cursor;
-    }
-
-    /// <summary>Includes a stream in the next sweep. A sweep ignores idle streams, of which there can be very many.</summary>
-    public void Activate(StreamBatches stream)
-    {
-        if (!stream.IsActive)
-        {
-            stream.IsActive = true;
-            _active.Add(stream);
+            batch.Content = null;
+            CachedBytes -= batch.Bytes;
         }
     }
 
-    /// <summary>
-    /// Finishes the batches that no subscriber needs. That includes all batches of a stream without subscribers.
-    /// </summary>
-    public void Sweep()
+    public void ReleaseAllIfStalled(TimeSpan now)
     {
-        foreach (var stream in _active)
+        if (IsFull && now - _addedAt >= MaxPause)
         {
-            stream.Cursors.RemoveAll(static cursor => cursor.IsDisposed);
-            FinishBefore(stream, stream.Cursors.Count == 0 ? stream.End : FindSlowest(stream));
-            stream.IsActive = stream.Unfinished < stream.End;
-            ForgetIfUnused(stream);
-        }
-
-        _active.RemoveAll(static stream => !stream.IsActive);
-        EvictOldest();
-    }
-
-    /// <summary>
-    /// Finishes only the batches that cursors have passed. A stopping agent disposes the cursors that have batches to deliver,
-    /// and opens none for the streams of its last page, so a missing cursor proves nothing.
-    /// </summary>
-    public void SweepAtStop()
-    {
-        foreach (var stream in _active.Where(static stream => stream.Cursors.Count > 0))
-        {
-            FinishBefore(stream, FindSlowest(stream));
+            Array.ForEach([.. _cached], Release);
         }
     }
 
-    private static long FindSlowest(StreamBatches stream) => stream.Cursors.Min(static cursor => cursor.Position);
-
-    private StreamBatches GetStream(StreamId id)
+    // A batch counts once, so that the hanging subscribers of one stream cannot use up the room of all calls.
+    public void OnCalled(PendingBatch batch)
     {
-        if (!_streams.TryGetValue(id, out var stream))
+        if (batch.Calls == 0)
         {
-            stream = new(id);
-            _streams.Add(id, stream);
+            CallBytes += batch.Bytes;
         }
 
-        return stream;
+        batch.Calls++;
     }
 
-    private void FinishBefore(StreamBatches stream, long end)
+    public void OnAnswered(PendingBatch batch)
     {
-        for (; stream.Unfinished < end; stream.Unfinished++)
+        batch.Calls--;
+        if (batch.Calls == 0)
         {
-            var batch = stream[stream.Unfinished];
-            UnfinishedBytes -= batch.Bytes;
-            RecentBytes += batch.Bytes;
-            _recent.AddLast(batch.RecentNode);
-
-            // A batch finishes again after a late subscriber. If that one failed, the deleted file must still reach 'failed'.
-            var outcome = batch.HasFailed ? Outcome.Failed : Outcome.Delivered;
-            if (batch.Outcome != outcome)
-            {
-                batch.Outcome = outcome;
-                removals.Add(batch.File, outcome, stream.Id);
-            }
-        }
-    }
-
-    private void Reopen(StreamBatches stream)
-    {
-        stream.Unfinished--;
-        var batch = stream[stream.Unfinished];
-        _recent.Remove(batch.RecentNode);
-        RecentBytes -= batch.Bytes;
-        UnfinishedBytes += batch.Bytes;
-    }
-
-    // Each stream's batches finish in their order, so the oldest finished batch is the first of its stream.
-    private void EvictOldest()
-    {
-        while (RecentBytes > MaxRecentBytes)
-        {
-            var batch = _recent.First!.Value;
-            _recent.RemoveFirst();
-            RecentBytes -= batch.Bytes;
-            batch.Stream.RemoveFirst();
-            ForgetIfUnused(batch.Stream);
-        }
-    }
-
-    private void ForgetIfUnused(StreamBatches stream)
-    {
-        if (stream.IsUnused)
-        {
-            _streams.Remove(stream.Id);
+            CallBytes -= batch.Bytes;
         }
     }
 }

@@ -16,6 +16,7 @@ internal sealed class ReadPosition
     private readonly List<string> _removed = [];
     private string? _after;
     private Revision _seen;
+    private bool _needsLatest;
 
     /// <summary>Gets the time at which the reader starts over, with a linearizable read.</summary>
     public TimeSpan RescanAt { get; private set; }
@@ -35,6 +36,12 @@ internal sealed class ReadPosition
         if (_held.Count == 0)
         {
             _after = null;
+        }
+
+        if (_needsLatest)
+        {
+            _needsLatest = false;
+            return new(_after, DoozerRead.Linearizable);
         }
 
         return new(_after, DoozerRead.AtLeast(_seen));
@@ -70,6 +77,13 @@ internal sealed class ReadPosition
     {
         _removed.AddRange(paths);
         See(revision);
+    }
+
+    /// <summary>Forgets a file that was removed at an unknown revision, which only a linearizable page certainly includes.</summary>
+    public void OnMissing(string path)
+    {
+        _removed.Add(path);
+        _needsLatest = true;
     }
 
     /// <summary>Starts over, because the store may have been replaced by one that lacks the known revisions.</summary>

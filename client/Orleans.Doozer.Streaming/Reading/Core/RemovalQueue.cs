@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>Groups finished files into transactions, and repeats those that did not succeed.</summary>
-internal sealed class RemovalQueue(StreamFiles files)
+internal sealed class RemovalQueue
 {
     private const int MaxInFlight = 16;
 
@@ -9,62 +9,59 @@ internal sealed class RemovalQueue(StreamFiles files)
     private const int MaxRetriesAtOnce = MaxInFlight / 2;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    private readonly List<string> _delivered = [];
-    private readonly Queue<Removal> _ready = [];
+    private readonly List<string> _finished = [];
+    private readonly Queue<Removal> _deletions = [];
+    private readonly Queue<Removal> _moves = [];
     private readonly Queue<Removal> _retries = [];
+    private readonly Queue<Removal> _dueRetries = [];
     private TimeSpan _retryAt;
     private int _inFlight;
 
-    /// <summary>Gets the memory of all removals that have not succeeded.</summary>
-    public long Bytes { get; private set; }
+    /// <summary>Adds a file to the deletions of the next sweep.</summary>
+    public void Delete(string path) => _finished.Add(path);
 
-    public void Add(DoozerEntry file, Outcome outcome, StreamId? stream)
+    /// <summary>Adds a move, which is due at once because lanes wait for it.</summary>
+    public void Add(Move move) => _moves.Enqueue(move);
+
+    public void Sweep(TimeSpan now)
     {
-        if (outcome == Outcome.Delivered)
+        GroupDeletions();
+        if (now < _retryAt)
         {
-            _delivered.Add(file.Path);
-            Bytes += BatchFile.CostOf(0);
             return;
         }
 
-        // The move has no condition, because another owner or an earlier sweep may have deleted the file.
-        var target = files.FailedPathOf(file.Path);
-        var move = new DoozerTransaction([], [new(WriteKind.Delete, file.Path), new(WriteKind.Set, target, file.Value)], []);
-        var bytes = BatchFile.CostOf(file.Value.Length);
-        _ready.Enqueue(new(move, [file.Path], bytes) { FailedPath = target, Stream = stream });
-        Bytes += bytes;
+        _retryAt = now + RetryInterval;
+        while (_dueRetries.Count < MaxRetriesAtOnce && _retries.TryDequeue(out var removal))
+        {
+            _dueRetries.Enqueue(removal);
+        }
     }
 
-    /// <summary>Returns the removals to send now. The caller reports the result of each.</summary>
-    public List<Removal> TakeDue(TimeSpan now)
+    /// <summary>Returns a removal to send now. The caller reports its result.</summary>
+    public Removal? TakeDue()
     {
-        GroupDeletions();
-        var due = new List<Removal>();
-        if (now >= _retryAt)
+        if (_inFlight >= MaxInFlight)
         {
-            _retryAt = now + RetryInterval;
-            Take(_retries, MaxRetriesAtOnce, due);
+            return null;
         }
 
-        Take(_ready, MaxInFlight, due);
-        return due;
+        if (_deletions.TryDequeue(out var removal) || _dueRetries.TryDequeue(out removal) || _moves.TryDequeue(out removal))
+        {
+            _inFlight++;
+        }
+
+        return removal;
     }
 
-    /// <summary>Returns all removals that are not in flight, because the reader stops.</summary>
-    public List<Removal> TakeAll()
+    /// <summary>Returns the deletions that are not in flight, because the reader stops.</summary>
+    public List<Removal> TakeLastDeletions()
     {
         GroupDeletions();
-        var due = new List<Removal>();
-        Take(_retries, int.MaxValue, due);
-        Take(_ready, int.MaxValue, due);
-        return due;
+        return [.. _deletions.Concat(_dueRetries).Concat(_retries).OfType<Deletion>()];
     }
 
-    public void OnSucceeded(Removal removal)
-    {
-        _inFlight--;
-        Bytes -= removal.Bytes;
-    }
+    public void OnSucceeded() => _inFlight--;
 
     public void OnFailed(Removal removal)
     {
@@ -72,23 +69,13 @@ internal sealed class RemovalQueue(StreamFiles files)
         _retries.Enqueue(removal);
     }
 
-    private void Take(Queue<Removal> source, int maxInFlight, List<Removal> due)
-    {
-        while (_inFlight < maxInFlight && source.TryDequeue(out var removal))
-        {
-            _inFlight++;
-            due.Add(removal);
-        }
-    }
-
     private void GroupDeletions()
     {
-        foreach (var paths in _delivered.Chunk(DoozerTransaction.MaxParts))
+        foreach (var paths in _finished.Chunk(DoozerTransaction.MaxParts))
         {
-            var deletions = Array.ConvertAll(paths, static path => new DoozerWrite(WriteKind.Delete, path));
-            _ready.Enqueue(new(new([], deletions, []), paths, paths.Length * BatchFile.CostOf(0)));
+            _deletions.Enqueue(new Deletion(paths));
         }
 
-        _delivered.Clear();
+        _finished.Clear();
     }
 }

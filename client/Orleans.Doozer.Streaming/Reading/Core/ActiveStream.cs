@@ -1,0 +1,21 @@
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>A stream that has unfinished batches: those that await a lookup, and the lanes of the others.</summary>
+internal sealed class ActiveStream(StreamId id)
+{
+    public StreamId Id => id;
+
+    public Queue<PendingBatch> Unaddressed { get; } = [];
+
+    public Dictionary<(Guid Id, GrainType Class), Lane> Lanes { get; } = [];
+
+    /// <summary>Gets or sets whether a lookup is due or in flight. One at a time keeps the batches in order.</summary>
+    public bool IsLookingUp { get; set; }
+
+    public int FailedLookups { get; set; }
+
+    public bool IsIdle => !IsLookingUp && Lanes.Count == 0;
+
+    /// <summary>Gets the estimated memory of the stream with one lane.</summary>
+    public int Bytes => 700 + id.FullKey.Length;
+}

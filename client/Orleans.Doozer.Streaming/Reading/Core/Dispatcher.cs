@@ -1,0 +1,274 @@
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Gives each batch to the subscriptions of a lookup that began after the batch was read. Those include every subscription that
+/// preceded the publication, so the reader needs neither notifications nor a record as a producer. A batch is settled when each
+/// of them has handled it, has given it up, or has ended.
+/// </summary>
+/// <param name="policy">The retries.</param>
+/// <param name="cache">The contents of the batches.</param>
+/// <param name="settle">Receives each settled batch. Its blocked lanes wait for <see cref="Unblock"/>.</param>
+internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<PendingBatch> settle)
+{
+    // The first lookup of a stream reads its subscriptions from a storage, which a burst of new streams must not flood.
+    private const int MaxLookups = 256;
+
+    private readonly Dictionary<StreamId, ActiveStream> _streams = [];
+    private readonly Queue<ActiveStream> _dueLookups = [];
+    private readonly Queue<Lane> _readyLanes = [];
+    private readonly PriorityQueue<ActiveStream, TimeSpan> _pausedLookups = new();
+    private readonly PriorityQueue<Lane, TimeSpan> _pausedLanes = new();
+    private readonly Queue<FailedAttempt> _failedAttempts = [];
+    private int _lookups;
+    private long _callNumber;
+
+    /// <summary>Gets the estimated memory of the streams that have unfinished batches.</summary>
+    public long StreamBytes { get; private set; }
+
+    /// <summary>Gets or sets whether the reader has room for batches that wait for an implicit subscriber's class.</summary>
+    public bool CanWait { get; set; } = true;
+
+    public void Add(PendingBatch batch)
+    {
+        if (!_streams.TryGetValue(batch.Stream, out var stream))
+        {
+            stream = new(batch.Stream);
+            _streams.Add(stream.Id, stream);
+            StreamBytes += stream.Bytes;
+        }
+
+        stream.Unaddressed.Enqueue(batch);
+        RequestLookup(stream);
+    }
+
+    /// <summary>Ends the pauses that are over.</summary>
+    public void Sweep(TimeSpan now)
+    {
+        while (_pausedLookups.TryPeek(out _, out var retryAt) && retryAt <= now)
+        {
+            _dueLookups.Enqueue(_pausedLookups.Dequeue());
+        }
+
+        while (_pausedLanes.TryPeek(out _, out var retryAt) && retryAt <= now)
+        {
+            var lane = _pausedLanes.Dequeue();
+            lane.State = LaneState.Checking;
+            RequestLookup(_streams[lane.Stream]);
+        }
+    }
+
+    public Work? TakeDue(TimeSpan now)
+    {
+        while (cache.CallBytes < BatchCache.MaxCallBytes && _readyLanes.TryDequeue(out var lane))
+        {
+            if (Step(lane, now) is { } call)
+            {
+                return call;
+            }
+        }
+
+        if (_lookups < MaxLookups && _dueLookups.TryDequeue(out var stream))
+        {
+            _lookups++;
+            return new Lookup(stream.Id, stream.Unaddressed.Count);
+        }
+
+        return _failedAttempts.TryDequeue(out var attempt) ? attempt : null;
+    }
+
+    public void OnFound(Lookup lookup, IReadOnlyList<Subscription> subscriptions)
+    {
+        _lookups--;
+        var stream = _streams[lookup.Stream];
+        stream.IsLookingUp = false;
+        stream.FailedLookups = 0;
+        UpdateLanes(stream, subscriptions);
+        for (var count = 0; count < lookup.Batches; count++)
+        {
+            Address(stream.Unaddressed.Dequeue(), stream);
+        }
+
+        if (stream.Unaddressed.Count > 0)
+        {
+            RequestLookup(stream);
+        }
+
+        ForgetIfIdle(stream);
+    }
+
+    // The batches wait however long this takes, because moving them to 'failed' would free nothing and lose their order.
+    public void OnLookupFailed(Lookup lookup, TimeSpan now)
+    {
+        _lookups--;
+        var stream = _streams[lookup.Stream];
+        _pausedLookups.Enqueue(stream, now + policy.Backoff(stream.FailedLookups));
+        stream.FailedLookups++;
+    }
+
+    public void OnAnswered(Call call, Answer answer, TimeSpan now)
+    {
+        var lane = call.Lane;
+        var batch = lane.First!;
+        cache.OnAnswered(batch);
+        switch (answer.Kind)
+        {
+            case AnswerKind.Handled:
+                batch.OnHandled(lane);
+                lane.OnHandled();
+                Pass(lane);
+                break;
+            case AnswerKind.Missing:
+                batch.IsMissing = true;
+                Pass(lane);
+                break;
+            default:
+                RetryOrGiveUp(lane, answer, now);
+                break;
+        }
+    }
+
+    /// <summary>Lets the subscribers that gave a batch up continue with later events.</summary>
+    public void Unblock(PendingBatch batch)
+    {
+        foreach (var lane in batch.BlockedLanes)
+        {
+            MakeReady(lane);
+        }
+    }
+
+    private void RequestLookup(ActiveStream stream)
+    {
+        if (!stream.IsLookingUp)
+        {
+            stream.IsLookingUp = true;
+            _dueLookups.Enqueue(stream);
+        }
+    }
+
+    private void UpdateLanes(ActiveStream stream, IReadOnlyList<Subscription> subscriptions)
+    {
+        foreach (var lane in stream.Lanes.Values)
+        {
+            lane.HasEnded = true;
+            if (lane.State == LaneState.Checking)
+            {
+                MakeReady(lane);
+            }
+        }
+
+        foreach (var subscription in subscriptions)
+        {
+            if (!stream.Lanes.TryGetValue(subscription.Key, out var lane))
+            {
+                lane = new(stream.Id, subscription, policy);
+                stream.Lanes.Add(subscription.Key, lane);
+                MakeReady(lane);
+            }
+
+            lane.Subscription = subscription;
+            lane.HasEnded = false;
+        }
+    }
+
+    private void Address(PendingBatch batch, ActiveStream stream)
+    {
+        foreach (var lane in stream.Lanes.Values)
+        {
+            if (!lane.HasEnded)
+            {
+                lane.Add(batch);
+            }
+        }
+
+        SettleIfClosed(batch);
+    }
+
+    private Call? Step(Lane lane, TimeSpan now)
+    {
+        if (lane.First is not { } batch)
+        {
+            var stream = _streams[lane.Stream];
+            stream.Lanes.Remove(lane.Subscription.Key);
+            ForgetIfIdle(stream);
+            return null;
+        }
+
+        if (lane.HasEnded || batch.IsMissing)
+        {
+            Pass(lane);
+            return null;
+        }
+
+        if (lane.Subscription.Obstacle is { } obstacle)
+        {
+            RetryOrGiveUp(lane, obstacle, now);
+            return null;
+        }
+
+        _callNumber++;
+        lane.CallNumber ??= _callNumber;
+        lane.State = LaneState.Calling;
+        lane.OnCalled(now);
+        cache.OnCalled(batch);
+        return new(lane, lane.Subscription, batch.Path, batch.Content, lane.CallNumber.Value) { Revision = batch.Revision };
+    }
+
+    private void RetryOrGiveUp(Lane lane, Answer answer, TimeSpan now)
+    {
+        // A retry reads the file again, so it waits for the store instead of failing, and ends if the file was deleted.
+        var batch = lane.First!;
+        cache.Release(batch);
+        var verdict = lane.Judge(answer.Kind, now, CanWait);
+        if (answer.Kind == AnswerKind.Failed && verdict != Verdict.Retry)
+        {
+            _failedAttempts.Enqueue(new(lane.Stream, lane.Subscription, answer));
+        }
+
+        if (verdict != Verdict.GiveUp)
+        {
+            lane.State = LaneState.Pausing;
+            _pausedLanes.Enqueue(lane, lane.RetryAt);
+            return;
+        }
+
+        lane.State = LaneState.Blocked;
+        batch.OnGivenUp(lane, answer);
+        Close(lane.TakeFirst());
+    }
+
+    private void Pass(Lane lane)
+    {
+        Close(lane.TakeFirst());
+        MakeReady(lane);
+    }
+
+    private void Close(PendingBatch batch)
+    {
+        batch.OpenLanes--;
+        SettleIfClosed(batch);
+    }
+
+    private void SettleIfClosed(PendingBatch batch)
+    {
+        if (batch.OpenLanes == 0)
+        {
+            cache.Release(batch);
+            settle(batch);
+        }
+    }
+
+    private void MakeReady(Lane lane)
+    {
+        lane.State = LaneState.Ready;
+        _readyLanes.Enqueue(lane);
+    }
+
+    private void ForgetIfIdle(ActiveStream stream)
+    {
+        if (stream.IsIdle)
+        {
+            _streams.Remove(stream.Id);
+            StreamBytes -= stream.Bytes;
+        }
+    }
+}

@@ -1,0 +1,136 @@
+namespace Orleans.Doozer.Streaming;
+
+internal enum LaneState
+{
+    /// <summary>The lane takes its next step when it is its turn.</summary>
+    Ready,
+
+    /// <summary>A call is in flight.</summary>
+    Calling,
+
+    /// <summary>The lane waits for its backoff.</summary>
+    Pausing,
+
+    /// <summary>The lane waits for a lookup, because its subscription may have ended.</summary>
+    Checking,
+
+    /// <summary>The lane has given a batch up, and waits until that batch has left the queue.</summary>
+    Blocked,
+}
+
+/// <summary>What a lane does about a batch that was not handled.</summary>
+internal enum Verdict
+{
+    Retry,
+    RetryInNextAttempt,
+    GiveUp,
+}
+
+/// <summary>The batches that are meant for one subscription, in their order, and the retries of the first.</summary>
+internal sealed class Lane(StreamId stream, Subscription subscription, RetryPolicy policy)
+{
+    // A subscriber that is leaving removes its handler first, and its subscription a moment later.
+    private static readonly TimeSpan UnsubscribeTime = TimeSpan.FromSeconds(1);
+
+    private readonly Queue<PendingBatch> _batches = [];
+    private TimeSpan? _attemptSince;
+    private int _repetitions;
+
+    // These two outlast a batch, so that each batch of a backlog does not wait again.
+    private TimeSpan? _absentSince;
+    private TimeSpan? _unhandledSince;
+
+    public StreamId Stream => stream;
+
+    public Subscription Subscription { get; set; } = subscription;
+
+    public LaneState State { get; set; }
+
+    /// <summary>Gets or sets whether the last lookup lacked the subscription.</summary>
+    public bool HasEnded { get; set; }
+
+    public PendingBatch? First => _batches.TryPeek(out var first) ? first : null;
+
+    /// <summary>Gets or sets the <see cref="Call.Number"/> of the first batch, or null before its first call.</summary>
+    public long? CallNumber { get; set; }
+
+    public int FailedAttempts { get; private set; }
+
+    /// <summary>Gets the time at which a pause ends.</summary>
+    public TimeSpan RetryAt { get; private set; }
+
+    public void Add(PendingBatch batch)
+    {
+        batch.OpenLanes++;
+        _batches.Enqueue(batch);
+    }
+
+    public PendingBatch TakeFirst()
+    {
+        CallNumber = null;
+        FailedAttempts = 0;
+        _attemptSince = null;
+        _repetitions = 0;
+        return _batches.Dequeue();
+    }
+
+    public void OnCalled(TimeSpan now)
+    {
+        _attemptSince ??= now;
+        _absentSince = null;
+    }
+
+    public void OnHandled() => _unhandledSince = null;
+
+    /// <summary>Decides about the first batch, and sets <see cref="RetryAt"/>.</summary>
+    /// <param name="answer">Why the batch was not handled.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="canWait">Whether the reader has room for batches that wait for a class.</param>
+    public Verdict Judge(AnswerKind answer, TimeSpan now, bool canWait)
+    {
+        RetryAt = now + policy.Backoff(_repetitions);
+        _repetitions++;
+        return answer switch
+        {
+            AnswerKind.Failed => JudgeFailure(now),
+            AnswerKind.NoHandler => JudgeMissingHandler(now),
+            AnswerKind.Absent when canWait => JudgeAbsence(now),
+            AnswerKind.Postponed => Verdict.Retry,
+            _ => Verdict.GiveUp,
+        };
+    }
+
+    private Verdict JudgeFailure(TimeSpan now)
+    {
+        var rest = policy.AttemptTime - (now - _attemptSince!.Value);
+        if (rest > TimeSpan.Zero)
+        {
+            if (rest < RetryAt - now)
+            {
+                RetryAt = now + rest;
+            }
+
+            return Verdict.Retry;
+        }
+
+        FailedAttempts++;
+        _attemptSince = null;
+        _repetitions = 0;
+        RetryAt = now;
+        return FailedAttempts < policy.MaxAttempts ? Verdict.RetryInNextAttempt : Verdict.GiveUp;
+    }
+
+    private Verdict JudgeMissingHandler(TimeSpan now)
+    {
+        _unhandledSince ??= now;
+        RetryAt = _unhandledSince.Value + UnsubscribeTime;
+        return now < RetryAt ? Verdict.Retry : Verdict.GiveUp;
+    }
+
+    private Verdict JudgeAbsence(TimeSpan now)
+    {
+        _absentSince ??= now;
+        var isOverdue = policy.IsOverdue(now - _absentSince.Value) && policy.IsOverdue(now - First!.ReadAt);
+        return isOverdue ? Verdict.GiveUp : Verdict.Retry;
+    }
+}

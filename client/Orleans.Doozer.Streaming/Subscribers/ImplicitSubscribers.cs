@@ -1,0 +1,149 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Metadata;
+using Orleans.Streams;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>A grain class and a namespace pattern to which it subscribes.</summary>
+/// <param name="Class">The grain class.</param>
+/// <param name="Path">The file that records the subscription.</param>
+/// <param name="Pattern">Orleans' description of the namespaces.</param>
+/// <param name="Predicate">The pattern's meaning, or null if its class is gone.</param>
+internal sealed record ImplicitSubscriber(GrainType Class, string Path, string Pattern, IStreamNamespacePredicate? Predicate)
+{
+    /// <summary>Gets the function from a stream to its grain's key, or null if no active silo has the subscription.</summary>
+    public Func<StreamId, IdSpan>? KeyOf { get; init; }
+}
+
+/// <summary>
+/// Knows a provider's implicit subscribers. Orleans knows only those of the active silos, so each is recorded in the store. A
+/// reader can thus tell a class that is not running from a stream that has no subscriber.
+/// </summary>
+internal sealed partial class ImplicitSubscribers(IServiceProvider services, StreamStore store)
+{
+    /// <summary>The time after which the removal of a record takes effect.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
+
+    private readonly GrainBindingsResolver _bindings = services.GetRequiredService<GrainBindingsResolver>();
+    private readonly IStreamNamespacePredicateProvider[] _predicates = [.. services.GetServices<IStreamNamespacePredicateProvider>()];
+    private readonly ILogger _logger = services.GetRequiredService<ILogger<ImplicitSubscribers>>();
+    private readonly WarningLimit _warnings = new(store.Time);
+    private readonly Lock _lock = new();
+    private Reading? _last;
+
+    // A full store can reject a record. This silo must still wait for the class after it has left.
+    private volatile ImplicitSubscriber[] _unrecorded = [];
+
+    /// <summary>Returns the running subscribers, followed by those that are only recorded.</summary>
+    /// <param name="notBefore">A timestamp that the records must not precede. By default, they can be 10 s old.</param>
+    public Task<ImplicitSubscriber[]> GetAsync(long? notBefore = null)
+    {
+        var (version, classes) = _bindings.GetAllBindings();
+        lock (_lock)
+        {
+            if (_last is null || !IsUsable(_last, version, notBefore))
+            {
+                _last = new(version, store.Time.GetTimestamp(), StartReading(classes.Values));
+            }
+
+            return _last.Result;
+        }
+    }
+
+    private Task<ImplicitSubscriber[]> StartReading(IEnumerable<GrainBindings> classes) => Task.Run(() => ReadAsync(classes));
+
+    private bool IsUsable(Reading reading, MajorMinorVersion version, long? notBefore) =>
+        reading.Version == version && reading.Result is { IsFaulted: false, IsCanceled: false }
+        && reading.StartedAt >= (notBefore ?? long.MinValue) && store.Time.GetElapsedTime(reading.StartedAt) < MaxAge;
+
+    private async Task<ImplicitSubscriber[]> ReadAsync(IEnumerable<GrainBindings> classes)
+    {
+        using var scope = UnsampledScope.Start();
+        ImplicitSubscriber[] running = [.. classes.SelectMany(ListSubscriptions)];
+        var recorded = await store.Client.WalkAsync($"{store.Files.Subscribers}/*/*").Select(Parse).ToListAsync()
+            .ConfigureAwait(false);
+        var departed = _unrecorded.Select(static each => each with { KeyOf = null });
+        ImplicitSubscriber[] all = [.. running.Concat(recorded).Concat(departed).DistinctBy(static each => each.Path)];
+        ImplicitSubscriber[] missing = [.. all.ExceptBy(recorded.Select(static each => each.Path), static each => each.Path)];
+        _unrecorded = await TryRecordAsync(missing).ConfigureAwait(false) ? [] : missing;
+        return all;
+    }
+
+    // Deliveries make room in a full store, so they must not depend on this write.
+    private async Task<bool> TryRecordAsync(ImplicitSubscriber[] subscribers)
+    {
+        try
+        {
+            foreach (var chunk in subscribers.Chunk(DoozerTransaction.MaxParts))
+            {
+                var writes = chunk.Select(static each => new DoozerWrite(WriteKind.Set, each.Path, Encoding.UTF8.GetBytes(each.Pattern)));
+                await store.Client.CommitAsync(new([], [.. writes], [])).ConfigureAwait(false);
+            }
+
+            return true;
+        }
+        catch (DoozerException exception)
+        {
+            var level = _warnings.NextLevel();
+            LogUnrecorded(_logger, level, exception, store.Provider);
+            return false;
+        }
+    }
+
+    private IEnumerable<ImplicitSubscriber> ListSubscriptions(GrainBindings grain)
+    {
+        foreach (var binding in grain.Bindings)
+        {
+            if (binding.GetValueOrDefault(WellKnownGrainTypeProperties.BindingTypeKey)
+                != WellKnownGrainTypeProperties.StreamBindingTypeValue)
+            {
+                continue;
+            }
+
+            var pattern = binding[WellKnownGrainTypeProperties.StreamBindingPatternKey];
+            var mapper = binding.GetValueOrDefault(WellKnownGrainTypeProperties.StreamIdMapperKey);
+            if (string.IsNullOrWhiteSpace(mapper))
+            {
+                mapper = DefaultStreamIdMapper.Name;
+            }
+
+            yield return new(grain.GrainType, store.Files.SubscriberOf(grain.GrainType, pattern), pattern, FindPredicate(pattern))
+            {
+                KeyOf = stream => services.GetRequiredKeyedService<IStreamIdMapper>(mapper).GetGrainKeyId(grain, stream),
+            };
+        }
+    }
+
+    // 'doozer encrypt' rewrites the records together with the events.
+    private ImplicitSubscriber Parse(DoozerEntry file)
+    {
+        var pattern = Encoding.UTF8.GetString(store.Keys.Codec.Decode(file.Path, file.Value).Span);
+        return new(StreamFiles.ClassOf(file.Path), file.Path, pattern, FindPredicate(pattern));
+    }
+
+    private IStreamNamespacePredicate? FindPredicate(string pattern)
+    {
+        try
+        {
+            return _predicates.Select(each => each.TryGetPredicate(pattern, out var predicate) ? predicate : null)
+                .FirstOrDefault(static predicate => predicate is not null);
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            LogUnknownPattern(_logger, exception, pattern);
+            return null;
+        }
+    }
+
+    [LoggerMessage(EventId = 1, Message =
+        "The implicit subscribers of the stream provider '{Provider}' were not recorded, so a restart without one of their "
+        + "classes would drop its events. The silo keeps trying. If this continues, check 'doozer status' and its permissions.")]
+    private static partial void LogUnrecorded(ILogger logger, LogLevel level, Exception exception, string provider);
+
+    [LoggerMessage(2, LogLevel.Debug, "The namespace pattern '{Pattern}' cannot be evaluated in this silo")]
+    private static partial void LogUnknownPattern(ILogger logger, Exception exception, string pattern);
+
+    private sealed record Reading(MajorMinorVersion Version, long StartedAt, Task<ImplicitSubscriber[]> Result);
+}

@@ -1,0 +1,157 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Metadata;
+using Orleans.Providers.Streams.Common;
+using Orleans.Streams;
+
+#pragma warning disable CA2007 // A reader's calls must continue on its agent's scheduler.
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Holds every nonpublic name of Orleans that this package uses. The constructor resolves all of them, so that a silo does not
+/// start on a version of Orleans that lacks one.
+/// </summary>
+internal sealed class OrleansInternals
+{
+    /// <summary>The grain type that keeps a stream's explicit subscriptions. Its key is <c>PROVIDER/NAMESPACE/KEY</c>.</summary>
+    public const string RendezvousGrain = "pubsubrendezvous";
+
+    private static readonly GrainType SiloControlTarget = SystemTargetGrainId.CreateGrainType("silo-control");
+    private static readonly object NoCancellation = CancellationToken.None;
+
+    private readonly Type _consumer;
+    private readonly MethodInvoker _deliverBatch;
+    private readonly MethodInvoker _handshakeOf;
+    private readonly MethodInvoker _errorInStream;
+    private readonly Type _rendezvous;
+    private readonly MethodInvoker _getConsumers;
+    private readonly Type _runtime;
+    private readonly MethodInvoker _pubSub;
+    private readonly Type _siloControl;
+    private readonly MethodInvoker _sendCommand;
+    private readonly Type _state;
+    private readonly PropertyInfo _producers;
+    private readonly FieldInfo _producerStream;
+    private readonly FieldInfo _producerId;
+
+    /// <exception cref="MissingMemberException">Orleans lacks a type or member.</exception>
+    public OrleansInternals(Assembly streaming, Assembly core)
+    {
+        var handshake = FindType(streaming, "Orleans.Streams.StreamHandshakeToken");
+        var answer = typeof(Task<>).MakeGenericType(handshake);
+        _consumer = FindType(streaming, "Orleans.Streams.IStreamConsumerExtension");
+        _deliverBatch = MethodInvoker.Create(FindMethod(
+            _consumer, "DeliverBatch", answer,
+            typeof(GuidId), typeof(QualifiedStreamId), typeof(IBatchContainer), handshake, typeof(CancellationToken)));
+        _handshakeOf = MethodInvoker.Create(answer.GetProperty(nameof(Task<>.Result))!.GetMethod!);
+        _errorInStream = MethodInvoker.Create(
+            FindMethod(_consumer, "ErrorInStream", typeof(Task), typeof(GuidId), typeof(Exception), typeof(CancellationToken)));
+
+        _rendezvous = FindType(streaming, "Orleans.Streams.IPubSubRendezvousGrain");
+        _getConsumers = MethodInvoker.Create(FindMethod(
+            _rendezvous, "DiagGetConsumers", typeof(Task<PubSubSubscriptionState[]>),
+            typeof(QualifiedStreamId), typeof(CancellationToken)));
+
+        _runtime = FindType(streaming, "Orleans.Streams.IStreamProviderRuntime");
+        _pubSub = MethodInvoker.Create(FindMethod(_runtime, "PubSub", typeof(IStreamPubSub), typeof(StreamPubSubType)));
+
+        _siloControl = FindType(core, "Orleans.ISiloControl");
+        var sendCommand = FindMethod(
+            _siloControl, "SendControlCommandToProvider", typeof(Task<object>),
+            typeof(string), typeof(int), typeof(object), typeof(CancellationToken));
+        _sendCommand = MethodInvoker.Create(sendCommand.MakeGenericMethod(typeof(PersistentStreamProvider)));
+
+        _state = FindType(streaming, "Orleans.Streams.PubSubGrainState");
+        _producers = _state.GetProperty("Producers") ?? throw new MissingMemberException(_state.FullName, "Producers");
+        var producer = FindType(streaming, "Orleans.Streams.PubSubPublisherState");
+        _producerStream = FindField(producer, "Stream");
+        _producerId = FindField(producer, "Producer");
+    }
+
+    public static OrleansInternals Create() => new(typeof(IBatchContainer).Assembly, typeof(IManagementGrain).Assembly);
+
+    /// <summary>Returns the batch that a call delivers, or null for another call.</summary>
+    public static DoozerStreamBatch? FindBatch(IGrainCallContext context)
+    {
+        // Testing the interface first keeps other calls from boxing their arguments.
+        var isDelivery = context.InterfaceMethod is { Name: "DeliverBatch" } method
+            && method.DeclaringType?.Assembly == typeof(IBatchContainer).Assembly;
+        return isDelivery ? context.Request.GetArgument(2) as DoozerStreamBatch : null;
+    }
+
+    /// <summary>Determines whether a silo has Orleans' streams at all. A <c>doozerd</c> node does not.</summary>
+    public static bool HasStreams(GrainManifest silo) => silo.Grains.ContainsKey(GrainType.Create(RendezvousGrain));
+
+    public IStreamPubSub GetPubSub(IServiceProvider services, StreamPubSubType type) =>
+        (IStreamPubSub)_pubSub.Invoke(services.GetRequiredService(_runtime), type)!;
+
+    /// <summary>Returns the explicit subscriptions of a stream. No public method returns their filter data.</summary>
+    public Task<PubSubSubscriptionState[]> GetConsumersAsync(IGrainFactory grains, QualifiedStreamId stream) =>
+        (Task<PubSubSubscriptionState[]>)_getConsumers.Invoke(
+            grains.GetGrain(_rendezvous, stream.ToString()), stream, NoCancellation)!;
+
+    /// <summary>Calls a subscriber with a batch and its publisher's request context.</summary>
+    public async Task DeliverAsync(IGrainFactory grains, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
+    {
+        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
+        var id = GuidId.GetGuidId(subscription.Id);
+        batch.ImportRequestContext();
+
+        // A subscriber with a start position returns a handshake instead of handling the batch, until a call repeats it.
+        object? handshake = null;
+        for (var calls = 0; calls < 3; calls++)
+        {
+            var call = (Task)_deliverBatch.Invoke(consumer, [id, stream, batch, handshake, NoCancellation])!;
+            await call;
+            handshake = _handshakeOf.Invoke(call);
+            if (handshake is null)
+            {
+                return;
+            }
+        }
+
+        throw new InvalidOperationException("The subscriber did not accept the batch, because its start position keeps changing.");
+    }
+
+    /// <summary>Calls a subscriber's <c>OnErrorAsync</c>.</summary>
+    public Task SendErrorAsync(IGrainFactory grains, Subscription subscription, Exception error)
+    {
+        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
+        return (Task)_errorInStream.Invoke(consumer, GuidId.GetGuidId(subscription.Id), error, NoCancellation)!;
+    }
+
+    /// <summary>Sends a command to the provider of one silo. The public method fails if any silo lacks the provider.</summary>
+    public Task<object?> SendCommandAsync(IGrainFactory grains, SiloAddress silo, string provider, int command, object argument)
+    {
+        var control = grains.GetGrain(SystemTargetGrainId.Create(SiloControlTarget, silo).GrainId).AsReference(_siloControl);
+        return (Task<object?>)_sendCommand.Invoke(control, provider, command, argument, NoCancellation)!;
+    }
+
+    /// <summary>Lists the producers in the subscription records of a provider.</summary>
+    public async IAsyncEnumerable<(QualifiedStreamId Stream, GrainId Producer)> ListProducersAsync(
+        IDoozerGrainStorage storage, string provider, [EnumeratorCancellation] CancellationToken token)
+    {
+        var scan = typeof(IDoozerGrainStorage).GetMethod(nameof(storage.ScanAsync))!.MakeGenericMethod(_state);
+        await foreach (var state in (IAsyncEnumerable<object>)scan.Invoke(storage, [$"{RendezvousGrain}/{provider}/", token])!)
+        {
+            foreach (var producer in (IEnumerable<object>)_producers.GetValue(state)!)
+            {
+                yield return ((QualifiedStreamId)_producerStream.GetValue(producer)!, (GrainId)_producerId.GetValue(producer)!);
+            }
+        }
+    }
+
+    private static Type FindType(Assembly assembly, string name) =>
+        assembly.GetType(name) ?? throw new MissingMemberException($"Type '{name}' not found.");
+
+    private static FieldInfo FindField(Type type, string name) =>
+        type.GetField(name) ?? throw new MissingMemberException(type.FullName, name);
+
+    private static MethodInfo FindMethod(Type type, string name, Type result, params Type[] parameters)
+    {
+        var method = type.GetMethod(name, parameters);
+        return method?.ReturnType == result ? method : throw new MissingMemberException(type.FullName, name);
+    }
+}

@@ -1,0 +1,115 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+#pragma warning disable CA2007 // The handler must run on its grain's scheduler.
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Runs in the subscriber's process, and makes a successful delivery mean that a handler has received each event. Orleans also
+/// reports success if the subscription has no handler, or takes another type. A call that repeats a slow delivery gets the result
+/// of that delivery.
+/// </summary>
+internal sealed class ReceiptFilter(
+    IOptionsMonitor<DoozerStreamOptions> options, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
+    : IIncomingGrainCallFilter
+{
+    // The caller of a faster delivery has rarely timed out. Forgetting those keeps the table small.
+    private static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
+
+    // This exceeds the reader's backoff and its next lookup.
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
+
+    private readonly ConcurrentDictionary<long, Task<Receipt>> _deliveries = [];
+
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        OrleansInternals.FindBatch(context) is { } batch ? ReceiveAsync(context, batch) : context.Invoke();
+
+    private static async Task InvokeAsync(IIncomingGrainCallContext context)
+    {
+        try
+        {
+            await context.Invoke();
+        }
+        catch (ClientNotAvailableException exception)
+        {
+            // The reader would take the subscriber for that client, and remove its subscription.
+            throw new InvalidOperationException(
+                "The subscriber failed, because it called a client that has left. Catch ClientNotAvailableException there.",
+                exception);
+        }
+    }
+
+    private async Task ReceiveAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
+    {
+        // Without an ID, the caller expects no receipt.
+        if (batch.Delivery == 0)
+        {
+            await InvokeAsync(context);
+            return;
+        }
+
+        if (!_deliveries.TryGetValue(batch.Delivery, out var delivery))
+        {
+            var startedAt = time.GetTimestamp();
+            delivery = HandleAsync(context, batch);
+            RememberAsync(batch.Delivery, delivery, startedAt).Ignore();
+        }
+
+        var receipt = await delivery;
+        if (receipt.Unhandled is { } unhandled)
+        {
+            throw unhandled;
+        }
+
+        context.Result = receipt.Handshake;
+    }
+
+    private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
+    {
+        await InvokeAsync(context);
+        return context.Result is { } handshake ? new(handshake, null) : new(null, FindUnhandled(batch));
+    }
+
+    private async Task RememberAsync(long id, Task<Receipt> delivery, long startedAt)
+    {
+        _deliveries[id] = delivery;
+        try
+        {
+            if ((await delivery).Handshake is null && time.GetElapsedTime(startedAt) >= SlowTime)
+            {
+                await Task.Delay(Retention, time).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            _deliveries.TryRemove(id, out _);
+        }
+    }
+
+    private UnhandledEventsException? FindUnhandled(DoozerStreamBatch batch)
+    {
+        if (batch.HandlerType is not { } handler)
+        {
+            return new(
+                "the subscription has no handler; call SubscribeAsync or ResumeAsync each time the grain activates, or unsubscribe",
+                hasHandler: false);
+        }
+
+        foreach (var type in batch.SkippedTypes ?? [])
+        {
+            if (!options.Get(batch.Provider).IgnoredEventTypes.Any(ignored => ignored.IsAssignableFrom(type ?? typeof(object))))
+            {
+                return new(
+                    $"the subscription takes {handler}, but an event is {type?.ToString() ?? "null"}; subscribe to a type that "
+                    + "covers it, or add it to IgnoredEventTypes",
+                    hasHandler: true);
+            }
+        }
+
+        return null;
+    }
+
+    private readonly record struct Receipt(object? Handshake, UnhandledEventsException? Unhandled);
+}

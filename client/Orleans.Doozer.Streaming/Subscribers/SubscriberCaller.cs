@@ -1,0 +1,72 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Streams;
+using Orleans.Streams.Filtering;
+
+#pragma warning disable CA2007 // A reader's calls must continue on its agent's scheduler.
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>Calls subscribers, and translates the result of each call into an <see cref="Answer"/>.</summary>
+internal sealed class SubscriberCaller(IServiceProvider services, string provider)
+{
+    private readonly OrleansInternals _orleans = services.GetRequiredService<OrleansInternals>();
+    private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
+    private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
+
+    /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
+    public async Task<Answer> DeliverAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
+    {
+        var stream = new QualifiedStreamId(provider, batch.StreamId);
+        try
+        {
+            if (PassesFilter(subscription, batch, log))
+            {
+                await _orleans.DeliverAsync(_grains, subscription, stream, batch);
+            }
+
+            return Answer.Handled;
+        }
+        catch (UnhandledEventsException receipt)
+        {
+            return new(receipt.HasHandler ? AnswerKind.Rejected : AnswerKind.NoHandler, receipt.Message);
+        }
+        catch (ClientNotAvailableException) when (subscription.Subscriber.IsClient())
+        {
+            // The next lookup lacks the subscription, which releases its batches.
+            await _orleans.GetPubSub(services, StreamPubSubType.ExplicitGrainBasedOnly)
+                .UnregisterConsumer(GuidId.GetGuidId(subscription.Id), stream);
+            return Answer.Postponed;
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            return Answer.Failed(exception);
+        }
+    }
+
+    /// <summary>Calls the subscriber's <c>OnErrorAsync</c>, as Orleans does after each attempt.</summary>
+    public Task NotifyAsync(FailedAttempt attempt) => _orleans.SendErrorAsync(
+        _grains,
+        attempt.Subscription,
+        new StreamEventDeliveryFailureException(
+            $"Events of the stream {provider}/{attempt.Stream} were not delivered in this attempt: {attempt.Answer.Reason}"));
+
+    // As in Orleans, a subscriber gets the whole batch if one event passes, or if the filter fails.
+    private bool PassesFilter(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
+    {
+        if (_filter is null)
+        {
+            return true;
+        }
+
+        try
+        {
+            return batch.ReadEvents().Exists(
+                item => item is null || _filter.ShouldDeliver(batch.StreamId, item, subscription.FilterData));
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            log.FilterFailed(batch.StreamId, exception);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Streams;
+
+#pragma warning disable CA2007 // A reader's calls must continue on its agent's scheduler.
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>Finds the explicit and implicit subscriptions of a stream. That writes nothing for the stream.</summary>
+internal sealed class SubscriptionFinder
+{
+    private readonly StreamStore _store;
+    private readonly OrleansInternals _orleans;
+    private readonly IGrainFactory _grains;
+    private readonly IStreamPubSub _implicitPubSub;
+    private readonly ImplicitSubscribers? _implicit;
+    private readonly bool _hasExplicit;
+
+    public SubscriptionFinder(IServiceProvider services, StreamStore store)
+    {
+        _store = store;
+        _orleans = services.GetRequiredService<OrleansInternals>();
+        _grains = services.GetRequiredService<IGrainFactory>();
+        _implicitPubSub = _orleans.GetPubSub(services, StreamPubSubType.ImplicitOnly);
+        var type = services.GetOptionsByName<StreamPubSubOptions>(store.Provider).PubSubType;
+        _hasExplicit = type != StreamPubSubType.ImplicitOnly;
+        if (type != StreamPubSubType.ExplicitGrainBasedOnly)
+        {
+            _implicit = new(services, store);
+        }
+    }
+
+    /// <summary>Records the implicit subscribers of the active silos, unless that was done a moment ago.</summary>
+    public Task RecordImplicitSubscribersAsync() => _implicit?.GetAsync() ?? Task.CompletedTask;
+
+    public async Task<List<Subscription>> FindAsync(StreamId id)
+    {
+        var stream = new QualifiedStreamId(_store.Provider, id);
+        var startedAt = _store.Time.GetTimestamp();
+        var found = new List<Subscription>();
+        if (_hasExplicit)
+        {
+            foreach (var each in await _orleans.GetConsumersAsync(_grains, stream))
+            {
+                found.Add(new(each.SubscriptionId.Guid, each.Consumer, IsImplicit: false) { FilterData = each.FilterData });
+            }
+        }
+
+        var space = id.GetNamespace();
+        if (_implicit is null || string.IsNullOrWhiteSpace(space))
+        {
+            return found;
+        }
+
+        AddImplicit(found, stream, (await _implicit.GetAsync()).Where(each => each.Predicate?.IsMatch(space) == true));
+        if (found.Count == 0)
+        {
+            // The events would be dropped. A silo that has just joined may have recorded a class, and a pattern that cannot be
+            // evaluated may match.
+            var latest = await _implicit.GetAsync(notBefore: startedAt);
+            AddImplicit(found, stream, latest.Where(each => each.Predicate?.IsMatch(space) != false));
+        }
+
+        return found;
+    }
+
+    private void AddImplicit(List<Subscription> found, QualifiedStreamId stream, IEnumerable<ImplicitSubscriber> subscribers)
+    {
+        foreach (var subscriber in subscribers)
+        {
+            if (!found.Exists(each => each.IsImplicit && each.Subscriber.Type == subscriber.Class))
+            {
+                found.Add(Address(subscriber, stream));
+            }
+        }
+    }
+
+    private Subscription Address(ImplicitSubscriber subscriber, QualifiedStreamId stream)
+    {
+        if (subscriber.KeyOf is null)
+        {
+            return Subscription.Obstructed(subscriber.Class, new(
+                AnswerKind.Absent,
+                $"no active silo has this implicit subscriber; deploy its class, or if it is retired, delete {subscriber.Path}"));
+        }
+
+        GrainId grain;
+        try
+        {
+            grain = GrainId.Create(subscriber.Class, subscriber.KeyOf(stream.StreamId));
+        }
+        catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
+        {
+            return Subscription.Obstructed(subscriber.Class, new(
+                AnswerKind.Rejected,
+                $"the stream's key does not fit the subscriber's key ({exception.Message}); publish with a key of that type"));
+        }
+
+        return new(_implicitPubSub.CreateSubscriptionId(stream, grain).Guid, grain, IsImplicit: true);
+    }
+}
