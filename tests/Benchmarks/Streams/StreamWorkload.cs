@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Doozer.Benchmarks.Providers;
@@ -77,9 +76,8 @@ internal sealed class StreamWorkload
         await DrainAsync(30_000);
         foreach (var events in (int[])[10_000, 100_000])
         {
-            var (elapsed, held) = await DrainAsync(events);
+            var elapsed = await DrainAsync(events);
             Results[$"Backlog of {events:N0}, drained in (s)"] = elapsed.TotalSeconds;
-            Results[$"Backlog of {events:N0}, most events read but not delivered"] = held;
         }
     }
 
@@ -126,7 +124,7 @@ internal sealed class StreamWorkload
         });
     }
 
-    private async Task<(TimeSpan Elapsed, long Held)> DrainAsync(int events)
+    private async Task<TimeSpan> DrainAsync(int events)
     {
         await CommandAsync(PersistentStreamProviderCommand.StopAgents);
         _deliveries.Clear();
@@ -135,34 +133,10 @@ internal sealed class StreamWorkload
             0, events, new ParallelOptions { MaxDegreeOfParallelism = 4 * Streams, CancellationToken = _cancellation },
             async (number, _) => await PublishAsync(number % Streams));
 
-        long read = 0;
-        long held = 0;
-        using var listener = ListenToReads(count => held = Math.Max(held, Interlocked.Add(ref read, count) - _deliveries.Count));
         var clock = Stopwatch.StartNew();
         await CommandAsync(PersistentStreamProviderCommand.StartAgents);
         await WaitForDeliveriesAsync();
-        return read >= events ? (clock.Elapsed, held) : throw new UsageException($"Orleans reported only {read} read events");
-    }
-
-    private static MeterListener ListenToReads(Action<int> onRead)
-    {
-        var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Name == "orleans-streams-persistent-stream-messages-read")
-            {
-                listener.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<int>((_, count, _, _) =>
-        {
-            lock (onRead)
-            {
-                onRead(count);
-            }
-        });
-        listener.Start();
-        return listener;
+        return clock.Elapsed;
     }
 
     /// <summary>Runs a producer for each stream, and returns the time until the last delivery.</summary>

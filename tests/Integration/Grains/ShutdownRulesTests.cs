@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Shutdown;
 
@@ -6,6 +8,18 @@ namespace Orleans.Doozer.Integration.Tests.Grains;
 /// <summary>Tests the decisions of the stopping silo A. Its peers are B and C, and a plus marks a peer with grains.</summary>
 public sealed class ShutdownRulesTests
 {
+    [Fact]
+    public async Task Clock_ApplicationStopsBeforeItsOwnStoppingAsync_IsAlreadyRunning()
+    {
+        using var host = new HostBuilder().Build();
+        var clock = new ShutdownClock(host.Services);
+        Assert.Equal(TimeSpan.Zero, clock.Elapsed);
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        await Wait.UntilAsync(() => clock.Elapsed > TimeSpan.Zero, "the clock runs");
+    }
+
     [Theory]
     [InlineData("Stopping", true, 9, true)]
     [InlineData("Stopping", true, 10, false)]

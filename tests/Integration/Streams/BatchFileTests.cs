@@ -36,10 +36,28 @@ public sealed class BatchFileTests
     }
 
     [Theory]
+    [InlineData("news", 0)]
+    [InlineData(null, 0)]
+    [InlineData("news", (16 << 10) - 4)]
+    public void Key_IsEmptyOrAtTheLimit_IsKept(string? space, int length)
+    {
+        var stream = StreamId.Create(space, new string('k', length));
+
+        Assert.Equal(stream, DoozerStreamBatch.Parse(Batches.File(1, stream), Batches.Serializer).StreamId);
+    }
+
+    [Fact]
+    public void Key_IsAboveTheLimit_IsRejected()
+    {
+        var error = Assert.Throws<DoozerException>(() => Batches.File(1, StreamId.Create("news", new string('k', 16 << 10))));
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("junk\nmore")]
     [InlineData("batch/2 space key 0\nevents")]
-    [InlineData("batch/1 space  0\nevents")]
     [InlineData("batch/1 space key -1\nevents")]
     [InlineData("batch/1 space key 6\nevents")]
     [InlineData("batch/1 space key 0 more\nevents")]

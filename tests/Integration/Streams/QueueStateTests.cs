@@ -1,5 +1,3 @@
-using Orleans.Providers.Streams.Common;
-using Orleans.Streams;
 using static Orleans.Doozer.Streaming.Tests.Batches;
 
 namespace Orleans.Doozer.Streaming.Tests;
@@ -7,117 +5,168 @@ namespace Orleans.Doozer.Streaming.Tests;
 /// <summary>The reader's bounds and schedules. <see cref="StreamSimulationTests"/> checks its guarantee.</summary>
 public sealed class QueueStateTests
 {
-    private const int MiB = 1 << 20;
-    private readonly QueueState _state = new(Files, maxAttempts: 2, Serializer);
+    private static readonly TimeSpan AttemptTime = TimeSpan.FromMinutes(1);
+    private static readonly Subscription Running = new(Guid.Empty, GrainId.Create("class", "key"), IsImplicit: true);
+    private static readonly Subscription Absent = Subscription.Obstructed(Running.Subscriber.Type, new(AnswerKind.Absent));
+    private static readonly Answer Error = Answer.Failed(new InvalidOperationException("a bug"));
+
+    private readonly QueueState _state = new(new(MaxAttempts: 2, AttemptTime, RetryPolicy.DefaultBackoff), Decoder);
+    private Subscription[] _subscriptions = [Running];
     private TimeSpan _now;
     private long _revision;
 
     [Fact]
-    public void Batch_FailsInAllButTheLastAttempt_IsDeletedAndTheNextGetsAllAttempts()
+    public void Batch_FailsInAllAttempts_MovesAfterTheirTimeAndBlocksTheNextUntilThatIsDurable()
     {
-        var cursor = _state.OpenCursor(Stream(0), null);
         Read(Next(), Next());
+        var calls = new List<Call>();
+        var other = new List<Work>();
 
-        Assert.Equal(
-            [1, 1, 2, 2], [Attempt(cursor, fails: true), Attempt(cursor), Attempt(cursor, fails: true), Attempt(cursor)]);
-        Assert.Equal(0, Attempt(cursor));
+        while (!other.OfType<Move>().Any())
+        {
+            foreach (var work in Sweep())
+            {
+                if (work is Call call)
+                {
+                    calls.Add(call);
+                    _state.OnAnswered(call, Error, _now);
+                }
+                else
+                {
+                    other.Add(work);
+                }
+            }
+        }
 
-        var removal = Assert.Single(Sweep());
-        Assert.Equal([WriteKind.Delete, WriteKind.Delete], removal.Transaction.Then.Select(write => write.Kind));
+        Assert.InRange(_now, 2 * AttemptTime, (2 * AttemptTime) + TimeSpan.FromSeconds(1));
+        Assert.Single(calls.DistinctBy(call => (call.Path, call.Number)));
+        Assert.Equal(2, other.OfType<FailedAttempt>().Count());
+        var move = Assert.Single(other.OfType<Move>());
+        _state.OnRemovalFailed(move);
+        Assert.Equal([move], Sweep(TimeSpan.FromSeconds(1)));
+        _state.OnRemoved(move, new(3));
+        Assert.Equal(2, Assert.IsType<Call>(Assert.Single(Sweep())).Revision.Value);
+    }
+
+    [Fact]
+    public void Batch_IsDeletedByAnOperatorWhileItFails_ReleasesItsStreamAndIsNotWrittenAgain()
+    {
+        Read(Next(), Next());
+        _state.OnAnswered((Call)Sweep()[0], Error, _now);
+        var retry = (Call)Sweep(TimeSpan.FromSeconds(1))[0];
+        Assert.Null(retry.Content);
+
+        _state.OnAnswered(retry, Answer.Missing, _now);
+
+        Assert.Equal(2, Assert.IsType<Call>(Assert.Single(Sweep())).Revision.Value);
     }
 
     [Theory]
-    [InlineData(true, 0)]
-    [InlineData(false, 1)]
-    public void Batch_LastAttemptFails_MovesToFailedUnlessTheAgentIsStopping(bool isStopping, int moves)
+    [InlineData("returns", typeof(Call), 1)]
+    [InlineData("is retired", typeof(Drop), 3)]
+    [InlineData("stays away", typeof(Move), 3)]
+    public void Backlog_ItsClassIsAbsent_WaitsOnceForAllItsBatches(string fate, Type expected, int count)
     {
-        var cursor = _state.OpenCursor(Stream(0), null);
-        Read(Next());
-        Attempt(cursor, fails: true);
-        Attempt(cursor, fails: true);
+        _subscriptions = [Absent];
+        Read(Next(), Next(), Next());
+        Assert.Empty(Sweep());
+        Assert.Empty(Sweep(AttemptTime));
+        _subscriptions = fate switch { "returns" => [Running], "is retired" => [], _ => [Absent] };
 
-        if (!isStopping)
+        var due = Sweep(AttemptTime);
+        for (var index = 0; index < due.Count && due[index] is Move move; index++)
         {
-            Attempt(cursor);
+            _state.OnRemoved(move, new(++_revision));
+            due.AddRange(Sweep());
         }
 
-        var removals = _state.Stop();
-        Assert.Equal(moves, removals.Count);
-        Assert.All(removals, removal => Assert.NotNull(removal.FailedPath));
+        Assert.Equal(Enumerable.Repeat(expected, count), due.Select(work => work.GetType()));
     }
 
     [Fact]
-    public void Batch_IsDeletedAndThenFailsForALateSubscriber_StillMovesToFailed()
+    public void Backlog_OfAnAbsentClassFillsTheReader_MovesEarly()
     {
-        Read(Next());
-        Sweep().ForEach(removal => _state.OnRemoved(removal, new(++_revision)));
-        var late = _state.OpenCursor(Stream(0), new EventSequenceTokenV2(1));
+        _subscriptions = [Absent];
+        var due = new List<Work>();
+        while (due.Count == 0 && _now < AttemptTime)
+        {
+            while (!_state.IsFull)
+            {
+                Read([.. Enumerable.Range(0, 500).Select(_ => Next())]);
+            }
 
-        Assert.Equal([1, 1, 0], [Attempt(late, fails: true), Attempt(late, fails: true), Attempt(late)]);
+            due = Sweep(TimeSpan.FromSeconds(1));
+        }
 
-        Assert.NotNull(Assert.Single(Sweep()).FailedPath);
+        Assert.IsType<Move>(Assert.Single(due));
+        Assert.True(_state.IndexBytes >= QueueState.MaxIndexBytes);
     }
 
     [Fact]
-    public void Reader_RemovalsKeepFailing_PausesUntilTheySucceed()
+    public void Calls_HangWithLargeBatches_AreBoundedAndThenContinue()
     {
-        for (var page = 0; page < 40 && !_state.IsFull; page++)
-        {
-            Read([.. Enumerable.Range(0, 500).Select(_ => Next())]);
-            Sweep().ForEach(_state.OnRemovalFailed);
-        }
+        Read([.. Enumerable.Range(0, 20).Select(stream => Next(stream, size: 1_000_000))]);
 
-        Assert.True(_state.IsFull);
-        _now += TimeSpan.FromSeconds(1);
-        Sweep().ForEach(removal => _state.OnRemoved(removal, new(_revision)));
-        Assert.False(_state.IsFull);
+        var calls = Sweep();
+
+        Assert.Equal(17, calls.Count);
+        calls.ForEach(call => _state.OnAnswered((Call)call, Answer.Handled, _now));
+        Assert.Equal(3, Sweep().OfType<Call>().Count());
+    }
+
+    [Fact]
+    public void Lookup_KeepsFailing_DelaysOnlyItsStreamAndFailsNothing()
+    {
+        Read(Next(0), Next(1));
+        var lookups = TakeDue().ConvertAll(work => (Lookup)work);
+        _state.OnFound(lookups[1], _subscriptions);
+        Assert.Equal(Stream(1), Assert.IsType<Call>(Assert.Single(TakeDue())).Stream);
+
+        for (var hour = 0; hour < 3; hour++)
+        {
+            _state.OnLookupFailed(lookups[0], _now);
+            _now += TimeSpan.FromHours(1);
+            _state.Sweep(_now);
+            Assert.Equal([lookups[0]], TakeDue());
+        }
     }
 
     [Fact]
     public void Deletions_MovesAreAlwaysRejected_AreStillSent()
     {
+        _subscriptions = [];
         Read([.. Enumerable.Range(0, 100).Select(_ => File(++_revision, "junk"u8.ToArray()))]);
         for (var round = 0; round < 10; round++)
         {
-            Sweep().ForEach(_state.OnRemovalFailed);
+            Sweep().ForEach(move => _state.OnRemovalFailed((Move)move));
         }
 
         Read(Next());
-        _now += TimeSpan.FromSeconds(1);
+        Sweep().OfType<Move>().ToList().ForEach(_state.OnRemovalFailed);
 
-        Assert.Contains(Sweep(), removal => removal.FailedPath is null);
+        Assert.Contains(Sweep(TimeSpan.FromSeconds(1)), work => work is Deletion);
     }
 
     [Fact]
-    public void Streams_WhoseCursorsAndBatchesAreGone_AreForgotten()
+    public void File_ItsKeyIsMissing_HoldsBackLaterFilesForTheTimeOfAllAttempts()
     {
-        var idle = _state.OpenCursor(Stream(-1), null);
-        Read([.. Enumerable.Range(0, 30).Select(stream => Next(stream, size: 100_000))]);
-        Sweep();
-        Assert.Equal(11, _state.StreamCount);
+        var foreign = ValueCodec.Create(EncryptionKeys.Parse(EncryptionKeys.Generate()));
+        var locked = File(1, foreign.Encode("", File(1, Stream(0)).Value, compress: false, encrypt: true).ToArray());
+        var page = new DoozerPage([locked, File(2, Stream(1))], new(2), HasMore: false);
 
-        idle.Dispose();
-        Sweep();
+        while (_state.OnPage(page, _now) is not null)
+        {
+            Assert.Empty(Sweep(TimeSpan.FromSeconds(1)));
+        }
 
-        Assert.Equal(10, _state.StreamCount);
-    }
-
-    [Fact]
-    public void LateCursor_ItsBatchWasEvicted_StartsAtTheOldestCachedOne()
-    {
-        Read(Next(size: MiB / 2), Next(size: MiB / 2), Next());
-        Sweep();
-
-        var cursor = _state.OpenCursor(Stream(0), new EventSequenceTokenV2(1));
-
-        Assert.Equal([2, 3, 0], [Attempt(cursor), Attempt(cursor), Attempt(cursor)]);
+        Assert.Equal(2 * AttemptTime, _now);
+        Assert.Equal([typeof(Call), typeof(Move)], Sweep().Select(work => work.GetType()));
     }
 
     [Fact]
     public void Position_QueueIsNeverIdle_StillReturnsToTheStartForReplayedFiles()
     {
         _revision = 5;
-        _state.OpenCursor(Stream(0), null);
         var held = Next();
         Read(held);
         Assert.Equal(new(held.Path, DoozerRead.AtLeast(held.Revision)), _state.BeginRead(_now));
@@ -126,7 +175,8 @@ public sealed class QueueStateTests
 
         Assert.Equal(new(null, DoozerRead.Linearizable), _state.BeginRead(_now));
         _now += ReadPosition.RescanInterval;
-        Assert.Single(_state.OnPage(new([File(1, Stream(1)), held], held.Revision, HasMore: true), _now));
+        _state.OnPage(new([File(1, Stream(1)), held], held.Revision, HasMore: true), _now);
+        Assert.Equal([1, 1], TakeDue().Cast<Lookup>().Select(lookup => lookup.Batches));
         Assert.Equal(held.Path, _state.BeginRead(_now).After);
     }
 
@@ -143,19 +193,6 @@ public sealed class QueueStateTests
         Assert.Equal(DoozerRead.AtLeast(new(3)), _state.BeginRead(_now).Read);
     }
 
-    /// <summary>Returns the revision of the batch that a subscriber gets, or 0 if it has none.</summary>
-    private static long Attempt(IQueueCacheCursor cursor, bool fails = false)
-    {
-        cursor.MoveNextWithResult();
-        var batch = cursor.GetCurrent(out _);
-        if (fails)
-        {
-            cursor.RecordDeliveryFailure();
-        }
-
-        return batch?.SequenceToken.SequenceNumber ?? 0;
-    }
-
     private DoozerEntry Next(int stream = 0, int size = 0) => File(++_revision, Stream(stream), size);
 
     private void Read(params DoozerEntry[] files)
@@ -164,9 +201,35 @@ public sealed class QueueStateTests
         _state.OnPage(new(files, new(_revision), HasMore: false), _now);
     }
 
-    private List<Removal> Sweep()
+    private List<Work> TakeDue()
     {
-        _now += QueueState.SweepInterval;
-        return _state.Sweep(_now);
+        var due = new List<Work>();
+        while (_state.TakeDue(_now) is { } work)
+        {
+            due.Add(work);
+        }
+
+        return due;
+    }
+
+    /// <summary>Lets time pass, answers the lookups, and returns the other work.</summary>
+    private List<Work> Sweep(TimeSpan? pause = null)
+    {
+        _now += pause ?? QueueState.SweepInterval;
+        _state.Sweep(_now);
+        var due = new List<Work>();
+        while (_state.TakeDue(_now) is { } work)
+        {
+            if (work is Lookup lookup)
+            {
+                _state.OnFound(lookup, _subscriptions);
+            }
+            else
+            {
+                due.Add(work);
+            }
+        }
+
+        return due;
     }
 }

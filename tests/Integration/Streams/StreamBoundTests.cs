@@ -13,6 +13,7 @@ public sealed class StreamBoundTests
 {
     private const int MiB = 1 << 20;
     private static readonly byte[] Event = [1];
+    private static readonly DoozerCompare Plain = new("/encrypted", CompareKind.At, Revision.Missing);
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
@@ -114,13 +115,29 @@ public sealed class StreamBoundTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Move_StoreIsTooFullForEvents_KeepsTheBatchAndOmitsItsRecord()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        var queued = $"{Batches.Queue}/1";
+        await cluster.Client.CreateAsync(queued, new byte[85_000]);
+        var failed = new FailedFiles(cluster.Client, Batches.Files, new(Encrypts: false, ValueCodec.Create()));
+
+        await failed.MoveAsync(new(queued, Batch: null, [new(FailureCause.Unreadable, "junk")]), default);
+
+        Assert.Equal($"{Root}/failed/0/1", Assert.Single(await cluster.Client.WalkAsync($"{Root}/**").ToListAsync()).Path);
+    }
+
+    [Fact]
     public async Task Batch_AboveOneMiB_IsRejectedWithoutAWrite()
     {
         var store = ScriptedCommits.Create();
         using var publisher = new Publisher(store.Client, new FakeTimeProvider());
 
-        await publisher.AppendAsync("/queue", new byte[MiB]);
-        var error = await Assert.ThrowsAsync<DoozerException>(() => publisher.AppendAsync("/queue", new byte[MiB + 1]));
+        await publisher.TryAppendAsync("/queue", new byte[MiB], Plain);
+        var error = await Assert.ThrowsAsync<DoozerException>(
+            () => publisher.TryAppendAsync("/queue", new byte[MiB + 1], Plain));
 
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
         Assert.Single(store.Commits);
@@ -135,7 +152,7 @@ public sealed class StreamBoundTests
         using var publisher = new Publisher(client, time);
         var file = new byte[500_000];
 
-        var calls = Enumerable.Range(0, 140).Select(_ => publisher.AppendAsync("/queue", file)).ToList();
+        var calls = Enumerable.Range(0, 140).Select(_ => publisher.TryAppendAsync("/queue", file, Plain)).ToList();
 
         Assert.Equal(2, store.Count);
         Assert.False(calls[2].IsCompleted);
@@ -145,7 +162,7 @@ public sealed class StreamBoundTests
             calls[2..], call => Assert.ThrowsAsync<DoozerUnavailableException>(() => call.WaitAsync(TestTimes.Hang)));
         store.Reply.SetResult(new(true, new(1), []));
         await Task.WhenAll(calls[..2]);
-        await publisher.AppendAsync("/queue", file);
+        await publisher.TryAppendAsync("/queue", file, Plain);
         Assert.Equal(3, store.Count);
     }
 

@@ -1,36 +1,205 @@
 using System.Runtime.CompilerServices;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Providers.Streams.Common;
+using Orleans.Streams;
+using Orleans.Streams.Filtering;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
-/// <summary>Subscribers that are late, slow or failing, with Orleans' real agent.</summary>
+/// <summary>Subscribers that are late, slow or failing, in real silos.</summary>
 [Trait(Tier.Name, Tier.Ci)]
 public sealed class StreamDeliveryTests
 {
     [Fact]
-    public async Task Subscriber_HandshakeWaitsUntilItsEventIsDeleted_MissesNothingAndNeitherDoOtherStreams()
+    public async Task NewSubscriber_KeepsItsTurn_MissesNothingAndDelaysNoOtherStream()
     {
         await using var application = new StreamApplication();
         await application.StartAsync();
         var racing = KeysInOneQueue(Explicit, "racing", 4);
         var others = KeysInOneQueue(Implicit, "other", 8);
-
-        // These events precede the subscribers. They make the agent know the streams.
         await application.PublishAsync(racing, [-1], Explicit);
-        await application.PublishAsync(others, [0]);
         await application.UntilFilesAsync(queued: 0);
+
         var calls = Task.WhenAll(racing.Select(key => application.Grain(key).SubscribeAndPublishAsync(0)));
         await Wait.UntilAsync(() => application.Inbox.Published.Count == racing.Length, "the subscribers have published");
-        await application.UntilFilesAsync(queued: 0);
+        await Task.WhenAll(others.Select(key => application.StreamOf(key).OnNextAsync(new(0) { Body = new byte[300_000] })));
+        await application.UntilFilesAsync(queued: racing.Length);
         application.Inbox.Gate.SetResult();
         await calls;
-        await Task.WhenAll(
-            application.PublishAsync(racing, Enumerable.Range(1, 50), Explicit),
-            application.PublishAsync(others, Enumerable.Range(1, 50)));
 
-        await application.ExpectAsync([.. racing, .. others], Enumerable.Range(0, 51));
+        await application.ExpectAsync([.. racing, .. others], [0]);
+    }
+
+    [Fact]
+    public async Task Subscriber_UnsubscribesWhileItFails_ReleasesItsEventsAndTheOtherGetsAll()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        application.Inbox.Work = (key, _) => key == "leaves" ? throw new InvalidOperationException("a bug") : Task.CompletedTask;
+        await application.Grain("leaves").SubscribeAsync();
+        await application.StreamOf("leaves", Explicit).SubscribeAsync(application.Inbox.ObserverOf("stays"));
+        await application.PublishAsync(["leaves"], [0, 1, 2], Explicit);
+        await application.Inbox.ExpectAsync("stays", 0, 1, 2);
+        await application.UntilFilesAsync(queued: 3);
+
+        await application.Grain("leaves").UnsubscribeAsync();
+
+        await application.UntilFilesAsync(queued: 0);
+    }
+
+    [Fact]
+    public async Task Client_HasLeftWithoutUnsubscribing_LosesItsSubscriptionAndFailsNoBatch()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var departed = await application.Cluster.AddRoutingSiloAsync();
+        await application.StreamOf("room", Explicit, departed.ServiceProvider).SubscribeAsync(application.Inbox.ObserverOf("left"));
+        await departed.StopSiloAsync(stopGracefully: true);
+
+        await application.PublishAsync(["room"], [0, 1], Explicit);
+
+        await application.UntilFilesAsync(queued: 0);
+        Assert.Empty(await application.ListSubscriptionRecordsAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Event_HasAnotherTypeThanItsSubscription_FailsUnlessThatTypeIsIgnored(bool isIgnored)
+    {
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(
+                Provider, streams => streams.IgnoredEventTypes.Add(isIgnored ? typeof(IConvertible) : typeof(Uri))),
+        };
+        await application.StartAsync();
+
+        await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key").OnNextAsync("text");
+        await application.PublishAsync(["key"], [0]);
+
+        await application.Inbox.ExpectAsync("key", 0);
+        await application.UntilFilesAsync(queued: 0, failed: isIgnored ? 0 : 1);
+        Assert.All(await application.ReadReasonsAsync(), record => Assert.Contains("System.String", record.ToString()));
+    }
+
+    [Fact]
+    public async Task ClientSubscription_TakesAnotherType_FailsTheBatchAlthoughAGrainHasHandledIt()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key")
+            .SubscribeAsync((_, _) => Task.CompletedTask);
+
+        await application.PublishAsync(["key"], [0]);
+
+        await application.Inbox.ExpectAsync("key", 0);
+        Assert.Equal("Rejected", (await application.UntilFailureAsync()).Cause);
+    }
+
+    [Fact]
+    public async Task Subscription_IsNotResumed_FailsItsBatchUnlessTheGrainHasSubscribedAgain()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var grain = application.Grain("forgetful");
+        application.Inbox.Resumes = false;
+        await grain.SubscribeAsync();
+        await grain.DeactivateAsync();
+
+        await application.PublishAsync(["forgetful"], [0], Explicit);
+        var failure = await application.UntilFailureAsync();
+        await grain.SubscribeAsync();
+        await application.PublishAsync(["forgetful"], [1], Explicit);
+
+        Assert.Equal(("NoHandler", $"{grain.GetGrainId()}"), (failure.Cause, failure.Subscriber));
+        await application.Inbox.ExpectAsync("forgetful", 1);
+        await application.UntilFilesAsync(queued: 0, failed: 1);
+    }
+
+    [Fact]
+    public async Task Key_DoesNotFitAnImplicitSubscriber_FailsOnlyItsOwnBatchForThatSubscriber()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var mistyped = KeysInOneQueue(Guids, "no-guid", 1);
+        string[] others = [.. KeysInOneQueue(Implicit, "other", 4), ""];
+        await application.StreamOf(mistyped[0], Guids).SubscribeAsync(application.Inbox.ObserverOf("client"));
+        await application.StreamOf("", Explicit).SubscribeAsync(application.Inbox.ObserverOf(""));
+
+        await application.PublishAsync(mistyped, [0], Guids);
+        await application.PublishAsync(others[..^1], [0]);
+        await application.PublishAsync([""], [0], Explicit);
+
+        await application.ExpectAsync([.. others, "client"], [0]);
+        Assert.Equal("Rejected", (await application.UntilFailureAsync()).Cause);
+    }
+
+    [Fact]
+    public async Task Handler_OutlastsTheTimeoutOfItsCall_RunsOnce()
+    {
+        var timeouts = 0;
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(Provider).AddOutgoingGrainCallFilter(context =>
+                OrleansInternals.FindBatch(context) is null ? context.Invoke() : TimeOutAsync(context)),
+        };
+        await application.StartAsync();
+        application.Inbox.Work = (_, _) => application.Inbox.Gate.Task;
+
+        // The third call follows two pauses, so the handler counts as slow.
+        await application.PublishAsync(["slow"], [0]);
+        await Wait.UntilAsync(() => Volatile.Read(ref timeouts) >= 4, "the calls have timed out");
+        application.Inbox.Gate.SetResult();
+
+        await application.UntilFilesAsync(queued: 0);
+        Assert.Single(application.Inbox.Deliveries);
+
+        Task TimeOutAsync(IOutgoingGrainCallContext context)
+        {
+            var call = context.Invoke();
+            return Interlocked.Increment(ref timeouts) < 4 ? Task.FromException(new TimeoutException()) : call;
+        }
+    }
+
+    [Fact]
+    public async Task Readers_StopWhileCallsHangOrFail_DoNotWaitForThem()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        var calls = 0;
+        application.Inbox.Work = (key, _) =>
+        {
+            Interlocked.Increment(ref calls);
+            return key == "hangs" ? application.Inbox.Gate.Task : throw new InvalidOperationException("a bug");
+        };
+        await application.PublishAsync(["hangs", "throws"], [0]);
+        await Wait.UntilAsync(() => Volatile.Read(ref calls) >= 3, "the subscribers were called");
+
+        await application.Cluster.ClusterClient.GetGrain<IManagementGrain>(0)
+            .SendControlCommandToProvider<PersistentStreamProvider>(Provider, (int)PersistentStreamProviderCommand.StopAgents, null)
+            .WaitAsync(TestTimes.Hang / 2);
+
+        await application.UntilFilesAsync(queued: 2);
+    }
+
+    [Fact]
+    public async Task Filter_RejectsEventsByASubscriptionsData_DeliversTheOthersAndFailsNone()
+    {
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => silo.AddDoozerStreams(Provider).AddStreamFilter<NumberFilter>(Provider),
+        };
+        await application.StartAsync();
+        await application.StreamOf("key", Explicit).SubscribeAsync(application.Inbox.ObserverOf("one"), token: null, "1");
+        await application.StreamOf("key", Explicit)
+            .SubscribeAsync(application.Inbox.ObserverOf("two"), StreamSubscriptionStartPosition.Latest, "2");
+
+        await application.PublishAsync(["key"], [0, 1, 2], Explicit);
+
+        await application.UntilFilesAsync(queued: 0);
+        await application.Inbox.ExpectAsync("one", 1);
+        await application.Inbox.ExpectAsync("two", 2);
     }
 
     [Fact]
@@ -81,11 +250,18 @@ public sealed class StreamDeliveryTests
         var failed = await application.Store.WalkAsync($"{Root}/failed/0/*").ToListAsync();
         Assert.Equal("junk", failed[1].Text);
         await application.Log.UntilAsync(line => line.Contains(poisoned) && line.Contains(failed[2].Path));
+        var record = (await application.ReadReasonsAsync())[2];
+        var failure = record.GetProperty("failures")[0];
+        Assert.Equal((poisoned, 3), (record.GetProperty("key").GetString(), failure.GetProperty("attempts").GetInt32()));
+        Assert.InRange(record.GetProperty("published").GetDateTimeOffset(), DateTimeOffset.UnixEpoch, failed[2].Time!.Value);
+        Assert.EndsWith($"/{poisoned}", failure.GetProperty("subscriber").GetString());
+        Assert.Contains("the subscriber fails", failure.GetProperty("reason").GetString());
 
         inbox.Work = (_, _) => Task.CompletedTask;
         await application.Store.Transaction()
             .Delete(failed[2].Path).Set(failed[2].Path.Replace("/failed", ""), failed[2].Value).CommitAsync();
         await inbox.ExpectAsync(poisoned, 1, 2, 3, 4, 5, 0);
+        await Wait.UntilAsync(async () => (await application.ReadReasonsAsync()).Count == 2, "the batch's record is deleted");
     }
 
     [Theory]
@@ -133,7 +309,7 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
-    public async Task Subscriber_Hangs_DelaysNoOtherStreamOfItsQueueAndKeepsOnlyItsFile()
+    public async Task Subscriber_HangsWithMoreThanTheCacheHolds_DelaysNoOtherStreamOfItsQueue()
     {
         await using var application = new StreamApplication();
         await application.StartAsync();
@@ -141,13 +317,17 @@ public sealed class StreamDeliveryTests
         var others = KeysInOneQueue(Implicit, "other", 16);
         application.Inbox.Work = (key, _) => key == hung[0] ? application.Inbox.Gate.Task : Task.CompletedTask;
 
-        await application.PublishAsync(hung, [0]);
+        for (var number = 0; number < 12; number++)
+        {
+            await application.StreamOf(hung[0]).OnNextAsync(new(number) { Body = new byte[500_000] });
+        }
+
         await application.PublishAsync(others, Enumerable.Range(0, 300));
 
         await application.ExpectAsync(others, Enumerable.Range(0, 300));
-        await application.UntilFilesAsync(queued: 1);
+        await application.UntilFilesAsync(queued: 12);
         application.Inbox.Gate.SetResult();
-        await application.ExpectAsync(hung, [0]);
+        await application.ExpectAsync(hung, Enumerable.Range(0, 12));
     }
 
     [Fact]
@@ -198,10 +378,15 @@ public sealed class StreamDeliveryTests
         await RepeatAsync(() => application.PublishAsync(keys, [3, 4]));
 
         await application.ExpectAsync(keys, Enumerable.Range(0, 5));
-        await Wait.UntilAsync(async () => !(await store.Client.StatAsync(Root)).Exists, "all files are deleted");
+        await Wait.UntilAsync(async () => !await store.Client.WalkAsync($"{Root}/*/*").AnyAsync(), "all files are deleted");
 
         // A busy machine can exceed the short timeout. Repeated events do not change the first deliveries.
         static Task RepeatAsync(Func<Task> publish) =>
             Wait.UntilAsync(async () => await Record.ExceptionAsync(publish) is null, "the events are acknowledged");
+    }
+
+    private sealed class NumberFilter : IStreamFilter
+    {
+        public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => $"{((Numbered)item).Number}" == filterData;
     }
 }

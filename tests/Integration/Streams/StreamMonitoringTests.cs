@@ -115,13 +115,15 @@ public sealed class StreamMonitoringTests : IsolatedStoreTest
 
         await application.PublishAsync(["key"], [0]);
         await application.ExpectAsync(["key"], [0]);
-        await Wait.UntilAsync(() => !store.Current.Stat(StreamApplication.Root).Exists, "the file is deleted");
+        await Wait.UntilAsync(() => !Enumerable.Range(0, 8).Any(IsQueued), "the file is deleted");
         var revision = store.Current.Revision;
         var reads = spans.Count;
         await Wait.UntilAsync(() => spans.Count >= reads + StreamFiles.QueueCount, "each idle queue was read again");
 
         Assert.Equal(revision, store.Current.Revision);
         Assert.Equal(["Commit traced True"], spans.Where(span => span.EndsWith("True", StringComparison.Ordinal)));
+
+        bool IsQueued(int queue) => store.Current.Stat($"{StreamApplication.Root}/{queue}").Exists;
     }
 
     private static async Task<HealthReportEntry> CheckAsync(IHost host) =>

@@ -42,7 +42,7 @@ public sealed class StreamRouteTests : IsolatedStoreTest
             "second store" => application.Cluster.ClusterClient.GetDoozer("queues"),
             _ => Store.Client,
         };
-        var first = await expected.WaitAsync($"{Root}/**", start.Next).WaitAsync(TestTimes.Hang);
+        var first = await expected.WaitAsync($"{Root}/*/*", start.Next).WaitAsync(TestTimes.Hang);
         Assert.StartsWith("batch/1 ", first.Text, StringComparison.Ordinal);
     }
 

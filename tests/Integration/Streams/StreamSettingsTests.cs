@@ -50,6 +50,7 @@ public sealed class StreamSettingsTests
     [Theory]
     [InlineData("PartitionCount", "4")]
     [InlineData("MaxAttempts", "many")]
+    [InlineData("Encrypt", "maybe")]
     [InlineData("ConnectionName", "missing")]
     [InlineData("ConnectionString", "")]
     public void Section_InvalidSetting_FailsAndNamesIt(string key, string value)
@@ -115,30 +116,15 @@ public sealed class StreamSettingsTests
         Assert.Single(application.Log.Of(typeof(ClientLocationCheck).FullName!));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Start_StateIsEncrypted_WarnsOnceThatEventsAreNot(bool encrypts)
+    [Fact]
+    public async Task Start_OrleansLacksANonpublicMember_FailsAndNamesIt()
     {
-        using var log = new LogLines();
-        using var host = ApplicationSilo.Build(
-            silo => silo.AddDoozerStreams(Provider, UnreachableCluster.Uri)
-                .AddDoozerGrainStorageAsDefault(UnreachableCluster.Uri)
-                .AddDoozerGrainStorage("PubSubStore", UnreachableCluster.Uri)
-                .Services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
-                {
-                    storage.Encrypt = encrypts;
-                    storage.EncryptionKeys = EncryptionKeys.Parse(EncryptionKeys.Generate());
-                }),
-            log);
+        var other = typeof(IManagementGrain).Assembly;
 
-        foreach (var validator in host.Services.GetServices<IConfigurationValidator>())
-        {
-            validator.ValidateConfiguration();
-        }
+        var error = await FailAsync(silo =>
+            silo.AddDoozerStreams(Provider, UnreachableCluster.Uri).Services.AddSingleton(_ => new OrleansInternals(other, other)));
 
-        Assert.Equal(
-            encrypts ? 1 : 0, log.Of(typeof(UnencryptedFeature).FullName!).Count(line => line.Contains($"'{Provider}'")));
+        Assert.Contains("StreamHandshakeToken", error.Message);
     }
 
     [Fact]

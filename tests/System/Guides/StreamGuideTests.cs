@@ -53,18 +53,23 @@ public sealed class StreamGuideTests
         await Wait.UntilAsync(
             async () => names.TrueForAll((await http.GetStringAsync(metrics)).Contains), "the gauges are exported");
         Assert.Contains("/orleans-stream/default/events/failed", await FollowAsync("Monitor the backlog"));
-        Assert.Contains("batch/1 notes north", await FollowAsync("Find failed events"));
+        var reasons = await FollowAsync("Find failed events");
+        Assert.Contains("north", reasons);
+        Assert.Contains("the subscriber fails", reasons);
         using var printed = new StringWriter();
         await Snippets.PrintFailedEventsAsync(silo.Doozer, silo.Services.GetRequiredService<Serializer>(), printed);
         Assert.Contains("notes/north [\"sold out\"]", printed.ToString());
 
         Volatile.Write(ref isRepaired, true);
         await FollowAsync("Deliver failed events again");
-        await Wait.UntilAsync(async () => !(await silo.Doozer.StatAsync("/orleans-stream")).Exists, "no file remains");
+        await Wait.UntilAsync(async () => !await HasFilesAsync(), "no file remains");
         await FollowAsync("Deliver failed events again");
         Assert.Equal(["sold out"], received);
-        Assert.False((await silo.Doozer.StatAsync("/orleans-stream")).Exists);
+        Assert.False(await HasFilesAsync());
         await client.StopAsync();
+
+        ValueTask<bool> HasFilesAsync() =>
+            silo.Doozer.WalkAsync("/orleans-stream/**").AnyAsync(file => !file.Path.Contains("/subscribers/"));
 
         async Task<string> FollowAsync(string heading)
         {

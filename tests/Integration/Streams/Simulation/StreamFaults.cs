@@ -6,10 +6,20 @@ internal sealed class StreamFaults(Random random)
     /// <summary>Gets or sets whether faults occur. The end of a run has none.</summary>
     public bool AreOn { get; set; } = true;
 
-    /// <summary>Gets whether batches are large enough for the bounds of memory. No handshake is late in such a run.</summary>
+    /// <summary>Gets whether batches are large enough for the bounds of memory.</summary>
     public bool HasLargeBatches { get; } = random.Next(8) == 0;
 
-    public double FailedDeliveries { get; } = Draw(random, 0.4);
+    public double FailedCalls { get; } = Draw(random, 0.4);
+
+    /// <summary>Gets the probability that a call times out although its handler succeeds.</summary>
+    public double LostAnswers { get; } = Draw(random, 0.1);
+
+    public double BadEvents { get; } = Draw(random, 0.1);
+
+    public double Departures { get; } = Draw(random, 0.005);
+
+    /// <summary>Gets the probability that the class of an implicit subscriber disappears or returns.</summary>
+    public double Deployments { get; } = Draw(random, 0.03);
 
     public double Hangs { get; } = Draw(random, 0.98);
 
@@ -26,7 +36,7 @@ internal sealed class StreamFaults(Random random)
     public double Replays { get; } = Draw(random, 0.01);
 
     /// <summary>Gets whether the run has a documented cause of repeated events.</summary>
-    public bool CanRepeat => Stops + Crashes + SecondOwners + Restores + Replays > 0;
+    public bool CanRepeat => LostAnswers + Stops + Crashes + SecondOwners + Restores + Replays > 0;
 
     public bool Happens(double probability) => AreOn && random.NextDouble() < probability;
 

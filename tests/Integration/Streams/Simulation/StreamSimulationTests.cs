@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
-/// <summary>Drives the reader's decisions through late subscribers, failures, two owners and restores.</summary>
+/// <summary>Drives the reader's decisions through changing subscribers, failures, two owners and restores.</summary>
 public sealed class StreamSimulationTests
 {
     [Fact]
@@ -17,14 +17,24 @@ public sealed class StreamSimulationTests
         Run((int)(variant % 200_000) * Count, Count);
     }
 
+    [Theory]
+    [InlineData(StreamBug.DeletionAfterFirstSubscriber, "deleted too early")]
+    [InlineData(StreamBug.FailureCountsAsHandled, "deleted too early")]
+    [InlineData(StreamBug.LookupIsCached, "deleted too early")]
+    [InlineData(StreamBug.AbsentClassIsOmitted, "deleted too early")]
+    [InlineData(StreamBug.MoveKeepsNoCopy, "deleted too early")]
+    [InlineData(StreamBug.MoveReportedBeforeItIsDurable, "overtakes")]
+    public void Simulation_ReaderHasAnInjectedBug_FindsIt(StreamBug bug, string finding) => Assert.Contains(
+        Enumerable.Range(0, 200).Select(seed => Record.Exception(new StreamWorld(seed, bug).Run)),
+        failure => failure?.Message.Contains(finding, StringComparison.Ordinal) == true);
+
     private static void Run(int first, int count)
     {
         var delivered = 0;
         var failed = 0;
-        var late = 0;
         foreach (var seed in Enumerable.Range(first, count))
         {
-            var world = new StreamWorld(seed);
+            var world = new StreamWorld(seed, StreamBug.None);
             if (Record.Exception(world.Run) is { } failure)
             {
                 Assert.Fail($"seed {seed}: {failure}");
@@ -32,10 +42,9 @@ public sealed class StreamSimulationTests
 
             delivered += world.Subscribers.Sum(each => each.Owed.Intersect(each.Received).Count());
             failed += world.Subscribers.Sum(each => each.Owed.Except(each.Received).Count());
-            late += world.Subscribers.Sum(each => each.Owed.Intersect(each.Unprotected).Count());
         }
 
-        // The exceptions must not have excused everything.
-        Assert.True(delivered > 50 * count && failed > count / 2 && late > count / 2, $"{delivered}, {failed} and {late} events");
+        // Departures and restores must not have excused everything.
+        Assert.True(delivered > 50 * count && failed > count / 2, $"{delivered} delivered and {failed} failed events");
     }
 }

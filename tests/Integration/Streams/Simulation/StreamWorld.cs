@@ -1,4 +1,3 @@
-using Orleans.Streams;
 using Tree = System.Collections.Immutable.ImmutableSortedDictionary<string, Orleans.Doozer.DoozerEntry>;
 
 namespace Orleans.Doozer.Streaming.Tests;
@@ -8,30 +7,31 @@ namespace Orleans.Doozer.Streaming.Tests;
 /// </summary>
 internal sealed class StreamWorld
 {
-    public const int MaxAttempts = 3;
-
     private const int Streams = 4;
     private const int FaultySteps = 1000;
-    private const int MaxCalmSteps = 50_000;
+    private const int MaxCalmSteps = 100_000;
     private const int LargeBatchBytes = 150_000;
 
     // A page exceeds 1 MiB by at most one batch.
-    private const long MaxHeldBytes = QueueState.MaxPendingBytes + BatchCache.MaxRecentBytes + (1 << 20) + (2 * LargeBatchBytes);
+    private const long MaxCachedBytes = BatchCache.MaxCachedBytes + (1 << 20) + (2 * LargeBatchBytes);
 
-    private readonly List<ModelAgent> _agents = [];
-
-    // A replayed file has a new revision, and stands for the event with its name.
-    private readonly Dictionary<long, long> _replays = [];
+    private readonly List<ModelReader> _readers = [];
+    private readonly Dictionary<long, TimeSpan> _published = [];
     private Tree? _backup;
     private long _backedUpAt;
 
-    public StreamWorld(int seed)
+    public StreamWorld(int seed, StreamBug bug)
     {
+        Bug = bug;
         Random = new(seed);
         Faults = new(Random);
         Store = new(Random);
-        _agents.Add(new(this));
+        _readers.Add(new(this));
     }
+
+    public static RetryPolicy Policy { get; } = new(2, TimeSpan.FromSeconds(1), _ => TimeSpan.FromMilliseconds(300));
+
+    public StreamBug Bug { get; }
 
     public Random Random { get; }
 
@@ -41,10 +41,12 @@ internal sealed class StreamWorld
 
     public List<ModelSubscriber> Subscribers { get; } = [];
 
+    /// <summary>Gets the events whose move to <c>failed</c> has been durable.</summary>
+    public HashSet<long> EverFailed { get; } = [];
+
     public TimeSpan Now { get; private set; }
 
-    public long NumberOf(IBatchContainer batch) =>
-        _replays.GetValueOrDefault(batch.SequenceToken.SequenceNumber, batch.SequenceToken.SequenceNumber);
+    public static long NumberOf(string path) => long.Parse(path[^16..], null);
 
     public void Run()
     {
@@ -53,82 +55,132 @@ internal sealed class StreamWorld
             ActAsUsers();
             MoveTheQueue();
             ActAsOperator();
-            StepAnAgent();
+            for (var turn = 0; turn < 3; turn++)
+            {
+                StepAReader();
+            }
         }
 
         Faults.AreOn = false;
-        for (var step = 0; Store.Queued.Any() || _agents.Exists(agent => agent.IsBusy); step++)
+        for (var step = 0; Store.Queued.Any() || _readers.Exists(reader => reader.State.IndexBytes > 0); step++)
         {
-            Assert.True(step < MaxCalmSteps, "the queue does not drain");
-            StepAnAgent();
+            Assert.True(step < MaxCalmSteps, "the queue does not drain, or a reader keeps memory");
+            StepAReader();
         }
 
-        Subscribers.ForEach(Check);
+        Assert.All(_readers, reader => Assert.Equal(0, reader.State.CachedBytes));
+        foreach (var number in _published.Keys)
+        {
+            CheckKept(number);
+        }
     }
 
-    private static long NumberOf(DoozerEntry file) => long.Parse(file.Path[^16..], null);
-
-    private void StepAnAgent()
+    /// <summary>Applies a reader's transaction, which must not remove the last copy of an event that is still owed.</summary>
+    public Revision Commit(DoozerTransaction transaction)
     {
-        Now += TimeSpan.FromMilliseconds(Random.Next(60));
-        var agent = _agents[Random.Next(_agents.Count)];
-        agent.Step();
-        Assert.True(agent.HeldBytes <= MaxHeldBytes, $"the reader holds {agent.HeldBytes} bytes");
-        if (_agents.Count > 1)
+        var revision = Store.Apply(transaction.Then);
+        foreach (var write in transaction.Then)
         {
-            ExcuseNewSubscribers();
+            if (write.Kind == WriteKind.Set)
+            {
+                EverFailed.Add(NumberOf(write.Path));
+            }
+
+            CheckKept(NumberOf(write.Path));
         }
+
+        return revision;
+    }
+
+    /// <summary>Requires that each subscriber of a failed batch has had its time.</summary>
+    public void CheckMove(Move move)
+    {
+        var number = NumberOf(move.Path);
+        Assert.NotEmpty(move.Failures);
+        foreach (var failure in move.Failures.Where(each => each.Cause is FailureCause.Error or FailureCause.Absent))
+        {
+            Assert.True(
+                Now - _published[number] >= Policy.MaxAttempts * Policy.AttemptTime, $"the event {number} has failed too early");
+            Assert.True(
+                failure.Cause == FailureCause.Absent || Subscribers.Sum(each => each.FailedCalls(number)) >= Policy.MaxAttempts,
+                $"the event {number} has failed before its last attempt");
+        }
+    }
+
+    private void CheckKept(long number)
+    {
+        var queued = DoozerWrite.AppendedPath(Batches.Queue, new(number));
+        var isKept = Store.Files.ContainsKey(queued) || Store.Files.ContainsKey(Batches.Files.FailedPathOf(queued));
+        var isOwed = Subscribers.Exists(each => each.Owed.Contains(number) && !each.Received.Contains(number));
+        Assert.True(isKept || !isOwed, $"the event {number} is deleted too early");
+    }
+
+    private void StepAReader()
+    {
+        Now += TimeSpan.FromMilliseconds(Random.Next(30));
+        var reader = _readers[Random.Next(_readers.Count)];
+        reader.Step();
+        Assert.InRange(reader.State.CachedBytes, 0, MaxCachedBytes);
     }
 
     private void ActAsUsers()
     {
         var stream = Batches.Stream(Random.Next(Streams));
+        var subscribers = Subscribers.FindAll(each => each.Stream == stream && !each.HasLeft);
         if (Faults.Happens(0.12))
         {
             var number = Store.Revision + 1;
             Store.Append(Batches.File(number, stream, Faults.HasLargeBatches ? Random.Next(LargeBatchBytes) : 0));
-            Subscribers.FindAll(each => each.Stream == stream).ForEach(each => each.Owed.Add(number));
+            _published.Add(number, Now);
+            subscribers.ForEach(each => each.Owed.Add(number));
         }
 
-        if (Faults.Happens(Subscribers.Count < 3 ? 0.1 : 0.005))
+        if (Faults.Happens(Subscribers.Count < 4 ? 0.1 : 0.005))
         {
-            Subscribers.Add(new(stream));
-            _agents.ForEach(agent => agent.AddSubscriber(Subscribers[^1], isLate: !Faults.HasLargeBatches));
+            Subscribers.Add(new(this, stream, Subscribers.Count, isImplicit: Random.Next(2) == 0));
         }
 
-        if (Faults.Happens(0.005))
+        if (subscribers.Count == 0)
         {
-            _agents[0].ForgetIdleStreams();
+            return;
+        }
+
+        var subscriber = subscribers[Random.Next(subscribers.Count)];
+        if (Faults.Happens(Faults.Departures))
+        {
+            subscriber.Leave();
+        }
+        else if (subscriber.IsImplicit && Faults.Happens(Faults.Deployments))
+        {
+            subscriber.IsAbsent = !subscriber.IsAbsent;
         }
     }
 
     private void MoveTheQueue()
     {
-        if (_agents.Count == 1 && Faults.Happens(Faults.SecondOwners))
+        if (_readers.Count == 1 && Faults.Happens(Faults.SecondOwners))
         {
-            _agents.Add(new(this));
-            ExcuseNewSubscribers();
+            _readers.Add(new(this));
         }
 
-        if (Faults.Happens(_agents.Count > 1 ? 0.02 : Faults.Stops))
+        if (Faults.Happens(_readers.Count > 1 ? 0.02 : Faults.Stops))
         {
-            _agents[0].Stop();
-            RemoveOldestAgent();
+            _readers[0].Stop();
+            RemoveOldestReader();
         }
 
         if (Faults.Happens(Faults.Crashes))
         {
-            RemoveOldestAgent();
+            RemoveOldestReader();
         }
     }
 
-    private void RemoveOldestAgent()
+    private void RemoveOldestReader()
     {
-        _agents.RemoveAt(0);
-        ExcuseNewSubscribers();
-        if (_agents.Count == 0)
+        _readers.RemoveAt(0);
+        if (_readers.Count == 0)
         {
-            _agents.Add(new(this));
+            _readers.Add(new(this));
         }
     }
 
@@ -142,9 +194,7 @@ internal sealed class StreamWorld
         if (Faults.Happens(Faults.Replays) && Store.Failed.FirstOrDefault() is { } failed)
         {
             var queued = failed.Path.Replace("/failed", "", StringComparison.Ordinal);
-            var revision = Store.Apply(new(WriteKind.Delete, failed.Path), new(WriteKind.Set, queued, failed.Value));
-            _replays.Add(revision.Value, NumberOf(failed));
-            ExcuseNewSubscribers();
+            Store.Apply(new(WriteKind.Delete, failed.Path), new(WriteKind.Set, queued, failed.Value));
         }
 
         if (Faults.Happens(Faults.Restores))
@@ -166,30 +216,5 @@ internal sealed class StreamWorld
         Store.Restore(_backup);
         _backup = null;
         Subscribers.ForEach(each => each.Owed.RemoveWhere(number => number > _backedUpAt));
-        ExcuseNewSubscribers();
-    }
-
-    private void ExcuseNewSubscribers() => Subscribers.ForEach(each => each.ExcuseUnprotected());
-
-    private void Check(ModelSubscriber subscriber)
-    {
-        var failed = Store.Failed.Select(NumberOf).ToList();
-        var lost = subscriber.Owed.Except(subscriber.Received).Except(failed).ToList();
-        Assert.True(lost.Count == 0, $"events of {subscriber.Stream} are lost: {string.Join(' ', lost)}");
-
-        var early = subscriber.Owed.Intersect(failed)
-            .Where(number => !Subscribers.Exists(each => HasUsedUpAttempts(each, number)));
-        Assert.False(early.Any(), $"events of {subscriber.Stream} failed before their last attempt: {string.Join(' ', early)}");
-
-        var first = subscriber.Received.Distinct().Where(subscriber.Owed.Contains)
-            .Where(number => !HasUsedUpAttempts(subscriber, number)).ToList();
-        Assert.True(
-            first.SequenceEqual(first.Order()), $"events of {subscriber.Stream} are reordered: {string.Join(' ', first)}");
-
-        var owed = subscriber.Received.FindAll(subscriber.Owed.Contains);
-        Assert.True(Faults.CanRepeat || owed.Distinct().Count() == owed.Count, $"events of {subscriber.Stream} are repeated");
-
-        static bool HasUsedUpAttempts(ModelSubscriber subscriber, long number) =>
-            subscriber.Failures.GetValueOrDefault(number) >= MaxAttempts;
     }
 }

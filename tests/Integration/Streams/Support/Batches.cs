@@ -9,6 +9,10 @@ internal static class Batches
     public static Serializer Serializer { get; } =
         new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
 
+    public static EncryptionKeys Keys { get; } = EncryptionKeys.Parse(EncryptionKeys.Generate());
+
+    public static BatchDecoder Decoder { get; } = new(Serializer, ValueCodec.Create(Keys));
+
     public static StreamFiles Files { get; } = new("shop", "events");
 
     public static string Queue => Files.QueueOf(0);

@@ -27,6 +27,9 @@ internal sealed class Inbox
     /// <summary>Gets or sets what an implicit subscriber does when it activates.</summary>
     public Func<Task> Activate { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>Gets or sets whether an explicit subscriber resumes its subscriptions when it activates.</summary>
+    public bool Resumes { get; set; } = true;
+
     public static Inbox Of(IServiceProvider services) => services.GetRequiredService<Inbox>();
 
     public IAsyncObserver<Numbered> ObserverOf(string subscriber) => new Observer(this, subscriber);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
@@ -13,6 +14,7 @@ internal sealed class StreamApplication : IAsyncDisposable
     public const string Provider = "events";
     public const string Implicit = "implicit-numbers";
     public const string Explicit = "explicit-numbers";
+    public const string Guids = "implicit-guids";
     public const string Root = "/orleans-stream/shop/events";
 
     private static readonly HashRingBasedStreamQueueMapper Queues = new(new(), Provider);
@@ -85,6 +87,24 @@ internal sealed class StreamApplication : IAsyncDisposable
         async () => await Store.WalkAsync($"{Root}/*/*").CountAsync() == queued
             && await Store.WalkAsync($"{Root}/failed/*/*").CountAsync() == failed,
         $"{queued} files are queued, and {failed} have failed");
+
+    /// <summary>Returns the records of <c>PubSubStore</c> that are not cleared.</summary>
+    public async Task<List<DoozerEntry>> ListSubscriptionRecordsAsync() => await Store.WalkAsync("/grain/shop/PubSubStore/**")
+        .Where(file => !OrleansFiles.IsLeftByClear(file.Path, file.Value.Span)).ToListAsync();
+
+    /// <summary>Returns the records of the failed batches, in the order of their queues and their publication.</summary>
+    public async Task<List<JsonElement>> ReadReasonsAsync() => await Store.WalkAsync($"{Root}/failed/reasons/*/*/*")
+        .Select(file => JsonElement.Parse(ValueCodec.Create(Batches.Keys).Decode(file.Path, file.Value).Span)).ToListAsync();
+
+    /// <summary>Waits until one batch has failed and none is queued, and returns its only failure.</summary>
+    public async Task<(string? Cause, string? Subscriber, string? Reason)> UntilFailureAsync()
+    {
+        await UntilFilesAsync(queued: 0, failed: 1);
+        var failure = Assert.Single(Assert.Single(await ReadReasonsAsync()).GetProperty("failures").EnumerateArray());
+        return (Read("cause"), Read("subscriber"), Read("reason"));
+
+        string? Read(string name) => failure.GetProperty(name).GetString();
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -27,7 +27,9 @@ public interface IExplicitSubscriber : IGrainWithStringKey
 {
     Task SubscribeAsync();
 
-    /// <summary>Subscribes, publishes, and keeps its turn until the gate opens, so that the handshake waits.</summary>
+    Task UnsubscribeAsync();
+
+    /// <summary>Subscribes, publishes, and keeps its turn until the gate opens, so that the delivery waits.</summary>
     Task SubscribeAndPublishAsync(int number);
 
     Task SubscribeAtAsync(long sequenceNumber);
@@ -48,6 +50,15 @@ public sealed class ImplicitSubscriber : Grain, IImplicitSubscriber, IStreamSubs
         handleFactory.Create<Numbered>().ResumeAsync(Inbox.Of(ServiceProvider).ObserverOf(this.GetPrimaryKeyString()));
 }
 
+public interface IGuidSubscriber : IGrainWithGuidKey;
+
+[ImplicitStreamSubscription(StreamApplication.Guids)]
+public sealed class GuidSubscriber : Grain, IGuidSubscriber, IStreamSubscriptionObserver
+{
+    public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) =>
+        handleFactory.Create<Numbered>().ResumeAsync(Inbox.Of(ServiceProvider).ObserverOf(StreamApplication.Guids));
+}
+
 public sealed class ExplicitSubscriber : Grain<List<string>>, IExplicitSubscriber
 {
     private IAsyncStream<Numbered> Stream =>
@@ -58,11 +69,18 @@ public sealed class ExplicitSubscriber : Grain<List<string>>, IExplicitSubscribe
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
+        if (!Inbox.Of(ServiceProvider).Resumes)
+        {
+            return;
+        }
+
         foreach (var handle in await Stream.GetAllSubscriptionHandles())
         {
             await handle.ResumeAsync(Observer);
         }
     }
+
+    public async Task UnsubscribeAsync() => await (await Stream.GetAllSubscriptionHandles())[0].UnsubscribeAsync();
 
     public Task SubscribeAsync() => Stream.SubscribeAsync(Observer);
 

@@ -1,0 +1,162 @@
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>Faults of a reader that the simulation's checks must find.</summary>
+public enum StreamBug
+{
+    None,
+    DeletionAfterFirstSubscriber,
+    FailureCountsAsHandled,
+    LookupIsCached,
+    AbsentClassIsOmitted,
+    MoveReportedBeforeItIsDurable,
+    MoveKeepsNoCopy,
+}
+
+/// <summary>
+/// The reader's requests and calls, around the product's <see cref="QueueState"/>. Each request takes effect in one step and is
+/// answered in another, and the simulation runs those steps in any order.
+/// </summary>
+internal sealed class ModelReader(StreamWorld world)
+{
+    private readonly QueueState _state = new(StreamWorld.Policy, Batches.Decoder);
+    private readonly Dictionary<StreamId, List<Subscription>> _cachedLookups = [];
+    private readonly List<Action> _steps = [];
+    private bool _isReading;
+
+    public QueueState State => _state;
+
+    /// <summary>Completes one pending step, or sweeps and reads.</summary>
+    public void Step()
+    {
+        var choice = world.Random.Next(_steps.Count + 1);
+        if (choice == _steps.Count)
+        {
+            _state.Sweep(world.Now);
+            Read();
+        }
+        else
+        {
+            var step = _steps[choice];
+            _steps.RemoveAt(choice);
+            step();
+        }
+
+        while (_state.TakeDue(world.Now) is { } work)
+        {
+            _steps.Add(() => Perform(work));
+        }
+    }
+
+    public void Stop() => _state.Stop().ForEach(Perform);
+
+    private void Read()
+    {
+        if (_isReading || _state.IsFull)
+        {
+            return;
+        }
+
+        _isReading = true;
+        var page = world.Store.Read(_state.BeginRead(world.Now), world.Random.Next(1, 20));
+        _steps.Add(() =>
+        {
+            _isReading = false;
+            if (IsLost())
+            {
+                _state.OnReadFailed();
+            }
+            else
+            {
+                _state.OnPage(page, world.Now);
+            }
+        });
+    }
+
+    private void Perform(Work work)
+    {
+        switch (work)
+        {
+            case Lookup lookup when IsLost():
+                _state.OnLookupFailed(lookup, world.Now);
+                break;
+            case Lookup lookup:
+                var subscriptions = Find(lookup.Stream);
+                _steps.Add(() => _state.OnFound(lookup, subscriptions));
+                break;
+            case Call call when call.Stream == Batches.Stream(0) && world.Faults.Happens(world.Faults.Hangs):
+                _steps.Add(() => Perform(call));
+                break;
+            case Call call:
+                var answer = Deliver(call);
+                _steps.Add(() => _state.OnAnswered(call, answer, world.Now));
+                break;
+            case Removal removal when IsLost():
+                _state.OnRemovalFailed(removal);
+                break;
+            case Move move when world.Bug == StreamBug.MoveReportedBeforeItIsDurable:
+                _state.OnRemoved(move, null);
+                _steps.Add(() => Apply(move));
+                break;
+            case Removal removal:
+                var revision = Apply(removal);
+                _steps.Add(IsLost() ? () => _state.OnRemovalFailed(removal) : () => _state.OnRemoved(removal, revision));
+                break;
+        }
+    }
+
+    private List<Subscription> Find(StreamId stream)
+    {
+        if (world.Bug != StreamBug.LookupIsCached || !_cachedLookups.ContainsKey(stream))
+        {
+            _cachedLookups[stream] =
+            [
+                .. world.Subscribers.Where(each => each.Stream == stream && !each.HasLeft)
+                    .Where(each => !each.IsAbsent || world.Bug != StreamBug.AbsentClassIsOmitted)
+                    .Select(each => each.Subscription),
+            ];
+        }
+
+        return _cachedLookups[stream];
+    }
+
+    private Answer Deliver(Call call)
+    {
+        if (call.Content is null && IsLost())
+        {
+            return Answer.Postponed;
+        }
+
+        if (call.Content is null && !world.Store.Files.ContainsKey(call.Path))
+        {
+            return Answer.Missing;
+        }
+
+        var subscriber = world.Subscribers.Single(each => each.Subscription.Key == call.Subscription.Key);
+        var answer = subscriber.Receive(StreamWorld.NumberOf(call.Path));
+        if (world.Bug == StreamBug.DeletionAfterFirstSubscriber && answer.Kind == AnswerKind.Handled)
+        {
+            world.Commit(new Deletion([call.Path]).Transaction);
+        }
+
+        return world.Bug == StreamBug.FailureCountsAsHandled ? Answer.Handled : answer;
+    }
+
+    private Revision? Apply(Removal removal)
+    {
+        if (removal is not Move move)
+        {
+            return world.Commit(((Deletion)removal).Transaction);
+        }
+
+        if (!world.Store.Files.TryGetValue(move.Path, out var file))
+        {
+            return null;
+        }
+
+        world.CheckMove(move);
+        var transaction = FailedFiles.CreateMove(Batches.Files, file, record: null);
+        return world.Commit(world.Bug == StreamBug.MoveKeepsNoCopy ? new Deletion(move.Paths).Transaction : transaction);
+    }
+
+    private bool IsLost() => world.Faults.Happens(world.Faults.LostCalls);
+}

@@ -1,0 +1,230 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+using Orleans.Providers.Streams.Common;
+using Orleans.Streams;
+using static Orleans.Doozer.Streaming.Tests.StreamApplication;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>What a provider keeps besides its events, and which silos read them.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class StreamUpkeepTests
+{
+    [Fact]
+    public async Task Streams_WithoutExplicitSubscribers_LeaveNoRecordAndReportWhatIsDropped()
+    {
+        await using var application = new StreamApplication();
+        var drops = new ConcurrentQueue<long>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "doozer.stream.dropped")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, count, _, _) => drops.Enqueue(count));
+        listener.Start();
+        await application.StartAsync();
+        var keys = KeysInOneQueue("mistyped", "key", 20);
+
+        await application.PublishAsync(keys, [0]);
+        await application.PublishAsync(keys, [0], "mistyped");
+
+        await application.ExpectAsync(keys, [0]);
+        await application.UntilFilesAsync(queued: 0);
+        Assert.False((await application.Store.StatAsync("/grain")).Exists);
+        Assert.Single(application.Log.All, line => line.Contains("mistyped/key"));
+        Assert.True(drops.Sum() >= keys.Length);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Event_NoSiloHasItsRecordedSubscriber_WaitsForTheClassOrFails(bool classReturns)
+    {
+        var hasClass = true;
+        await using var application = new StreamApplication
+        {
+            AttemptTime = classReturns ? TimeSpan.FromHours(1) : TimeSpan.FromMilliseconds(100),
+            Configure = options => options.OnDisk = true,
+            AddToSilo = silo => silo.AddDoozerStreams(Provider).Services.PostConfigure<GrainTypeOptions>(
+                types => types.Classes.RemoveWhere(type => type == typeof(ImplicitSubscriber) && !hasClass)),
+        };
+        await application.StartAsync();
+        await PublishAsync(0);
+        await application.UntilFilesAsync(queued: 0);
+        hasClass = false;
+        await application.Cluster.RestartNodeAsync(0);
+
+        await PublishAsync(1);
+        await application.Log.UntilAsync(line => line.Contains($"{Root}/subscribers/implicitsubscriber/"));
+
+        if (classReturns)
+        {
+            hasClass = true;
+            await application.Cluster.AddRoutingSiloAsync();
+            await application.Inbox.ExpectAsync("key", 0, 1);
+        }
+        else
+        {
+            var failure = await application.UntilFailureAsync();
+            Assert.Equal(("Absent", "implicitsubscriber"), (failure.Cause, failure.Subscriber));
+        }
+
+        Task PublishAsync(int number) =>
+            application.StreamOf("key", Implicit, application.Cluster.Node(0).Services).OnNextAsync(new(number));
+    }
+
+    [Fact]
+    public async Task Records_OfDepartedProducers_AreRemovedAndSubscriptionsStay()
+    {
+        await using var application = new StreamApplication { Configure = options => options.OnDisk = true };
+        await application.StartAsync();
+        var services = application.Cluster.Node(0).Services;
+        var pubSub = services.GetRequiredService<OrleansInternals>().GetPubSub(services, StreamPubSubType.ExplicitGrainBasedOnly);
+        var agent = SystemTargetGrainId.Create(
+            SystemTargetGrainId.CreateGrainType("agent"), services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
+        await application.Grain("kept").SubscribeAsync();
+        foreach (var key in (string[])["kept", "order/1", new('k', 500)])
+        {
+            await pubSub.RegisterProducer(new(Provider, StreamId.Create(Explicit, key)), agent.GrainId);
+        }
+
+        await application.Cluster.RestartNodeAsync(0);
+
+        await Wait.UntilAsync(
+            async () => await application.ListSubscriptionRecordsAsync() is [var kept] && !kept.Text.Contains("agent"),
+            "only the subscription remains");
+        await application.StreamOf("kept", Explicit, application.Cluster.Node(0).Services).OnNextAsync(new(0));
+        await application.Inbox.ExpectAsync("kept", 0);
+    }
+
+    [Fact]
+    public async Task Silos_LackTheProvider_HoldNoQueue()
+    {
+        var silos = 0;
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => _ = Interlocked.Increment(ref silos) == 1
+                ? silo.AddDoozerStreams(Provider)
+                : silo.AddMemoryStreams("other"),
+        };
+        await application.StartAsync();
+        await application.Cluster.AddRoutingSiloAsync();
+        await application.Cluster.AddRoutingSiloAsync();
+        var services = application.Cluster.Node(0).Services;
+        var survey = services.GetRequiredKeyedService<SiloSurvey>(Provider);
+        var provider = (PersistentStreamProvider)services.GetRequiredKeyedService<IStreamProvider>(Provider);
+
+        await Wait.UntilAsync(() => survey.GetRoles().IsComplete, "the silos have answered");
+
+        await Wait.UntilAsync(
+            async () => await provider.ExecuteCommand((int)PersistentStreamProviderCommand.GetNumberRunningAgents, null) is 8,
+            "one silo reads all queues");
+    }
+
+    [Theory]
+    [InlineData("Reader Reader", "ring forbids cleans")]
+    [InlineData("Reader EncryptingReader None", "cleans")]
+    [InlineData("Reader Unknown", "ring")]
+    [InlineData("EncryptingReader EarlierReader None", "ring forbids")]
+    public void Roles_OfTheActiveSilos_DecideAssignmentEncryptionAndCleanup(string names, string expected)
+    {
+        var silos = names.Split(' ').Index().ToDictionary(
+            each => SiloAddress.New(IPAddress.Loopback, 1, each.Index + 1), each => Enum.Parse<SiloRole>(each.Item));
+
+        var roles = new SiloRoles(silos);
+
+        (string Name, bool Holds)[] facts =
+            [("ring", roles.UsesRing), ("forbids", roles.ForbidEncryption), ("cleans", silos.Keys.Count(roles.IsCleaner) == 1)];
+        Assert.Equal(expected, string.Join(' ', facts.Where(fact => fact.Holds).Select(fact => fact.Name)));
+        Assert.All(Enumerable.Range(0, 8), queue => Assert.NotEqual(SiloRole.None, silos[roles.OwnerOf((uint)queue)!]));
+    }
+
+    [Fact]
+    public async Task Events_StateIsEncrypted_AreNeverStoredInPlaintext()
+    {
+        await using var application = Encrypting(clientKeys: Batches.Keys);
+        await application.StartAsync();
+        application.Inbox.Work = (_, number) => number == 0 ? throw new InvalidOperationException("secret") : Task.CompletedTask;
+        var start = await application.Store.RevisionAsync();
+
+        await application.StreamOf("secret").OnNextAsync(new(0));
+        await application.StreamOf("secret", Implicit, application.Cluster.Node(0).Services).OnNextAsync(new(1));
+
+        await application.Inbox.ExpectAsync("secret", 1);
+        Assert.Contains("secret", (await application.UntilFailureAsync()).Reason);
+        var end = await application.Store.SetAsync($"{Root}/end", "", Revision.Clobber);
+        var history = await application.Store.WatchAsync($"{Root}/**", start.Next).TakeWhile(change => change.Revision < end)
+            .Where(change => change.Kind == DoozerEventKind.Set && !change.Path.Contains("/subscribers/")).ToListAsync();
+        Assert.Equal(4, history.Count);
+        Assert.All(history, change => Assert.True(ValueCodec.IsEncrypted(change.Value.Span), change.Path));
+        var failed = await application.Store.WalkAsync($"{Root}/failed/*/*").SingleAsync();
+        Assert.Equal("secret", DoozerStreamBatch.Parse(failed, Batches.Serializer, Batches.Keys).StreamId.GetKeyAsString());
+    }
+
+    [Fact]
+    public async Task Client_LacksTheKeyOfAnEncryptingProvider_CannotPublish()
+    {
+        await using var application = Encrypting(clientKeys: EncryptionKeys.Parse(EncryptionKeys.Generate()));
+        await application.StartAsync();
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => application.PublishAsync(["key"], [0]));
+
+        Assert.Contains("key", error.Message);
+        await application.UntilFilesAsync(queued: 0);
+    }
+
+    [Fact]
+    public async Task Provider_KeyIsRotatedAndEncryptionThenEnds_DeliversItsBacklogAndClientsFollow()
+    {
+        var (old, next) = (EncryptionKeys.Generate(), EncryptionKeys.Generate());
+        var keys = EncryptionKeys.Parse(old);
+        var both = EncryptionKeys.Parse($"{next}\n{old}");
+        var encrypts = true;
+        await using var application = new StreamApplication
+        {
+            Configure = options => options.OnDisk = true,
+            AddToSilo = silo => silo.AddDoozerStreams(
+                Provider, streams => (streams.Encrypt, streams.EncryptionKeys) = (encrypts, keys)),
+            AddToClient = client => client.AddDoozerStreams(Provider, streams => streams.EncryptionKeys = both),
+        };
+        await application.StartAsync();
+        application.Inbox.Work = (_, _) => throw new InvalidOperationException("not yet");
+        await application.StreamOf("key", Implicit, application.Cluster.Node(0).Services).OnNextAsync(new(0));
+
+        // This is what 'doozer encrypt' does.
+        foreach (var file in await application.Store.WalkAsync($"{Root}/**").ToListAsync())
+        {
+            await application.Store.SetAsync(file.Path, ValueCodec.Create(both).Encrypt(file.Path, file.Value), file.Revision);
+        }
+
+        await application.PublishAsync(["key"], [1]);
+        keys = EncryptionKeys.Parse(next);
+        encrypts = false;
+        await application.Cluster.RestartNodeAsync(0);
+        await Wait.UntilAsync(async () => !(await application.Store.StatAsync($"{Root}/encrypted")).Exists, "encryption has ended");
+        await application.PublishAsync(["key"], [2]);
+
+        var queued = await application.Store.WalkAsync($"{Root}/*/*").ToListAsync();
+        Assert.Equal([false, false, true], queued.Select(file => Encoding.ASCII.GetString(file.Value.Span[..5]) == "batch"));
+        application.Inbox.Work = (_, _) => Task.CompletedTask;
+        await application.Inbox.ExpectAsync("key", 0, 1, 2);
+    }
+
+    private static StreamApplication Encrypting(EncryptionKeys clientKeys) => new()
+    {
+        AttemptTime = TimeSpan.FromMilliseconds(100),
+        AddToClient = client => client.AddDoozerStreams(Provider, streams => streams.EncryptionKeys = clientKeys),
+        AddToSilo = silo => silo.AddDoozerStreams(Provider).Services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
+        {
+            storage.Encrypt = true;
+            storage.EncryptionKeys = Batches.Keys;
+        }),
+    };
+}
