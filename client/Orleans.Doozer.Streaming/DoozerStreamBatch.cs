@@ -44,7 +44,7 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets the token, whose sequence number is the revision of the batch's file.</summary>
     public StreamSequenceToken SequenceToken => new EventSequenceTokenV2(_revision);
 
-    /// <summary>Gets the ID that all calls with this batch to one subscription share, or 0 if the caller needs no receipt.</summary>
+    /// <summary>Gets the ID that all calls with this batch to one subscription share, or 0 if no receipt is due.</summary>
     [Id(4)]
     internal long Delivery { get; private init; }
 

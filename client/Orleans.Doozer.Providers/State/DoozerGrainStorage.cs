@@ -35,7 +35,8 @@ internal sealed class DoozerGrainStorage(
     public IAsyncEnumerable<StoredState> ListAsync(CancellationToken cancellationToken) =>
         files.ListAsync(doozer, Codec, cancellationToken);
 
-    public async IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<T> ScanAsync<T>(
+        string grainPrefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var glob = $"{files.Root}/{DoozerPath.Escape(grainPrefix)}*/*";
         string? after = null;

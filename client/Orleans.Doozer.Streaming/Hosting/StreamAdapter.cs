@@ -52,7 +52,8 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     public IStreamQueueMapper GetStreamQueueMapper() => _queues;
 
-    public IQueueAdapterReceiver CreateReceiver(QueueId queueId) => new QueueReader(_services, _store, (int)queueId.GetNumericId());
+    public IQueueAdapterReceiver CreateReceiver(QueueId queueId) =>
+        new QueueReader(_services, _store, (int)queueId.GetNumericId());
 
     public async Task QueueMessageBatchAsync<T>(
         StreamId streamId, IEnumerable<T> events, StreamSequenceToken? token, Dictionary<string, object>? requestContext)

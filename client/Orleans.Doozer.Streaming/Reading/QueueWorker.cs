@@ -74,7 +74,8 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
 
         // The file may have moved in an earlier try, whose reply was lost.
         var revision = await _failed.MoveAsync(move, cancellationToken);
-        if (revision is not null || (await store.Client.StatAsync(store.Files.FailedPathOf(move.Path), default, cancellationToken)).Exists)
+        var target = store.Files.FailedPathOf(move.Path);
+        if (revision is not null || (await store.Client.StatAsync(target, default, cancellationToken)).Exists)
         {
             log.Moved(move);
         }

@@ -31,8 +31,8 @@ internal static class BatchFile
         {
             throw new DoozerException(
                 DoozerErrorCode.LimitExceeded,
-                $"the events were not published: their stream's namespace and key have {stream.FullKey.Length} bytes, and the limit "
-                    + "is 16 KiB; use a shorter key, such as a hash");
+                $"the events were not published: their stream's namespace and key have {stream.FullKey.Length} bytes, and "
+                    + "the limit is 16 KiB; use a shorter key, such as a hash");
         }
 
         var contextBytes = context is { Count: > 0 } ? serializer.SerializeToArray(context) : [];

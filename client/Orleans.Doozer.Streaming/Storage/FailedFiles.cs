@@ -5,10 +5,11 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
 {
     private const int PageFiles = 500;
 
-    /// <summary>Returns the transaction that moves a file as it was just read, because a key rotation may have rewritten it.</summary>
+    /// <summary>Returns the transaction that moves a file, unless a key rotation has rewritten it meanwhile.</summary>
     public static DoozerTransaction CreateMove(StreamFiles files, DoozerEntry file, ReadOnlyMemory<byte>? record)
     {
-        List<DoozerWrite> writes = [new(WriteKind.Delete, file.Path), new(WriteKind.Set, files.FailedPathOf(file.Path), file.Value)];
+        List<DoozerWrite> writes =
+            [new(WriteKind.Delete, file.Path), new(WriteKind.Set, files.FailedPathOf(file.Path), file.Value)];
         if (record is { } value)
         {
             // A record can be larger than its batch. The nodes reject appends at 80%, which keeps the rest for grain state.

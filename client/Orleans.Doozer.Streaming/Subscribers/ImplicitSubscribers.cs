@@ -27,7 +27,8 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
     private readonly GrainBindingsResolver _bindings = services.GetRequiredService<GrainBindingsResolver>();
-    private readonly IStreamNamespacePredicateProvider[] _predicates = [.. services.GetServices<IStreamNamespacePredicateProvider>()];
+    private readonly IStreamNamespacePredicateProvider[] _predicates =
+        [.. services.GetServices<IStreamNamespacePredicateProvider>()];
     private readonly ILogger _logger = services.GetRequiredService<ILogger<ImplicitSubscribers>>();
     private readonly WarningLimit _warnings = new(store.Time);
     private readonly Lock _lock = new();
@@ -78,7 +79,8 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
         {
             foreach (var chunk in subscribers.Chunk(DoozerTransaction.MaxParts))
             {
-                var writes = chunk.Select(static each => new DoozerWrite(WriteKind.Set, each.Path, Encoding.UTF8.GetBytes(each.Pattern)));
+                var writes = chunk.Select(
+                    static each => new DoozerWrite(WriteKind.Set, each.Path, Encoding.UTF8.GetBytes(each.Pattern)));
                 await store.Client.CommitAsync(new([], [.. writes], [])).ConfigureAwait(false);
             }
 

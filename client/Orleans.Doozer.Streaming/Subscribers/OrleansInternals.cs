@@ -93,7 +93,8 @@ internal sealed class OrleansInternals
             grains.GetGrain(_rendezvous, stream.ToString()), stream, NoCancellation)!;
 
     /// <summary>Calls a subscriber with a batch and its publisher's request context.</summary>
-    public async Task DeliverAsync(IGrainFactory grains, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
+    public async Task DeliverAsync(
+        IGrainFactory grains, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
     {
         var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
         var id = GuidId.GetGuidId(subscription.Id);
@@ -112,7 +113,7 @@ internal sealed class OrleansInternals
             }
         }
 
-        throw new InvalidOperationException("The subscriber did not accept the batch, because its start position keeps changing.");
+        throw new InvalidOperationException("The subscriber refuses the batch, because its start position keeps changing.");
     }
 
     /// <summary>Calls a subscriber's <c>OnErrorAsync</c>.</summary>

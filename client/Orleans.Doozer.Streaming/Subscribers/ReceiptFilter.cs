@@ -93,7 +93,7 @@ internal sealed class ReceiptFilter(
         if (batch.HandlerType is not { } handler)
         {
             return new(
-                "the subscription has no handler; call SubscribeAsync or ResumeAsync each time the grain activates, or unsubscribe",
+                "the subscription has no handler; call SubscribeAsync or ResumeAsync in each activation, or unsubscribe",
                 hasHandler: false);
         }
 

@@ -32,10 +32,12 @@ internal sealed class SiloRoles(IReadOnlyDictionary<SiloAddress, SiloRole> roles
     /// </summary>
     public bool UsesRing => HasEarlierReader || !Has(SiloRole.None);
 
-    private IEnumerable<SiloAddress> Readers => roles.Where(static each => each.Value != SiloRole.None).Select(static each => each.Key);
+    private IEnumerable<SiloAddress> Readers =>
+        roles.Where(static each => each.Value != SiloRole.None).Select(static each => each.Key);
 
     /// <summary>Returns the reader of a queue, by rendezvous hashing, so that another silo's change rarely moves it.</summary>
-    public SiloAddress? OwnerOf(uint queue) => Readers.MaxBy(silo => StableHash.ComputeHash($"{queue} {silo.ToParsableString()}"));
+    public SiloAddress? OwnerOf(uint queue) =>
+        Readers.MaxBy(silo => StableHash.ComputeHash($"{queue} {silo.ToParsableString()}"));
 
     /// <summary>Determines whether a silo does the provider's cleanup, which one silo suffices for.</summary>
     public bool IsCleaner(SiloAddress silo) => IsComplete && !HasEarlierReader && silo.Equals(Readers.Min());

@@ -54,7 +54,8 @@ public sealed class StreamDeliveryTests
         await using var application = new StreamApplication();
         await application.StartAsync();
         var departed = await application.Cluster.AddRoutingSiloAsync();
-        await application.StreamOf("room", Explicit, departed.ServiceProvider).SubscribeAsync(application.Inbox.ObserverOf("left"));
+        await application.StreamOf("room", Explicit, departed.ServiceProvider)
+            .SubscribeAsync(application.Inbox.ObserverOf("left"));
         await departed.StopSiloAsync(stopGracefully: true);
 
         await application.PublishAsync(["room"], [0, 1], Explicit);
@@ -75,7 +76,8 @@ public sealed class StreamDeliveryTests
         };
         await application.StartAsync();
 
-        await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key").OnNextAsync("text");
+        await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key")
+            .OnNextAsync("text");
         await application.PublishAsync(["key"], [0]);
 
         await application.Inbox.ExpectAsync("key", 0);
@@ -177,7 +179,8 @@ public sealed class StreamDeliveryTests
         await Wait.UntilAsync(() => Volatile.Read(ref calls) >= 3, "the subscribers were called");
 
         await application.Cluster.ClusterClient.GetGrain<IManagementGrain>(0)
-            .SendControlCommandToProvider<PersistentStreamProvider>(Provider, (int)PersistentStreamProviderCommand.StopAgents, null)
+            .SendControlCommandToProvider<PersistentStreamProvider>(
+                Provider, (int)PersistentStreamProviderCommand.StopAgents, null)
             .WaitAsync(TestTimes.Hang / 2);
 
         await application.UntilFilesAsync(queued: 2);
@@ -387,6 +390,7 @@ public sealed class StreamDeliveryTests
 
     private sealed class NumberFilter : IStreamFilter
     {
-        public bool ShouldDeliver(StreamId streamId, object item, string? filterData) => $"{((Numbered)item).Number}" == filterData;
+        public bool ShouldDeliver(StreamId streamId, object item, string? filterData) =>
+            $"{((Numbered)item).Number}" == filterData;
     }
 }

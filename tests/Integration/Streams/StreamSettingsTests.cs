@@ -121,8 +121,8 @@ public sealed class StreamSettingsTests
     {
         var other = typeof(IManagementGrain).Assembly;
 
-        var error = await FailAsync(silo =>
-            silo.AddDoozerStreams(Provider, UnreachableCluster.Uri).Services.AddSingleton(_ => new OrleansInternals(other, other)));
+        var error = await FailAsync(silo => silo.AddDoozerStreams(Provider, UnreachableCluster.Uri)
+            .Services.AddSingleton(_ => new OrleansInternals(other, other)));
 
         Assert.Contains("StreamHandshakeToken", error.Message);
     }

@@ -208,7 +208,8 @@ public sealed class StreamUpkeepTests
         keys = EncryptionKeys.Parse(next);
         encrypts = false;
         await application.Cluster.RestartNodeAsync(0);
-        await Wait.UntilAsync(async () => !(await application.Store.StatAsync($"{Root}/encrypted")).Exists, "encryption has ended");
+        await Wait.UntilAsync(
+            async () => !(await application.Store.StatAsync($"{Root}/encrypted")).Exists, "encryption has ended");
         await application.PublishAsync(["key"], [2]);
 
         var queued = await application.Store.WalkAsync($"{Root}/*/*").ToListAsync();

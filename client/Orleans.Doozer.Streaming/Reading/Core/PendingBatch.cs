@@ -50,12 +50,10 @@ internal sealed class PendingBatch(DoozerEntry file, DoozerStreamBatch content, 
             return [];
         }
 
-        // A grain that subscribes again in each activation leaves subscriptions without a handler, and still gets its events.
-        return
-        [
-            .. _failures
-                .Where(each => each.Failure.Cause != FailureCause.NoHandler || !_handlers.Contains(each.Lane.Subscription.Subscriber))
-                .Select(static each => each.Failure),
-        ];
+        return [.. _failures.Where(each => !IsExcused(each.Lane, each.Failure)).Select(static each => each.Failure)];
     }
+
+    // A grain that subscribes again in each activation leaves subscriptions without a handler, and still gets its events.
+    private bool IsExcused(Lane lane, Failure failure) =>
+        failure.Cause == FailureCause.NoHandler && _handlers.Contains(lane.Subscription.Subscriber);
 }

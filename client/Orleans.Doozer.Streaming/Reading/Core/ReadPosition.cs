@@ -79,7 +79,7 @@ internal sealed class ReadPosition
         See(revision);
     }
 
-    /// <summary>Forgets a file that was removed at an unknown revision, which only a linearizable page certainly includes.</summary>
+    /// <summary>Forgets a file that was removed at an unknown revision, so the next page must be linearizable.</summary>
     public void OnMissing(string path)
     {
         _removed.Add(path);

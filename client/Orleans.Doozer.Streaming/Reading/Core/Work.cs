@@ -34,7 +34,8 @@ internal abstract record Removal(IReadOnlyList<string> Paths) : Work;
 /// <summary>Deletes the files of batches that no subscriber needs.</summary>
 internal sealed record Deletion(IReadOnlyList<string> Paths) : Removal(Paths)
 {
-    public DoozerTransaction Transaction => new([], [.. Paths.Select(static path => new DoozerWrite(WriteKind.Delete, path))], []);
+    public DoozerTransaction Transaction =>
+        new([], [.. Paths.Select(static path => new DoozerWrite(WriteKind.Delete, path))], []);
 }
 
 /// <summary>Moves a file to <c>failed</c>.</summary>
