@@ -106,17 +106,18 @@ internal sealed class ModelReader(StreamWorld world)
 
     private List<Subscription> Find(StreamId stream)
     {
-        if (world.Bug != StreamBug.LookupIsCached || !_cachedLookups.ContainsKey(stream))
+        if (world.Bug != StreamBug.LookupIsCached || !_cachedLookups.TryGetValue(stream, out var found))
         {
-            _cachedLookups[stream] =
+            found =
             [
                 .. world.Subscribers.Where(each => each.Stream == stream && !each.HasLeft)
                     .Where(each => !each.IsAbsent || world.Bug != StreamBug.AbsentClassIsOmitted)
                     .Select(each => each.Subscription),
             ];
+            _cachedLookups[stream] = found;
         }
 
-        return _cachedLookups[stream];
+        return found;
     }
 
     private Answer Deliver(Call call)
