@@ -76,7 +76,7 @@ public sealed class StreamDeliveryTests
         };
         await application.StartAsync();
 
-        await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key")
+        await application.Cluster.GetService<IClusterClient>(0).GetStreamProvider(Provider).GetStream<string>(Implicit, "key")
             .OnNextAsync("text");
         await application.PublishAsync(["key"], [0]);
 
@@ -93,7 +93,7 @@ public sealed class StreamDeliveryTests
         await application.Cluster.ClusterClient.GetStreamProvider(Provider).GetStream<string>(Implicit, "key")
             .SubscribeAsync((_, _) => Task.CompletedTask);
 
-        await application.PublishAsync(["key"], [0]);
+        await application.StreamOf("key", Implicit, application.Cluster.Node(0).Services).OnNextAsync(new(0));
 
         await application.Inbox.ExpectAsync("key", 0);
         Assert.Equal("Rejected", (await application.UntilFailureAsync()).Cause);
@@ -149,7 +149,7 @@ public sealed class StreamDeliveryTests
         await application.StartAsync();
         application.Inbox.Work = (_, _) => application.Inbox.Gate.Task;
 
-        // The third call follows two pauses, so the handler counts as slow.
+        // The fourth call follows three pauses, so the handler counts as slow.
         await application.PublishAsync(["slow"], [0]);
         await Wait.UntilAsync(() => Volatile.Read(ref timeouts) >= 4, "the calls have timed out");
         application.Inbox.Gate.SetResult();
