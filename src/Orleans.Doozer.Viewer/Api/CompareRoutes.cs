@@ -151,8 +151,8 @@ internal sealed class CompareRoutes(ViewerNode node, ReadBarrier barrier)
             was?.Revision.Value, was?.Value.Length, now?.Revision.Value, now?.Value.Length,
             last.Time?.ToUnixTimeMilliseconds(), last.Author, Preview(was), Preview(now));
 
-        ValuePreview? Preview(RollbackFile? file) =>
-            includeValues && file is not null ? ValuePreview.Of(file.Value.Span, ValuePreview.ListBytes) : null;
+        ValueInfo? Preview(RollbackFile? file) =>
+            includeValues && file is not null ? ValueInfo.Of(ValuePreview.Of(file.Value.Span, ValuePreview.ListBytes)) : null;
     }
 
     private readonly record struct ChangedFile(DoozerEntry? Was, DoozerEvent Last);

@@ -55,30 +55,32 @@ internal sealed record SignIn(string? Secret);
 
 /// <summary>A child of a directory. Its kind is <c>file</c>, <c>directory</c> or <c>missing</c>.</summary>
 internal sealed record TreeEntry(
-    string Name, string Kind, long? Revision = null, int? Length = null, string? Encoding = null, string? Value = null,
-    bool? Truncated = null);
+    string Name, string Kind, long? Revision = null, int? Length = null, string? Encoding = null, string? Content = null,
+    bool? Truncated = null) : ValueFields(Content, Truncated);
 
 internal sealed record TreeReply(long At, string Path, int Count, bool More, IReadOnlyList<TreeEntry> Entries);
 
 internal sealed record FoundFile(
-    string Path, long Revision, int Length, string? Encoding, string? Value, bool? Truncated, long? Time, string? Author);
+    string Path, long Revision, int Length, string? Encoding, string? Content, bool? Truncated, long? Time, string? Author)
+    : ValueFields(Content, Truncated);
 
 internal sealed record FindReply(long At, string Glob, bool More, string? Next, IReadOnlyList<FoundFile> Files);
 
 internal sealed record FileInfoReply(
-    long At, string Path, long Revision, int Length, string Encoding, string Value, bool Truncated,
-    long? Time = null, string? Author = null);
+    long At, string Path, long Revision, int Length, string Encoding, string? Content, bool? Truncated,
+    long? Time = null, string? Author = null) : ValueFields(Content, Truncated);
 
 internal sealed record FileVersion(
-    long Revision, string Kind, int? Length = null, string? Encoding = null, string? Value = null, bool? Truncated = null,
-    bool? BeforeHistory = null, long? Time = null, string? Author = null);
+    long Revision, string Kind, int? Length = null, string? Encoding = null, string? Content = null, bool? Truncated = null,
+    bool? BeforeHistory = null, long? Time = null, string? Author = null) : ValueFields(Content, Truncated);
 
 internal sealed record HistoryReply(
     long At, string Path, long Oldest, bool More, IReadOnlyList<FileVersion> Versions, bool? Versioned);
 
 internal sealed record EventInfo(
-    long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Value = null,
-    bool? Truncated = null, long? Previous = null, int? Changes = null, long? Time = null, string? Author = null);
+    long Revision, string Kind, string Path, int? Length = null, string? Encoding = null, string? Content = null,
+    bool? Truncated = null, long? Previous = null, int? Changes = null, long? Time = null, string? Author = null)
+    : ValueFields(Content, Truncated);
 
 internal sealed record EventsReply(long At, long Oldest, long From, long Next, IReadOnlyList<EventInfo> Events);
 
@@ -110,7 +112,7 @@ internal sealed record TokensReply(IReadOnlyList<TokenRow> Tokens);
 /// <summary>A file that differs from the baseline. Its change is <c>created</c>, <c>changed</c> or <c>deleted</c>.</summary>
 internal sealed record FileDifference(
     string Path, string Change, long? WasRevision, int? WasLength, long? Revision, int? Length, long? Time, string? Author,
-    ValuePreview? Was, ValuePreview? Now);
+    ValueInfo? Was, ValueInfo? Now);
 
 internal sealed record CompareReply(
     long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,

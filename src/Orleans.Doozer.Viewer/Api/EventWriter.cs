@@ -4,7 +4,7 @@ namespace Orleans.Doozer.Viewer.Api;
 internal static class EventWriter
 {
     /// <summary>Converts an event and subtracts its value preview from <paramref name="budget"/>. Once that budget is used up,
-    /// the value is omitted and marked as truncated.</summary>
+    /// the preview is empty.</summary>
     public static EventInfo Describe(DoozerEvent change, ref int budget) =>
         DescribeChange(change, ref budget) with { Time = change.Time?.ToUnixTimeMilliseconds(), Author = change.Author };
 

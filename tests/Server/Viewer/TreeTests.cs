@@ -90,7 +90,7 @@ public sealed class TreeTests(OneNode one)
     }
 
     [Fact]
-    public async Task File_ThatIsLarge_IsTruncatedAndDownloadableInFull()
+    public async Task File_ThatIsLarge_HasAPreviewAndIsDownloadableInFull()
     {
         await using var site = await Site.StartAsync(one.Node);
         var path = one.NewDirectory() + "/page.html";
@@ -100,7 +100,7 @@ public sealed class TreeTests(OneNode one)
         var file = await site.GetJsonAsync($"/api/file?path={path}");
         Assert.Equal((100_000, "base64", true), (
             file.GetProperty("length").GetInt32(), file.GetProperty("encoding").GetString(), file.GetProperty("truncated").GetBoolean()));
-        Assert.Equal(64 * 1024, file.GetProperty("value").GetBytesFromBase64().Length);
+        Assert.Equal(64 * 1024, file.GetProperty("preview").GetBytesFromBase64().Length);
 
         using var raw = await site.GetAsync($"/api/raw?path={path}");
         Assert.Equal(bytes, await raw.Content.ReadAsByteArrayAsync());

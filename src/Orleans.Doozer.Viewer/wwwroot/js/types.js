@@ -33,12 +33,14 @@
  * @property {number} [changedAt]
  * @property {'text' | 'base64'} [encoding]
  * @property {string} [value]
+ * @property {string} [preview]
  * @property {boolean} [truncated]
  *
  * @typedef {object} Value
  * @property {number} length
  * @property {'text' | 'base64'} encoding
- * @property {string} value
+ * @property {string} [value] absent if it is truncated
+ * @property {string} [preview] the start of a truncated value
  * @property {boolean} truncated
  *
  * @typedef {{ time?: number, author?: string }} Stamp when something was changed, and by whom

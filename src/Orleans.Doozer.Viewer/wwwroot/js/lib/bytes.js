@@ -3,9 +3,17 @@
 
 /** @typedef {import('../types.js').Value} Value */
 
-/** @param {Pick<Value, 'encoding' | 'value'>} value @returns {Uint8Array} */
-export function toBytes({ encoding, value }) {
-    return encoding === 'text' ? new TextEncoder().encode(value) : Uint8Array.from(atob(value), (character) => character.charCodeAt(0));
+/**
+ * Returns the encoded part of a value that a response contains: all of it, or its start.
+ * @param {Partial<Value>} fields
+ * @returns {string}
+ */
+export const contentOf = ({ value, preview }) => value ?? preview ?? '';
+
+/** @param {Partial<Value>} value @returns {Uint8Array} */
+export function toBytes(value) {
+    const content = contentOf(value);
+    return value.encoding === 'base64' ? Uint8Array.from(atob(content), (character) => character.charCodeAt(0)) : new TextEncoder().encode(content);
 }
 
 /** @param {Uint8Array} bytes */

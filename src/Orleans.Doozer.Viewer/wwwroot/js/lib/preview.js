@@ -1,6 +1,7 @@
 // @ts-check
 // Shows a value on one line of a list, and masks one that looks like a secret.
 
+import { contentOf } from './bytes.js';
 import { fill, h } from './dom.js';
 import { omitJsonMetadata } from './json-metadata.js';
 import { looksSecret } from './secrets.js';
@@ -24,7 +25,7 @@ const revealed = new WeakSet();
  * @returns {boolean}
  */
 export function isSecret(path, preview) {
-    return preview?.encoding === 'text' && formatLabel(preview) === null && looksSecret(path, preview.value ?? '');
+    return preview?.encoding === 'text' && formatLabel(preview) === null && looksSecret(path, contentOf(preview));
 }
 
 /**
@@ -35,7 +36,7 @@ export function isSecret(path, preview) {
  * @returns {string}
  */
 export function previewText(path, preview, showSecret) {
-    if (preview?.value === undefined) {
+    if (preview?.encoding === undefined) {
         return '';
     }
     const label = formatLabel(preview);
@@ -48,7 +49,7 @@ export function previewText(path, preview, showSecret) {
     if (!showSecret && isSecret(path, preview)) {
         return MASK;
     }
-    const text = omitJsonMetadata(preview.value);
+    const text = omitJsonMetadata(contentOf(preview));
     const line = text.slice(0, CHARACTERS).replace(/\r?\n$/, '').replace(/\r?\n\s*|\t/g, ' ');
     return preview.truncated || text.length > CHARACTERS ? `${line}\u2026` : line;
 }

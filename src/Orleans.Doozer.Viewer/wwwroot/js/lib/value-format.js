@@ -1,7 +1,7 @@
 // @ts-check
 // Recognizes compressed and encrypted values by their prefix. The web UI has no keys and never decrypts.
 
-import { toBytes } from './bytes.js';
+import { contentOf, toBytes } from './bytes.js';
 
 /**
  * @typedef {'plain' | 'compressed' | 'encrypted'} Format
@@ -23,8 +23,8 @@ const KEY_ID = /[{,]\s*"kid"\s*:\s*"(?:(?<whole>[\w-]{43})"|(?<start>[\w-]{1,43}
  * @param {Preview} preview
  * @returns {Uint8Array}
  */
-export function headOf({ encoding = 'text', value = '' }) {
-    return toBytes({ encoding, value: value.slice(0, HEAD_LENGTH) });
+export function headOf(preview) {
+    return toBytes({ encoding: preview.encoding, value: contentOf(preview).slice(0, HEAD_LENGTH) });
 }
 
 /**

@@ -52,9 +52,9 @@ export async function decodeValue(path, stored) {
  * @returns {Promise<DecodedValue>}
  */
 export async function loadValue(http, path, version) {
-    const { encoding = 'text', value = '', truncated, revision } = version;
+    const { truncated, revision } = version;
     if (!truncated || isEncrypted(version)) {
-        return decodeValue(path, toBytes({ encoding, value }));
+        return decodeValue(path, toBytes(version));
     }
     try {
         return await decodeValue(path, await http.raw(path, revision));

@@ -160,7 +160,7 @@ export class FilterModel {
     /** @param {import('../types.js').StoreEvent[]} events */
     #take(events) {
         const now = performance.now();
-        for (const { kind, path, revision, length, encoding, value, truncated } of events) {
+        for (const { kind, path, revision, length, encoding, value, preview, truncated } of events) {
             const at = this.#indexOf(path);
             const known = this.files[at]?.path === path;
             if (kind === 'delete') {
@@ -170,7 +170,7 @@ export class FilterModel {
                 }
             } else if (kind === 'set') {
                 this.#deleted.delete(path);
-                this.files.splice(at, known ? 1 : 0, { path, revision, length: length ?? 0, changedAt: now, encoding, value, truncated });
+                this.files.splice(at, known ? 1 : 0, { path, revision, length: length ?? 0, changedAt: now, encoding, value, preview, truncated });
             }
         }
         if (events.length > 0) {

@@ -16,11 +16,10 @@ import { createLinesView } from './lines-view.js';
  * @param {string} mine
  * @param {FileAnswer | null} theirs null: they deleted it
  * @param {{ takeTheirs: () => void, keepEditing: () => void, useMine: () => void }} actions
- * @param {import('../../model/decoded-value.js').DecodedValue | null} decoded null unless theirs is compressed or encrypted
+ * @param {import('../../model/decoded-value.js').DecodedValue | null} decoded their whole value; null: they deleted it
  */
 export function createConflictView(path, mine, theirs, actions, decoded) {
-    const plain = theirs?.encoding === 'text' ? theirs.value : null;
-    const text = decoded ? decoded.text : plain;
+    const text = decoded?.text ?? null;
     const encrypted = theirs !== null && isEncrypted(theirs);
     const side = (/** @type {string} */ title, /** @type {string | null} */ value, /** @type {string} */ test) =>
         h('section', { class: 'conflict-side', 'data-testid': test }, h('h3', {}, title), value === null
@@ -30,7 +29,7 @@ export function createConflictView(path, mine, theirs, actions, decoded) {
     queueMicrotask(() => heading.focus());
     return h('div', { class: 'conflict', 'data-testid': 'conflict' }, heading,
         h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} was deleted. Your text is not saved yet.`),
-        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}${theirs.truncated && !decoded ? ' (truncated)' : ''}` : 'Theirs', text, 'theirs')),
+        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}` : 'Theirs', text, 'theirs')),
         text !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),
         h('div', { class: 'editor-bar' },
             h('button', { type: 'button', class: 'button primary', on: { click: actions.keepEditing } }, 'Continue editing'),

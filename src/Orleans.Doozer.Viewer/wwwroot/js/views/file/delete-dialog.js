@@ -1,6 +1,7 @@
 // @ts-check
 // Deleting a file: only the version that was seen.
 
+import { contentOf } from '../../lib/bytes.js';
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { integer } from '../../lib/format.js';
@@ -35,7 +36,7 @@ export function confirmDelete(app, file, done) {
             revision = outcome.current.revision;
             fill(note, h('p', { class: 'notice warning' }, `Not deleted: another client changed the file. It now has revision ${integer(revision)}: `,
                 h('code', { class: 'excerpt' }, formatLabel(outcome.current)
-                    ?? (outcome.current.encoding === 'text' ? visible(outcome.current.value.slice(0, 300)) : 'a binary value'))));
+                    ?? (outcome.current.encoding === 'text' ? visible(contentOf(outcome.current).slice(0, 300)) : 'a binary value'))));
             fill(button, `Delete revision ${integer(revision)}`);
             done();
         } else {

@@ -7,7 +7,7 @@ import { MAX_DECODED_BYTES } from '../../lib/compression.js';
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes, integer } from '../../lib/format.js';
-import { formatLabel, isCompressed } from '../../lib/value-format.js';
+import { isCompressed } from '../../lib/value-format.js';
 import { countHidden, visible } from '../../lib/visible.js';
 import { CompressingWriter } from '../../model/compressing-writer.js';
 import { decodeValue, loadValue } from '../../model/decoded-value.js';
@@ -218,7 +218,7 @@ export class Editor {
         }
         const { current } = outcome;
         this.form.hidden = true;
-        const decoded = current && formatLabel(current) !== null ? await loadValue(this.app.http, this.path, current) : null;
+        const decoded = current && await loadValue(this.app.http, this.path, current);
         const leave = () => {
             fill(this.conflict);
             this.form.hidden = false;

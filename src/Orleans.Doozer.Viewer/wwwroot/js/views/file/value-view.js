@@ -1,7 +1,7 @@
 // @ts-check
 // A value as text, as JSON or as hex.
 
-import { hexRow, toBytes, toText } from '../../lib/bytes.js';
+import { contentOf, hexRow, toBytes, toText } from '../../lib/bytes.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes as size, plural } from '../../lib/format.js';
 import { jsonParts, prettyJson } from '../../lib/json.js';
@@ -49,7 +49,7 @@ export class ValueView {
     /** @param {Value} value */
     show(value) {
         this.#value = value;
-        this.#json = value.encoding === 'text' && !value.truncated ? prettyJson(value.value) : null;
+        this.#json = value.encoding === 'text' && !value.truncated ? prettyJson(contentOf(value)) : null;
         this.#draw();
     }
 
@@ -86,7 +86,7 @@ export class ValueView {
 
     /** @param {Value} value @param {Mode} mode */
     #drawNotes(value, mode) {
-        const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(value.value) : 0;
+        const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(contentOf(value)) : 0;
         fill(this.notes,
             value.truncated && h('p', { class: 'notice' }, `Showing only the beginning of ${size(value.length)}. `,
                 h('button', { type: 'button', class: 'button small', on: { click: () => void this.#all() } }, 'Load all')),
@@ -112,7 +112,7 @@ export class ValueView {
         if (mode === 'hex') {
             return hexView(value.bytes ?? toBytes(value));
         }
-        const lines = toLines(mode === 'json' ? this.#json ?? '' : value.value);
+        const lines = toLines(mode === 'json' ? this.#json ?? '' : contentOf(value));
         return createLinesView(lines, mode === 'json' ? renderJson : renderText, { label: mode === 'json' ? 'Value as JSON' : 'Value as text', class: 'code' });
     }
 }
