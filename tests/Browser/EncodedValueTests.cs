@@ -119,6 +119,26 @@ public sealed class EncodedValueTests(Browser browser, SharedWritableNode node)
         Assert.Empty(site.Faults);
     }
 
+    [SkippableFact]
+    public async Task Restore_PlaintextOverAnEncryptedValue_NeedsAnExplicitStep()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/exposed/key", "plain");
+        await site.Client.SetAsync("/exposed/key", Jwe("AAAA"));
+        var page = await site.OpenSignedInAsync("/history/exposed/key", Site.ReadWrite);
+        await page.Locator(".version").Nth(1).ClickAsync();
+        await page.GetByTestId("put-back").ClickAsync();
+
+        await page.GetByTestId("confirm-restore").ClickAsync();
+        await Assertions.Expect(page.Locator("dialog")).ToContainTextAsync("the new value is plaintext");
+        Assert.Equal(Jwe("AAAA"), await site.Client.GetAsync("/exposed/key"));
+        await page.GetByTestId("force").CheckAsync();
+        await page.GetByTestId("confirm-restore").ClickAsync();
+
+        await Assertions.Expect(page.Locator(".version")).ToHaveCountAsync(3);
+        Assert.Equal("plain", await site.Client.GetAsync("/exposed/key"));
+    }
+
     private static Task OpenHistoryAsync(IPage page) => page.Locator(".tab", new() { HasText = "History" }).ClickAsync();
 
     private static async Task ReplaceAsync(IPage page, string content)

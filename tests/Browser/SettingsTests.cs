@@ -95,6 +95,22 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Create_SettingExistsInAnotherLetterCase_FailsAndNamesThatFile()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/config/cased/Prices/Discount", "10");
+        var page = await site.OpenSignedInAsync("/tree", Site.ReadWrite);
+        await page.GetByTestId("new-file").ClickAsync();
+        await page.GetByTestId("new-path").FillAsync("/config/cased/PRICES/DISCOUNT");
+        await page.GetByTestId("new-value").FillAsync("20");
+
+        await page.GetByTestId("create").ClickAsync();
+
+        await Assertions.Expect(page.GetByTestId("new-note")).ToContainTextAsync("/config/cased/Prices/Discount");
+        Assert.Equal("", await site.Client.GetAsync("/config/cased/PRICES/DISCOUNT"));
+    }
+
+    [SkippableFact]
     public async Task Save_JsonBecomesInvalid_AsksFirst()
     {
         await using var site = await node.VisitAsync(browser);

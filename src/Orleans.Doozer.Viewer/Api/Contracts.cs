@@ -89,7 +89,7 @@ internal sealed record ChangesReply(long At, long Oldest, IReadOnlyList<EventInf
 
 internal sealed record WriteBody(
     [property: JsonRequired] long Revision, [property: JsonRequired] string Encoding, [property: JsonRequired] string Value,
-    string? Lease = null);
+    string? Lease = null, bool? Edit = null);
 
 internal sealed record ChangeBody(
     string? Path, [property: JsonRequired] long Revision, string? Value = null, string? Encoding = null, bool? Delete = null,
@@ -99,7 +99,7 @@ internal sealed record SeenFile(string? Path, [property: JsonRequired] long Revi
 
 internal sealed record TransactionBody(ChangeBody?[]? Changes, SeenFile?[]? Checks = null);
 
-internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenFile?[]? Files);
+internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenFile?[]? Files, bool? Force = null);
 
 internal sealed record LeaseResult(string Lease, int LeftMs);
 

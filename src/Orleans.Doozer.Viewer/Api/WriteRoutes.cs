@@ -34,7 +34,15 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
 
         var value = ValuePreview.Parse(body.Encoding, body.Value);
-        await WriteAsync(context, serving, new(file, body.Revision, value, ParseLease(body.Lease)));
+        var change = new FileChange(file, body.Revision, value, ParseLease(body.Lease));
+        if (body.Edit == true)
+        {
+            context.RequireRead(file);
+            var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
+            WriteChecks.Require(context, view, [change]);
+        }
+
+        await WriteAsync(context, serving, change);
     }
 
     private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease)
@@ -169,11 +177,19 @@ internal sealed class WriteRoutes(ViewerNode node)
             changes.Add(new(path, current, previous is null ? null : new(path, previous.Value, previous.Revision)));
         }
 
+        if (body.Force != true)
+        {
+            WriteChecks.Require(context, view, changes.ConvertAll(ToFileChange));
+        }
+
         // Deletions come first, so that a file can replace a directory, and the reverse.
         var ordered = changes.OrderBy(static change => change.Target is not null).ToList();
         await WriteAllAsync(
             context, serving, new([.. ordered.Select(change => change.Condition)], [.. ordered.Select(change => change.Write)], []));
     }
+
+    private static FileChange ToFileChange(RollbackChange change) =>
+        new(change.Path, change.Current?.Revision.Value ?? 0, change.Target?.Value);
 
     private static bool IsCleared(DoozerEntry? file) =>
         file is not null && OrleansFiles.IsLeftByClear(file.Path, file.Value.Span);

@@ -25,7 +25,7 @@ export class Writer {
      * @returns {Promise<Outcome>}
      */
     set(path, revision, value) {
-        return outcome(this.http.change('PUT', '/api/file', { path }, { revision, ...value }));
+        return outcome(this.http.change('PUT', '/api/file', { path }, { revision, ...value, edit: true }));
     }
 
     /** @param {string} path @param {number} revision @returns {Promise<Outcome>} */
@@ -42,7 +42,7 @@ async function outcome(answer) {
         if (!(error instanceof ApiError)) {
             throw error;
         }
-        if (error.status === 409) {
+        if (error.code === 'conflict') {
             const directory = error.body.directory === true || error.body.error?.directory === true;
             return { kind: 'conflict', current: error.body.current ?? null, directory, message: error.message };
         }

@@ -21,6 +21,8 @@ import { createDiffView } from './diff-view.js';
  */
 export function openRestore(app, path, revision, done) {
     let replaced = 0;
+    /** Overrules the node's objection, for one attempt. */
+    const override = h('input', { type: 'checkbox', 'data-testid': 'force' });
     const note = h('div', { role: 'alert' });
     const comparison = h('div', { class: 'restore-diff', 'data-testid': 'restore-diff' }, h('p', { class: 'quiet' }, 'Comparing with the current value.'));
     const button = h('button', { type: 'button', class: 'button primary', disabled: true, 'data-testid': 'confirm-restore', on: { click: () => void restore() } }, 'Restore');
@@ -47,8 +49,10 @@ export function openRestore(app, path, revision, done) {
 
     async function restore() {
         button.disabled = true;
+        const force = override.checked;
+        override.checked = false;
         try {
-            const answer = await app.http.change('POST', '/api/restore', {}, { revision, files: [{ path, revision: replaced }] });
+            const answer = await app.http.change('POST', '/api/restore', {}, { revision, files: [{ path, revision: replaced }], force });
             app.announcer.say(`Restored in revision ${answer.revision}`);
             dialog.close();
             done();
@@ -63,7 +67,8 @@ export function openRestore(app, path, revision, done) {
         if (!(error instanceof ApiError)) {
             throw error;
         }
-        fill(note, h('p', { class: 'notice warning' }, visible(error.message)));
+        fill(note, h('p', { class: 'notice warning' }, visible(error.message)),
+            ['plaintext', 'spelling'].includes(error.code) && h('label', { class: 'override' }, override, 'Restore it anyway'));
     }
 }
 
