@@ -173,7 +173,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<ReadBarrier>();
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
         services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
-        services.AddSingleton<TokenRoutes>().AddSingleton<JobRoutes>();
+        services.AddSingleton<RollbackRoutes>().AddSingleton<TokenRoutes>().AddSingleton<JobRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -205,6 +205,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<TokenRoutes>().Map(app);
         services.GetRequiredService<JobRoutes>().Map(app);
         services.GetRequiredService<CompareRoutes>().Map(app);
+        services.GetRequiredService<RollbackRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);
         services.GetRequiredService<LiveRoutes>().Map(app);
         ApiRouting.MapUnknown(app);

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
@@ -32,6 +34,7 @@ internal sealed class SessionRoutes(
             CanSignIn = policy.CanSignIn,
             Csrf = csrf,
             State = state.Name,
+            Identity = IdentityOf(context, caller),
         };
         if (caller.Level == AccessLevel.None)
         {
@@ -67,6 +70,24 @@ internal sealed class SessionRoutes(
         };
     }
 
+    private static string? IdentityOf(HttpContext context, Caller caller)
+    {
+        if (caller is { Token: { } token, Secret: { } text })
+        {
+            // A token is random, so its hash reveals nothing. The hash of a password would.
+            var identity = $"{text}\n{string.Join<Glob>(' ', token.Readable)}\n{string.Join<Glob>(' ', token.Writable)}";
+            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)));
+        }
+
+        if (caller.Session is null)
+        {
+            return $"anonymous {Name(caller.Level)}";
+        }
+
+        // A token's permissions are unknown while the node has no data.
+        return SessionStore.TokenOf(context.User) is null ? $"secret {Name(caller.Level)}" : null;
+    }
+
     private static string Name(AccessLevel level) => level switch
     {
         AccessLevel.Write => "write",
@@ -80,8 +101,7 @@ internal sealed class SessionRoutes(
     private async Task<IResult> SignInAsync(HttpContext context)
     {
         var body = await ViewerJson.ReadAsync(context.Request, ViewerJson.Shapes.SignIn);
-        var secret = body.Secret ?? "";
-        if (await policy.IdentifyAsync(context, secret) is not { } known)
+        if (await IdentifyAsync(context, body.Secret ?? "") is not { Secret: { } secret } known)
         {
             var message = policy.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
                 ? $"wrong secret or unknown access token; enter an access token, or this node's {names}"
@@ -105,6 +125,19 @@ internal sealed class SessionRoutes(
         }
 
         return Answer(context, caller);
+    }
+
+    /// <summary>Ignores the white space that is copied along with a secret, unless it is part of a password.</summary>
+    private async Task<Caller?> IdentifyAsync(HttpContext context, string text)
+    {
+        var trimmed = text.Trim();
+        var caller = await policy.IdentifyAsync(context, trimmed);
+        if (caller is null && trimmed != text)
+        {
+            return await policy.IdentifyAsync(context, text);
+        }
+
+        return caller;
     }
 
     private async Task<IResult> SignOutAsync(HttpContext context)

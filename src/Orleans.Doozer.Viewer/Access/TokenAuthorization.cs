@@ -45,6 +45,13 @@ internal static class TokenAuthorization
         }
     }
 
+    /// <summary>Determines whether the caller may write all of the files, so that a page offers only what can succeed.</summary>
+    public static bool MayWrite(this HttpContext context, IEnumerable<string> paths)
+    {
+        var caller = CallerOf(context);
+        return caller.Level == AccessLevel.Write && paths.All(path => caller.Token?.AuthorizeWrite(path) is null);
+    }
+
     public static Caller CallerOf(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
     /// <exception cref="ViewerException">The request was denied.</exception>

@@ -22,6 +22,9 @@ internal sealed record SessionInfo
 
     public required string State { get; init; }
 
+    /// <summary>Gets a text that changes with the caller and its permissions. It is null while they are unknown.</summary>
+    public string? Identity { get; init; }
+
     public string? Token { get; init; }
 
     public IReadOnlyList<string>? Feeds { get; init; }
@@ -68,7 +71,7 @@ internal sealed record FindReply(long At, string Glob, bool More, string? Next, 
 
 internal sealed record FileInfoReply(
     long At, string Path, long Revision, int Length, string Encoding, string? Content, bool? Truncated,
-    long? Time = null, string? Author = null) : ValueFields(Content, Truncated);
+    long? Time = null, string? Author = null, bool? Ephemeral = null, bool? Writable = null) : ValueFields(Content, Truncated);
 
 internal sealed record FileVersion(
     long Revision, string Kind, int? Length = null, string? Encoding = null, string? Content = null, bool? Truncated = null,
@@ -116,7 +119,10 @@ internal sealed record FileDifference(
 
 internal sealed record CompareReply(
     long At, string Path, long From, int Count, bool? Short, IReadOnlyList<FileDifference> Files, IReadOnlyList<string>? Blocked,
-    bool? Evicts, bool? SkipsMembership, bool? SkipsStreams);
+    bool? Evicts, bool? SkipsMembership, bool? SkipsStreams, long? BeforeTransaction, IReadOnlyList<string> Warnings,
+    bool Writable);
+
+internal sealed record RollbackBody(string? Path, [property: JsonRequired] long Revision, long? At = null, bool? Force = null);
 
 internal sealed record WriteResult(long Revision);
 

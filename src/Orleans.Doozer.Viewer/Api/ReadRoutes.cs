@@ -51,12 +51,13 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     private static IResult TranslateFilter(string? text) => Results.Json(PathFilter.Of(text), ViewerJson.Shapes.PathFilter);
 
     private async Task<IResult> FindAsync(
-        HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values, int? valueBytes)
+        HttpContext context, string? glob, string? after, int? limit, long? revision, bool? values, int? valueBytes,
+        bool? ignoreCase)
     {
         var serving = node.Require(context);
-        var pattern = StoreReader.RequireGlob(glob);
-        var token = context.RequireSearch(pattern);
-        var view = await ReadAsync(context, serving, pattern.Scope, revision);
+        var pattern = new PathSearch(StoreReader.RequireGlob(glob), ignoreCase == true);
+        var token = context.RequireSearch(pattern.Candidates);
+        var view = await ReadAsync(context, serving, pattern.Candidates.Scope, revision);
         var count = StoreReader.RequireLimit(limit, PageEntries, PageEntriesMax);
         if (valueBytes is < 1 or > ValuePreview.FileBytes)
         {
@@ -69,21 +70,22 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
     }
 
     private static async Task<FindReply> SearchAsync(
-        StoreView view, Glob glob, Principal? token, string? after, int limit, int previewBytes, CancellationToken cancellationToken)
+        StoreView view, PathSearch search, Principal? token, string? after, int limit, int previewBytes,
+        CancellationToken cancellationToken)
     {
         var files = new List<FoundFile>();
         var includeValues = previewBytes > 0;
         var pageBytes = 0;
         var more = false;
         using var work = new SlowWorkLimiter();
-        foreach (var step in view.WalkSteps(glob, after))
+        foreach (var step in view.WalkSteps(search.Candidates, after))
         {
             if (work.ShouldYield)
             {
                 await work.YieldAsync(cancellationToken);
             }
 
-            if (step is not { } file || !token.Shows(file.Path))
+            if (step is not { } file || !search.Selects(file.Path) || !token.Shows(file.Path))
             {
                 continue;
             }
@@ -102,7 +104,7 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
                 described?.Time?.ToUnixTimeMilliseconds(), described?.Author));
         }
 
-        return new(view.Revision.Value, glob.Pattern, more, more ? files[^1].Path : null, files);
+        return new(view.Revision.Value, search.Pattern, more, more ? files[^1].Path : null, files);
     }
 
     private async Task<IResult> MeasureAsync(HttpContext context, string? path, int? limit, long? revision)
@@ -119,14 +121,15 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
 
     private async Task<IResult> GetAsync(HttpContext context, string? path, long? revision)
     {
-        var (file, at) = await ReadFileAsync(context, path, revision);
+        var (file, at, lease) = await ReadFileAsync(context, path, revision);
         await TransferLimiter.ReserveAsync(context, new(ValuePreview.MemoryOf(file.Value.Length, ValuePreview.FileBytes)));
-        return TypedResults.Json(StoreReader.Describe(file, at), ViewerJson.Shapes.FileInfoReply);
+        var reply = StoreReader.Describe(file, at, lease) with { Writable = context.MayWrite([file.Path]) };
+        return TypedResults.Json(reply, ViewerJson.Shapes.FileInfoReply);
     }
 
     private async Task<IResult> GetRawAsync(HttpContext context, string? path, long? revision)
     {
-        var (file, _) = await ReadFileAsync(context, path, revision);
+        var (file, _, _) = await ReadFileAsync(context, path, revision);
         await TransferLimiter.ReserveAsync(context, new(0, file.Value));
         context.Response.Headers.ContentSecurityPolicy = "sandbox; default-src 'none'";
         context.Response.Headers["Doozer-Revision"] = $"{file.Revision}";
@@ -146,7 +149,8 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         return await StoreReader.ReadAsync(serving, scope, wanted, context.RequestAborted);
     }
 
-    private async Task<(DoozerEntry File, long At)> ReadFileAsync(HttpContext context, string? path, long? revision)
+    private async Task<(DoozerEntry File, long At, LeaseId Lease)> ReadFileAsync(
+        HttpContext context, string? path, long? revision)
     {
         var serving = node.Require(context);
         var name = StoreReader.RequirePath(serving, path);
@@ -154,12 +158,12 @@ internal sealed class ReadRoutes(ViewerNode node, ReadBarrier barrier)
         if (revision is { } wanted)
         {
             await barrier.WaitForRevisionAsync(context, serving, wanted);
-            var file = await StoreReader.FindEntryAsync(serving, name, wanted, context.RequestAborted);
-            return (file ?? throw NoFile(wanted, name), wanted);
+            var (file, lease) = await StoreReader.FindStateAsync(serving, name, wanted, context.RequestAborted);
+            return (file ?? throw NoFile(wanted, name), wanted, lease);
         }
 
         var view = await barrier.ReadLatestAsync(context, serving);
-        return (view.GetEntry(name) ?? throw NoFile(view.Revision.Value, name), view.Revision.Value);
+        return (view.GetEntry(name) ?? throw NoFile(view.Revision.Value, name), view.Revision.Value, view.LeaseOf(name));
     }
 
     private static ViewerException NoFile(long revision, string path) =>

@@ -33,14 +33,9 @@ internal static class StoreReader
         }
     }
 
-    /// <summary>Returns a file as of a revision, or null if it did not exist. The revision may precede the history if the file
-    /// did not change between that revision and the start of the history.</summary>
+    /// <summary>Returns a file as of a revision, or null if it did not exist, and its lease if that is still known. The revision
+    /// may precede the history if the file did not change between that revision and the start of the history.</summary>
     /// <exception cref="ViewerException">The file's state at that revision is no longer known.</exception>
-    public static async Task<DoozerEntry?> FindEntryAsync(
-        ServingNode serving, string path, long revision, CancellationToken cancellationToken) =>
-        (await FindStateAsync(serving, path, revision, cancellationToken)).File;
-
-    /// <summary>Returns what <see cref="FindEntryAsync"/> does, and the file's lease if that is still known.</summary>
     public static async Task<(DoozerEntry? File, LeaseId Lease)> FindStateAsync(
         ServingNode serving, string path, long revision, CancellationToken cancellationToken)
     {
@@ -103,14 +98,14 @@ internal static class StoreReader
 
     /// <summary>Returns a file's JSON representation, or null if the file does not exist.</summary>
     public static FileInfoReply? FindFile(StoreView view, string path) =>
-        view.GetEntry(path) is { } file ? Describe(file, view.Revision.Value) : null;
+        view.GetEntry(path) is { } file ? Describe(file, view.Revision.Value, view.LeaseOf(path)) : null;
 
     /// <summary>Converts a file that was read at revision <paramref name="at"/> to its JSON representation.</summary>
-    public static FileInfoReply Describe(DoozerEntry file, long at)
+    public static FileInfoReply Describe(DoozerEntry file, long at, LeaseId lease)
     {
-        var value = ValuePreview.Of(file.Value.Span, ValuePreview.FileBytes);
+        var value = ValuePreview.OfFile(file.Value.Span);
         return new(
             at, file.Path, file.Revision.Value, value.Length, value.Encoding, value.Value, value.Truncated,
-            file.Time?.ToUnixTimeMilliseconds(), file.Author);
+            file.Time?.ToUnixTimeMilliseconds(), file.Author, Ephemeral: lease.IsNone ? null : true);
     }
 }

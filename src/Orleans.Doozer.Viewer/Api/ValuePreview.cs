@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 
@@ -19,15 +20,29 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
     private const string Base64 = "base64";
     private const int MaxRuneBytes = 4;
 
+    private static readonly SearchValues<byte> ControlCharacters = SearchValues.Create(
+        [.. Enumerable.Range(0, 0x20).Except(['\t', '\n', '\r']).Select(static value => (byte)value), 0x7F]);
+
     /// <summary>Creates a preview of at most <paramref name="bytes"/> bytes.</summary>
     public static ValuePreview Of(ReadOnlySpan<byte> value, int bytes)
     {
         var truncated = value.Length > bytes;
         var shown = truncated ? value[..bytes] : value;
         var text = truncated ? TrimPartialRune(shown) : shown;
-        return Utf8.IsValid(text) && !HasControlCharacters(text)
+        return IsText(text)
             ? new(value.Length, Text, System.Text.Encoding.UTF8.GetString(text), truncated)
             : new(value.Length, Base64, Convert.ToBase64String(shown), truncated);
+    }
+
+    /// <summary>Creates the preview of a single file. Unlike in a list, its encoding depends on the whole value.</summary>
+    public static ValuePreview OfFile(ReadOnlySpan<byte> value)
+    {
+        if (value.Length > FileBytes && !IsText(value))
+        {
+            return new(value.Length, Base64, Convert.ToBase64String(value[..FileBytes]), Truncated: true);
+        }
+
+        return Of(value, FileBytes);
     }
 
     /// <summary>Estimates the memory of a preview: its objects, its string, and the buffer in which JSON escapes it.</summary>
@@ -59,7 +74,7 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
             if ((cut[^back] & 0xC0) != 0x80)
             {
                 var status = Rune.DecodeFromUtf8(cut[^back..], out _, out var used);
-                var whole = status == System.Buffers.OperationStatus.Done && used == back;
+                var whole = status == OperationStatus.Done && used == back;
                 return whole ? cut : cut[..^back];
             }
         }
@@ -67,16 +82,5 @@ internal readonly record struct ValuePreview(int Length, string Encoding, string
         return cut;
     }
 
-    private static bool HasControlCharacters(ReadOnlySpan<byte> text)
-    {
-        foreach (var value in text)
-        {
-            if (value == 0x7F || (value < 0x20 && value is not ((byte)'\t' or (byte)'\n' or (byte)'\r')))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private static bool IsText(ReadOnlySpan<byte> value) => Utf8.IsValid(value) && !value.ContainsAny(ControlCharacters);
 }

@@ -26,6 +26,7 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(ChangesReply))]
 [JsonSerializable(typeof(TransactionBody))]
 [JsonSerializable(typeof(RestoreBody))]
+[JsonSerializable(typeof(RollbackBody))]
 [JsonSerializable(typeof(LeaseResult))]
 [JsonSerializable(typeof(TokensReply))]
 [JsonSerializable(typeof(JobsReply))]

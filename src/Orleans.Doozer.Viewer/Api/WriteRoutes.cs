@@ -40,6 +40,11 @@ internal sealed class WriteRoutes(ViewerNode node)
             context.RequireRead(file);
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
             WriteChecks.Require(context, view, [change]);
+            if (body.Lease is null && view.Stat(file).Revision.Value == body.Revision)
+            {
+                // A file's lease changes only with its revision, which the write compares.
+                change = change with { Lease = view.LeaseOf(file) };
+            }
         }
 
         await WriteAsync(context, serving, change);

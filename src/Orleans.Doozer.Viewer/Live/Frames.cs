@@ -4,7 +4,8 @@ namespace Orleans.Doozer.Viewer.Live;
 
 /// <summary>Any message that a page can send. http-feeds.md lists the fields of each message type.</summary>
 internal sealed record PageMessage(
-    string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values);
+    string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values,
+    bool? IgnoreCase);
 
 internal sealed record StateFrame(string Type, string State, long Revision, long OldestRevision, long Behind);
 

@@ -1,5 +1,7 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Viewer.Access;
+using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
@@ -7,7 +9,7 @@ namespace Orleans.Doozer.Viewer.Live;
 /// A page's position in the store's history. Events are not queued per page; they are read from the history when the page is
 /// ready for more, so a slow page costs only this cursor. With an access token, it skips the changes of other files.
 /// </summary>
-internal sealed class HistoryCursor(ServingNode serving, string glob, Principal? token, Revision next, TimeProvider time)
+internal sealed class HistoryCursor(ServingNode serving, PathSearch search, Principal? token, Revision next, TimeProvider time)
 {
     private long _caughtUpAt = time.GetTimestamp();
     private long _progressSentAt = time.GetTimestamp();
@@ -41,7 +43,8 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Principal?
             return [];
         }
 
-        var reply = await serving.Store.WatchAsync(new WatchRequest(glob, Next, TimeSpan.Zero, limit), cancellationToken);
+        var request = new WatchRequest(search.Candidates.Pattern, Next, TimeSpan.Zero, limit);
+        var reply = await serving.Store.WatchAsync(request, cancellationToken);
         if (reply.Status.Error != DoozerErrorCode.None)
         {
             throw DoozerException.From(reply.Status.Error, reply.Status.Detail);
@@ -49,7 +52,7 @@ internal sealed class HistoryCursor(ServingNode serving, string glob, Principal?
 
         Next = reply.Next;
         MeasureLag();
-        return token is null ? reply.Events : Array.FindAll(reply.Events, change => token.Covers(change.Path));
+        return Array.FindAll(reply.Events, change => search.Selects(change.Path) && token.Shows(change.Path));
     }
 
     /// <summary>Moves the cursor forward or backward.</summary>

@@ -94,7 +94,7 @@ internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeP
         {
             // Without a start revision, the subscription resumes from the position of the previous one.
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : _tree?.Cursor.Next ?? NextRevision;
-            var cursor = new HistoryCursor(serving, Glob.Everything.Pattern, token, next, time);
+            var cursor = new HistoryCursor(serving, new(Glob.Everything, ignoresCase: false), token, next, time);
             _tree = directories.Length == 0 ? null : new TreeSource(serving, cursor, directories, token, message.Values == true);
         }
 
@@ -129,8 +129,8 @@ internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeP
             }
 
             var next = message.From is { } from ? new Revision(Math.Max(from, 1)) : NextRevision;
-            _watches[id] = new WatchSource(
-                serving, new HistoryCursor(serving, glob.Pattern, token, next, time), id, isLatestOnly: message.Mode == "latest");
+            var cursor = new HistoryCursor(serving, new(glob, message.IgnoreCase == true), token, next, time);
+            _watches[id] = new WatchSource(serving, cursor, id, isLatestOnly: message.Mode == "latest");
         }
 
         return null;

@@ -39,6 +39,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["GET /api/compare?path=DIR&since=0"] = Rule.OwnFiles,
         ["GET /api/find?glob=DIR/*&values=true"] = Rule.Search,
         ["GET /api/find?glob=DIR/*&revision=REV"] = Rule.Search,
+        ["GET /api/find?glob=DIR/*&ignoreCase=true"] = Rule.Search,
         ["GET /api/changes?glob=DIR/*"] = Rule.Search,
         ["GET /api/events?glob=DIR/*"] = Rule.Search,
         ["GET /api/events?glob=DIR/*&from=1&wait=60"] = Rule.Search,
@@ -64,6 +65,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["POST /api/transaction {'changes':[NEW,{'path':'DIR/a','revision':REV,'delete':true}]}"] = Rule.OwnFiles,
         ["POST /api/transaction {'changes':[NEW],'checks':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
         ["POST /api/restore {'revision':REV,'files':[{'path':'DIR/a','revision':REV}]}"] = Rule.OwnFiles,
+        ["POST /api/rollback {'path':'DIR','revision':6}"] = Rule.OwnFiles,
         ["POST /api/job?path=/jobDIR/state&command=pause"] = Rule.OwnFiles,
         ["POST /api/job?path=/jobDIR/state&command=run"] = Rule.OwnFiles,
 
@@ -205,7 +207,8 @@ public sealed class RouteDenialTests : TenantSiteTest
         foreach (var row in Rows.Keys.Where(row => IsWrite(row) && Rows[row] == Rule.OwnFiles && !Has(row, "checks")))
         {
             await AssertDeniedAsync("token", row, "/owner", Bearer(Token));
-            await AssertDeniedAsync(Has(row, "restore") ? "badRequest" : "token", row, "/ctl/own", Bearer(Token));
+            var code = Has(row, "restore") || Has(row, "rollback") ? "badRequest" : "token";
+            await AssertDeniedAsync(code, row, "/ctl/own", Bearer(Token));
         }
     }
 

@@ -1,0 +1,225 @@
+using Microsoft.AspNetCore.Http;
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Rollback;
+using Orleans.Doozer.Runtime.Requests;
+using Orleans.Doozer.Viewer.Access;
+
+namespace Orleans.Doozer.Viewer.Api;
+
+/// <summary>The differences between a path's state and an earlier one, with the rollback that removes them.</summary>
+internal sealed class DirectoryComparison
+{
+    private const int NamedFiles = 5;
+
+    // One batch can hold several transactions of an author, which cannot be told apart.
+    private const int BatchChanges = 1000;
+
+    public required string Path { get; init; }
+
+    /// <summary>Gets the revision of the earlier state.</summary>
+    public required Revision From { get; init; }
+
+    /// <summary>Gets whether the retained changes start after the requested time.</summary>
+    public required bool IsShort { get; init; }
+
+    public required RollbackPlan Plan { get; init; }
+
+    public required IReadOnlyList<DoozerTransaction> Transactions { get; init; }
+
+    /// <summary>Gets the last change of each file that has changed since <see cref="From"/>.</summary>
+    public required IReadOnlyDictionary<string, DoozerEvent> LastChanges { get; init; }
+
+    /// <summary>Gets whether the rollback would evict the versions of the earlier state.</summary>
+    public required bool Evicts { get; init; }
+
+    /// <summary>Gets the revision before the transaction that <see cref="From"/> seems to divide, or null.</summary>
+    public required Revision? BeforeTransaction { get; init; }
+
+    /// <summary>Compares the files that the caller may read with a revision, or with a time in Unix milliseconds.</summary>
+    /// <exception cref="ViewerException">The earlier state is not known.</exception>
+    public static async Task<DirectoryComparison> CreateAsync(
+        HttpContext context, ServingNode serving, StoreView view, string path, long? revision, long? since)
+    {
+        if (revision < 1 || revision > view.Revision.Value)
+        {
+            throw ViewerException.BadRequest($"the revision must be between 1 and {view.Revision}");
+        }
+
+        var cancellationToken = context.RequestAborted;
+        var (changes, isShort) = await OpenChangesAsync(serving, view, path, revision, since, cancellationToken);
+        var token = TokenAuthorization.CallerOf(context).Token;
+        var (first, changed) = await CollectAsync(
+            serving, changes.Where(change => token.Shows(change.Path)), revision, since, cancellationToken);
+        var from = first ?? view.Revision;
+
+        // Only the history knows which files were ephemeral. The versions contain no such files.
+        var baseline = from >= serving.Store.Status.OldestRevision
+            ? await StoreReader.ReadAsync(serving, path, from.Value, cancellationToken)
+            : null;
+        var plan = RollbackPlan.Create(
+            path,
+            ToFiles(changed.Keys.Select(view.GetEntry), view),
+            ToFiles(changed.Values.Select(static file => file.First.Previous), baseline));
+        var oldest = changed.Values.Select(static file => file.First).MinBy(static change => change.Revision);
+        return new()
+        {
+            Path = path,
+            From = from,
+            IsShort = isShort,
+            Plan = plan,
+            Transactions = plan.ToTransactions(serving.Options.MaxValueBytes),
+            LastChanges = changed.ToDictionary(static file => file.Key, static file => file.Value.Last, StringComparer.Ordinal),
+            Evicts = baseline is null
+                && new StoreVersions(view).WouldEvict(path, from, plan.Changes.Select(static change => change.Path)),
+            BeforeTransaction = await FindBeforeTransactionAsync(serving, path, from, oldest, cancellationToken),
+        };
+    }
+
+    /// <summary>Returns the pattern of the files below a path.</summary>
+    public static Glob FilesBelow(string path) => Glob.Parse(DoozerPath.Combine(path, "**"));
+
+    /// <summary>Names the first of some files, and counts the others.</summary>
+    public static string Name(IReadOnlyList<string> paths)
+    {
+        var names = string.Join(", ", paths.Take(NamedFiles));
+        return paths.Count > NamedFiles ? $"{names} and {paths.Count - NamedFiles} more" : names;
+    }
+
+    /// <summary>Lists the reasons for which the rollback must be forced.</summary>
+    public IEnumerable<string> ListWarnings()
+    {
+        if (Path == DoozerPath.Root)
+        {
+            yield return "/ contains every application's files";
+        }
+
+        if (BeforeTransaction is { } before)
+        {
+            yield return $"revision {From} seems to be inside a transaction, so only a part of that is undone; "
+                + $"revision {before} precedes all of it";
+        }
+
+        if (Transactions.Count > 1)
+        {
+            yield return $"the restore takes {Transactions.Count} transactions, and applications see the states between them";
+        }
+
+        if (Plan.Blocked.Count > 0)
+        {
+            var blocked = Name([.. Plan.Blocked.Select(static change => change.Path)]);
+            yield return $"these files are not restored, because an ephemeral file is in their place: {blocked}";
+        }
+
+        if (Plan.Changes.Where(change => change.RestoresPlaintext).Select(change => change.Path).ToList() is [_, ..] exposed)
+        {
+            yield return $"these encrypted files return to plaintext: {Name(exposed)}";
+        }
+    }
+
+    /// <summary>Follows the transaction of the oldest undone change back, if it starts at or before the revision.</summary>
+    private static async Task<Revision?> FindBeforeTransactionAsync(
+        ServingNode serving, string path, Revision from, DoozerEvent? undone, CancellationToken cancellationToken)
+    {
+        if (undone is null || undone.Revision.Value - from.Value >= DoozerTransaction.MaxParts)
+        {
+            return null;
+        }
+
+        var (newestFirst, _) = await ChangeLog.ReadAsync(
+            serving.Store, FilesBelow(path).Pattern, from.Next, BatchChanges, cancellationToken);
+        var start = newestFirst.TakeWhile(kept => StampOf(kept).SharesTransactionWith(StampOf(undone))).LastOrDefault();
+        return start is null ? null : new(start.Revision.Value - 1);
+
+        static ChangeStamp StampOf(DoozerEvent change) => new(change.Time?.ToUnixTimeMilliseconds() ?? 0, change.Author);
+    }
+
+    /// <summary>Chooses the history if it reaches back far enough, and otherwise the versions of a versioned directory.</summary>
+    /// <returns>The changes at and below the path in order, and whether they start after the requested time.</returns>
+    private static async Task<(IAsyncEnumerable<DoozerEvent> Changes, bool IsShort)> OpenChangesAsync(
+        ServingNode serving, StoreView view, string path, long? revision, long? since, CancellationToken cancellationToken)
+    {
+        var oldest = serving.Store.Status.OldestRevision;
+
+        // The start time of the history is known only from its first change, to any file.
+        var isShort = since is null
+            ? revision < oldest.Value - 1
+            : oldest.Value > 1 && await FirstTimeAsync(serving, oldest, cancellationToken) > since;
+        var versions = new StoreVersions(view);
+        if (isShort && versions.Covers(path))
+        {
+            if (revision is { } wanted)
+            {
+                RequireKnown(serving, versions, path, wanted);
+            }
+
+            var kept = versions.ChangesIn(path).OrderBy(static change => change.Revision).ToAsyncEnumerable();
+            return (kept, since is { } time && !versions.IsCompleteSince(path, time));
+        }
+
+        if (isShort && since is null)
+        {
+            throw StoreReader.TooLate(
+                serving, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
+        }
+
+        var start = revision is { } last ? new Revision(last).Next : oldest;
+        var recent = ChangeLog.ReadRangeAsync(
+            serving.Store, $"{path}**", start, view.Revision, skipCompacted: false, cancellationToken);
+        return (recent.Where(change => change.Kind != DoozerEventKind.Nop && DoozerPath.IsAtOrBelow(change.Path, path)), isShort);
+    }
+
+    private static void RequireKnown(ServingNode serving, StoreVersions versions, string path, long revision)
+    {
+        try
+        {
+            versions.RequireKnown(path, new(revision));
+        }
+        catch (DoozerTooLateException exception)
+        {
+            throw StoreReader.TooLate(serving, exception.Message);
+        }
+    }
+
+    /// <summary>Collects each changed file's first and last change.</summary>
+    /// <returns>The baseline revision, which is null if nothing changed after the time, and the files.</returns>
+    private static async Task<(Revision? From, Dictionary<string, ChangedFile> Files)> CollectAsync(
+        ServingNode serving, IAsyncEnumerable<DoozerEvent> changes, long? revision, long? since,
+        CancellationToken cancellationToken)
+    {
+        var changed = new Dictionary<string, ChangedFile>(StringComparer.Ordinal);
+        Revision? from = revision is { } wanted ? new Revision(wanted) : null;
+        try
+        {
+            await foreach (var change in changes.WithCancellation(cancellationToken))
+            {
+                // Timestamps can go backward after a clock correction, so every change after the first match is included.
+                if (from is null ? change.Time?.ToUnixTimeMilliseconds() > since : change.Revision > from.Value)
+                {
+                    from ??= new(change.Revision.Value - 1);
+                    var first = changed.TryGetValue(change.Path, out var earlier) ? earlier.First : change;
+                    changed[change.Path] = new(first, change);
+                }
+            }
+        }
+        catch (DoozerTooLateException)
+        {
+            throw StoreReader.TooLate(serving, "the history was compacted during the request; retry");
+        }
+
+        return (from, changed);
+    }
+
+    private static async Task<long?> FirstTimeAsync(ServingNode serving, Revision oldest, CancellationToken cancellationToken)
+    {
+        var store = serving.Store;
+        var changes = ChangeLog.ReadRangeAsync(
+            store, Glob.Everything.Pattern, oldest, store.Current.Revision, skipCompacted: true, cancellationToken);
+        return (await changes.FirstOrDefaultAsync(cancellationToken))?.Time?.ToUnixTimeMilliseconds();
+    }
+
+    private static IEnumerable<RollbackFile> ToFiles(IEnumerable<DoozerEntry?> entries, StoreView? leases) => entries
+        .OfType<DoozerEntry>()
+        .Select(file => new RollbackFile(file.Path, file.Value, file.Revision, leases?.LeaseOf(file.Path).IsNone == false));
+
+    private readonly record struct ChangedFile(DoozerEvent First, DoozerEvent Last);
+}
