@@ -1,14 +1,15 @@
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
-/// <summary>Real doozerd processes, the first with a web UI.</summary>
+/// <summary>Real doozerd processes, each with a web UI.</summary>
 internal sealed class Servers : IAsyncDisposable
 {
-    private readonly int _web = TestPorts.Take();
+    private readonly Dictionary<int, int> _webPorts;
     private readonly DoozerdCluster _cluster;
 
     private Servers(int nodes, string[] options)
     {
         var plan = ClusterPlan.OnLoopback(nodes);
+        _webPorts = plan.Addresses.ToDictionary(address => address.Port, _ => TestPorts.Take());
         _cluster = new(plan with { Arguments = (node, data) => ArgumentsOf(node.Port, plan.Addresses[0].Port, data, options) });
     }
 
@@ -16,7 +17,9 @@ internal sealed class Servers : IAsyncDisposable
 
     public StoreClient Client { get; private set; } = null!;
 
-    public string Address => $"http://127.0.0.1:{_web}";
+    public string Address => AddressOf(0);
+
+    public string AddressOf(int node) => $"http://127.0.0.1:{_webPorts[Nodes[node].Port]}";
 
     public static async Task<Servers> StartAsync(int nodes, string? readWrite, string? readOnly, string[] options)
     {
@@ -60,7 +63,7 @@ internal sealed class Servers : IAsyncDisposable
     private string[] ArgumentsOf(int port, int firstPort, string directory, string[] options)
     {
         string[] data = options.Contains("--memory") ? [] : ["-d", directory];
-        string[] role = port == firstPort ? ["-w", $"127.0.0.1:{_web}"] : ["-w", "false", "-a", $"127.0.0.1:{firstPort}"];
-        return ["-l", $"127.0.0.1:{port}", .. data, .. role, .. options];
+        string[] role = port == firstPort ? [] : ["-a", $"127.0.0.1:{firstPort}"];
+        return ["-l", $"127.0.0.1:{port}", "-w", $"127.0.0.1:{_webPorts[port]}", .. data, .. role, .. options];
     }
 }

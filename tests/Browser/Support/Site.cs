@@ -38,17 +38,25 @@ internal sealed class Site : IAsyncDisposable
         return new(browser, await Servers.StartAsync(nodes, readWrite, readOnly, options), ownsServers: true);
     }
 
-    /// <summary>Opens a page as a first-time visitor.</summary>
+    public string AddressOf(int node) => _servers.AddressOf(node);
+
+    /// <summary>Opens a page as a first-time visitor. A whole URL can name another node or a proxy.</summary>
     public async Task<IPage> OpenAsync(string path, BrowserNewContextOptions? options = null)
     {
         var context = await _browser.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1280, Height = 800 } });
         _contexts.Add(context);
+        return await OpenTabAsync(context, path);
+    }
+
+    /// <summary>Opens a page that shares the cookies of a context.</summary>
+    public async Task<IPage> OpenTabAsync(IBrowserContext context, string path)
+    {
         var page = await context.NewPageAsync();
         page.PageError += (_, error) => _faults.Enqueue(error);
         page.Console += (_, message) => Note(message);
         page.SetDefaultTimeout(30_000);
         await ServeFromDiskAsync(page);
-        await page.GotoAsync(Address + path);
+        await page.GotoAsync(path.StartsWith('/') ? Address + path : path);
         return page;
     }
 

@@ -8,6 +8,7 @@ import { SessionState } from './api/session.js';
 import { Drafts } from './model/drafts.js';
 import { Announcer } from './shell/announcer.js';
 import { createHeader } from './shell/header.js';
+import { bindToIdentity } from './shell/identity.js';
 import { createNotices } from './shell/notices.js';
 import { Router } from './shell/router.js';
 import { Stage } from './shell/stage.js';
@@ -39,20 +40,18 @@ function element(id) {
     return found;
 }
 
+bindToIdentity(app);
 createHeader(app, element('header'));
 createNotices(app, element('notices'));
 const stage = new Stage(app, element('main'));
 
 app.router.current.follow((route) => void stage.show(route));
 
-// A connection carries the rights it was made with: it is made anew when one signs in or out.
-let rights = '';
+// A connection closes with its session, and needs the next one.
 session.current.follow((now) => {
-    const before = rights;
-    rights = now ? `${now.access} ${now.signedIn} ${now.token}` : '';
     if (now?.access === 'none') {
         live.stop();
-    } else if (now && rights !== before) {
+    } else if (now && ['stopped', 'signedOut'].includes(live.socket.phase.value)) {
         live.start();
     }
     void stage.show(app.router.current.value);

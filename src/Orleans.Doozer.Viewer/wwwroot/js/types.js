@@ -10,6 +10,7 @@
  * @property {boolean} canSignIn
  * @property {string} [csrf]
  * @property {'starting' | 'serving' | 'restarting' | 'stopped'} state
+ * @property {string} [identity] changes with the user and the permissions; absent while the node does not know them
  * @property {string} [token] the name of the session's access token
  * @property {string[]} [feeds] the feeds that the access token may receive
  * @property {string} [reason]
@@ -44,7 +45,7 @@
  * @property {boolean} truncated
  *
  * @typedef {{ time?: number, author?: string }} Stamp when something was changed, and by whom
- * @typedef {Value & Stamp & { at: number, path: string, revision: number }} FileAnswer
+ * @typedef {Value & Stamp & { at: number, path: string, revision: number, ephemeral?: boolean, writable?: boolean }} FileAnswer
  *
  * @typedef {{ revision: number, kind: 'set' | 'delete', beforeHistory?: boolean } & Stamp & Partial<Value>} Version
  * @typedef {{ at: number, path: string, oldest: number, more: boolean, versions: Version[], versioned?: boolean }} HistoryAnswer

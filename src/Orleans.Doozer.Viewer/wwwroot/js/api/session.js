@@ -9,12 +9,21 @@ import { ApiError } from './http.js';
 export class SessionState {
     /** @type {Signal<Session | null>} null until the node first answered */
     current = new Signal(/** @type {Session | null} */ (null));
+    /** Called in place of publishing a session that has another user or other permissions than the one that loaded the page. */
+    onOtherIdentity = () => {};
+    /** Called when a user has signed out, in any tab. */
+    onSignOut = () => {};
+    /** The identity whose data the page holds. @type {string | undefined} */
+    #identity;
+    /** All tabs share the session's cookie. */
+    #tabs = new BroadcastChannel('doozer-session');
 
     /** @param {import('./http.js').Http} http */
     constructor(http) {
         this.http = http;
         // A 401 may mean that the process started again, or that 12 hours are over: ask what holds now.
         this.http.onSignIn = () => void this.#lost();
+        this.#tabs.onmessage = ({ data }) => (data === 'signOut' ? this.onSignOut() : void this.#lost());
     }
 
     get access() {
@@ -32,15 +41,34 @@ export class SessionState {
 
     /** @param {string} secret */
     async signIn(secret) {
-        return this.#take(await this.http.change('POST', '/api/session', {}, { secret }));
+        const session = await this.#change('POST', { secret });
+        this.#tabs.postMessage('signIn');
+        return this.#take(session);
     }
 
     async signOut() {
-        return this.#take(await this.http.change('DELETE', '/api/session'));
+        await this.#change('DELETE');
+        this.#tabs.postMessage('signOut');
+        this.onSignOut();
+    }
+
+    /** @param {'POST' | 'DELETE'} method @param {object} [body] @returns {Promise<Session>} */
+    async #change(method, body) {
+        // The CSRF token belongs to the session, which may have expired or changed since the page last asked.
+        this.http.csrf = (await this.http.get('/api/session')).csrf;
+        return this.http.change(method, '/api/session', {}, body);
     }
 
     /** @param {Session} session */
     #take(session) {
+        const { identity = this.#identity } = session;
+        if (this.#identity !== undefined && identity !== this.#identity) {
+            this.onOtherIdentity();
+            return session;
+        }
+        if (session.access !== 'none') {
+            this.#identity = identity;
+        }
         this.http.csrf = session.csrf;
         this.current.value = session;
         return session;

@@ -5,29 +5,51 @@ import { storePrefix } from '../lib/store.js';
 
 const ALL_STORES = 'doozer-drafts';
 const KEY = ALL_STORES + storePrefix;
+const OWNER = `${ALL_STORES}-owner`;
 
-/** @typedef {{ revision: number, text: string }} Draft `revision`: what it replaces */
+/** @typedef {{ revision: number, text: string, lineEnd?: string }} Draft `revision`: what it replaces */
 
 export class Drafts {
     /** @type {Map<string, Draft>} */
     #drafts = new Map();
     /** Whether the browser took the last change; it keeps some megabytes only. */
     #isKept = true;
+    #isOpen = false;
 
     constructor() {
-        try {
-            this.#drafts = new Map(JSON.parse(sessionStorage.getItem(KEY) ?? '[]'));
-        } catch (error) {
-            // A browser that keeps nothing for pages, or what another version wrote: then there are none.
-            if (!(error instanceof SyntaxError || error instanceof DOMException || error instanceof TypeError)) {
-                throw error;
-            }
-        }
         addEventListener('beforeunload', (event) => {
             if (!this.#isKept && this.#drafts.size > 0) {
                 event.preventDefault();
             }
         });
+    }
+
+    /**
+     * Loads the drafts of an identity, and deletes those of any other.
+     * @param {string} identity
+     */
+    open(identity) {
+        if (this.#isOpen) {
+            return;
+        }
+        this.#isOpen = true;
+        useStorage(() => {
+            if (sessionStorage.getItem(OWNER) !== identity) {
+                this.clear();
+                sessionStorage.setItem(OWNER, identity);
+            }
+            this.#drafts = new Map(JSON.parse(sessionStorage.getItem(KEY) ?? '[]'));
+        });
+    }
+
+    /** Forgets the drafts in this page. They stay in the browser until the next sign-in. */
+    close() {
+        this.#isOpen = false;
+        this.#drafts.clear();
+    }
+
+    get isEmpty() {
+        return this.#drafts.size === 0;
     }
 
     /** The files that have one. */
@@ -55,21 +77,29 @@ export class Drafts {
 
     clear() {
         this.#drafts.clear();
-        this.#keep();
-        if (this.#isKept) {
-            Object.keys(sessionStorage).filter((key) => key.startsWith(ALL_STORES)).forEach((key) => sessionStorage.removeItem(key));
-        }
+        useStorage(() => Object.keys(sessionStorage).filter((key) => key.startsWith(ALL_STORES)).forEach((key) => sessionStorage.removeItem(key)));
     }
 
     #keep() {
-        try {
-            sessionStorage.setItem(KEY, JSON.stringify([...this.#drafts]));
-            this.#isKept = true;
-        } catch (error) {
-            if (!(error instanceof DOMException)) {
-                throw error;
-            }
-            this.#isKept = false;
+        if (this.#isOpen) {
+            this.#isKept = useStorage(() => sessionStorage.setItem(KEY, JSON.stringify([...this.#drafts])));
         }
+    }
+}
+
+/**
+ * Returns false if the browser's storage is disabled or full, or contains what another version wrote.
+ * @param {() => void} action
+ * @returns {boolean}
+ */
+function useStorage(action) {
+    try {
+        action();
+        return true;
+    } catch (error) {
+        if (!(error instanceof SyntaxError || error instanceof DOMException || error instanceof TypeError)) {
+            throw error;
+        }
+        return false;
     }
 }

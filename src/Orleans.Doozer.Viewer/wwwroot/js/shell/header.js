@@ -1,8 +1,12 @@
 // @ts-check
 // The top of the page: where one is, how live it is, who one is.
 
+import { ApiError } from '../api/http.js';
 import { openDialog } from '../lib/dialog.js';
 import { fill, h, set, setText } from '../lib/dom.js';
+import { link } from '../lib/paths.js';
+import { ask } from '../lib/question.js';
+import { withoutStore } from '../lib/store.js';
 import { visible } from '../lib/visible.js';
 import { createNavigation } from './navigation.js';
 import { createStatus } from './status.js';
@@ -16,6 +20,7 @@ import { mark } from './mark.js';
 export function createHeader(app, header) {
     const cluster = h('span', { class: 'cluster-name' });
     const account = h('div', { class: 'account' });
+    const signIn = h('a', { class: 'button small', href: '/signin' }, 'Sign in');
     fill(header,
         h('a', { href: '/', class: 'brand', 'aria-label': 'Doozer, open the overview' }, mark(), h('span', { class: 'brand-name' }, 'Doozer')),
         cluster,
@@ -27,12 +32,17 @@ export function createHeader(app, header) {
         fill(cluster, session?.displayName ? visible(session.displayName) : '');
         set(cluster, 'title', session?.clusterId ? `Cluster ${session.clusterId}, store ${session.store}, node ${session.node}` : null);
         set(header, 'data-access', session?.access ?? 'none');
-        drawAccount(app, account);
+        drawAccount(app, account, signIn);
+    });
+    app.router.current.follow(({ view }) => {
+        if (view !== 'signin') {
+            set(signIn, 'href', link('signin', '/', { next: withoutStore(location.pathname) + location.search }));
+        }
     });
 }
 
-/** @param {App} app @param {HTMLElement} account */
-function drawAccount(app, account) {
+/** @param {App} app @param {HTMLElement} account @param {HTMLElement} signIn */
+function drawAccount(app, account, signIn) {
     const session = app.session.current.value;
     if (!session || (!session.canSignIn && session.access !== 'write')) {
         fill(account, session ? h('button', { class: 'badge', type: 'button', on: { click: explainReading } }, 'page is read only') : '');
@@ -43,7 +53,7 @@ function drawAccount(app, account) {
     setText(rights, session.token === undefined ? access : `token:${session.token}`);
     const button = session.signedIn
         ? h('button', { class: 'button small', type: 'button', on: { click: () => void signOut(app) } }, 'Sign out')
-        : h('a', { class: 'button small', href: '/signin' }, 'Sign in');
+        : signIn;
     fill(account, session.access === 'none' ? null : rights, session.canSignIn && button);
 }
 
@@ -58,8 +68,19 @@ function explainReading() {
 
 /** @param {App} app */
 async function signOut(app) {
-    await app.session.signOut();
-    app.drafts.clear();
-    // Nothing of what was read may stay in this page.
-    location.reload();
+    if (!app.drafts.isEmpty && !await ask('Discard your drafts?', { action: 'Discard and sign out', decline: 'Cancel' },
+        h('p', {}, 'Signing out discards the text that you have not saved.'))) {
+        return;
+    }
+    try {
+        await app.session.signOut();
+    } catch (error) {
+        if (!(error instanceof ApiError)) {
+            throw error;
+        }
+        if (await ask('You are still signed in', { action: 'Try again', decline: 'Cancel' },
+            h('p', { class: 'notice danger' }, 'Signing out failed: ', visible(error.message), '.'))) {
+            await signOut(app);
+        }
+    }
 }

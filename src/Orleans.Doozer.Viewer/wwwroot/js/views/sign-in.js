@@ -21,14 +21,9 @@ export function create(app) {
         event.preventDefault();
         button.disabled = true;
         try {
-            // The token belongs to the session that this page has now.
-            await app.session.refresh();
             const session = await app.session.signIn(secret.value);
             app.announcer.say(`Signed in: ${session.access === 'write' ? 'read and write' : 'read only'}`);
             fill(note);
-            if (app.router.current.value.view === 'signin') {
-                app.router.go('/', { replace: true });
-            }
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 throw error;
@@ -64,7 +59,14 @@ export function create(app) {
     return {
         element,
         title: 'Sign in',
-        show() {
+        /** @param {import('../shell/router.js').Route} route */
+        show({ view, query }) {
+            if (view === 'signin' && app.session.current.value?.signedIn && app.session.access !== 'none') {
+                // A link can set the parameter, so it counts only if it names a page of this node.
+                const next = query.get('next') ?? '';
+                app.router.go(/^\/[a-z]/.test(next) ? next : '/', { replace: true });
+                return;
+            }
             draw();
             set(form, 'aria-label', 'Sign in');
             if (!form.contains(document.activeElement)) {

@@ -1,0 +1,149 @@
+using Microsoft.Playwright;
+using Orleans.Doozer.Security;
+using static Microsoft.Playwright.Assertions;
+
+namespace Orleans.Doozer.Viewer.BrowserTests;
+
+/// <summary>What a page holds belongs to the identity that loaded it.</summary>
+[Collection(OneBrowser.Name)]
+public sealed class IdentityTests(Browser browser, SharedWritableNode node)
+{
+    [SkippableFact]
+    public async Task SignIn_AfterARevocation_ShowsNothingOfThePreviousToken()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/revoked/payroll/DbPassword", "hunter2");
+        await site.Client.SetAsync("/revoked/shop/Discount", "5");
+        var payroll = await site.PermitAsync("payroll", [], ["/revoked/payroll/**"]);
+        var shop = await site.PermitAsync("shop", [], ["/revoked/shop/**"]);
+        var page = await site.OpenAsAsync("/tree/revoked/payroll/DbPassword", payroll.ToString());
+        await Expect(page.Value()).ToContainTextAsync("hunter2");
+        await page.GetByTestId("delete").ClickAsync();
+
+        await site.Client.DeleteAsync(AccessEntry.PathOf("payroll"));
+        await page.GetByTestId("secret").WaitForAsync();
+        Assert.DoesNotMatch("<dialog|Authorization", await page.ContentAsync());
+        await page.SignInAsync(shop.ToString());
+
+        await page.Row("shop").WaitForAsync();
+        Assert.DoesNotContain("hunter2", await page.ContentAsync(), StringComparison.Ordinal);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task SignOut_InAnotherTab_DiscardsItsViewsAndDrafts()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/tabs/private", "operators only");
+        await site.Client.SetAsync("/tabs/public", "anyone");
+        var guest = await site.PermitAsync("guest", ["/tabs/public"], []);
+        var first = await site.OpenAsAsync("/tree");
+        var second = await site.OpenTabAsync(first.Context, "/tree/tabs/private");
+        await second.TypeDraftAsync("my draft");
+
+        await first.Button("Sign out").ClickAsync();
+        await second.GetByTestId("secret").WaitForAsync();
+        Assert.DoesNotContain(
+            "my draft", await second.EvaluateAsync<string>("JSON.stringify(sessionStorage)"), StringComparison.Ordinal);
+        await second.SignInAsync(guest.ToString());
+
+        await second.Row("public").WaitForAsync();
+        Assert.DoesNotContain("operators only", await second.ContentAsync(), StringComparison.Ordinal);
+        await Expect(first.GetByText("token:guest")).ToBeVisibleAsync();
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableTheory]
+    [InlineData(true, "my password")]
+    [InlineData(false, "")]
+    public async Task Draft_SessionWasLost_ReturnsOnlyToItsOwner(bool isOwner, string expected)
+    {
+        await using var site = await node.VisitAsync(browser);
+        var other = await site.PermitAsync("other", [], ["/**"]);
+        var page = await site.OpenAsAsync("/tree");
+        await page.GetByTestId("new-file").ClickAsync();
+        await page.GetByTestId("new-value").FillAsync("my password");
+
+        // A restart of the node has the same effect.
+        await page.Context.ClearCookiesAsync();
+        await page.ReloadAsync();
+        await page.SignInAsync(isOwner ? Site.ReadWrite : other.ToString());
+
+        await page.GetByTestId("new-file").ClickAsync();
+        await Expect(page.GetByTestId("new-value")).ToHaveValueAsync(expected);
+    }
+
+    [SkippableFact]
+    public async Task Token_IsNarrowed_LosesItsFilesOnScreenAndEditsOnlyItsOwn()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/narrowed/kept", "stays");
+        await site.Client.SetAsync("/narrowed/lost", "withdrawn");
+        var token = await site.PermitAsync("narrow", [], ["/narrowed/**"]);
+        var page = await site.OpenAsAsync("/tree/narrowed/kept", token.ToString());
+        await Expect(page.Row("lost")).ToContainTextAsync("withdrawn");
+        await page.GetByTestId("edit").WaitForAsync();
+
+        await site.PermitAsync("narrow", ["/narrowed/kept"], ["/elsewhere/**"], token);
+
+        await Expect(page.Row("lost")).ToHaveCountAsync(0);
+        await Expect(page.Value()).ToContainTextAsync("stays");
+        await Expect(page.Locator("[data-testid=edit], [data-testid=delete]")).ToHaveCountAsync(0);
+        Assert.DoesNotContain("withdrawn", await page.ContentAsync(), StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task SignOut_WithADraftAndAFailingRequest_AsksAndReportsTheFailure()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/leaving/x", "old");
+        var page = await site.OpenAsAsync("/tree/leaving/x");
+        await page.TypeDraftAsync("typed");
+        await page.RouteAsync("**/api/session", route => route.AbortAsync(), new() { Times = 1 });
+
+        await page.Button("Sign out").ClickAsync();
+        await page.Button("Discard and sign out").ClickAsync();
+        await Expect(page.GetByText("You are still signed in")).ToBeVisibleAsync();
+        await Expect(page.GetByTestId("editor")).ToHaveValueAsync("typed");
+        await page.Button("Try again").ClickAsync();
+        await page.Button("Discard and sign out").ClickAsync();
+
+        await page.GetByTestId("secret").WaitForAsync();
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task SignIn_ByTheHeaderWithSurroundingSpaces_ReturnsToTheOpenFile()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/returned/x", "the open file");
+        var page = await site.OpenAsync("/tree/returned/x");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Sign in" }).ClickAsync();
+        await page.ShowOnAPhoneAsync("sign-in");
+
+        await page.SignInAsync($" {Site.ReadWrite}  ");
+
+        await Expect(page.Value()).ToContainTextAsync("the open file");
+    }
+
+    [SkippableFact]
+    public async Task Page_BehindAReverseProxy_SignsInFollowsSavesAndSignsOut()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await using var proxy = await ReverseProxy.StartAsync(site.Address);
+        await site.Client.SetAsync("/proxied/x", "first");
+        var page = await site.OpenAsAsync($"{proxy.Urls.Single()}/tree/proxied/x");
+        await Expect(page.Value()).ToContainTextAsync("first");
+
+        await site.Client.SetAsync("/proxied/x", "second");
+        await Expect(page.Value()).ToContainTextAsync("second");
+        await page.TypeDraftAsync("third");
+        await page.GetByTestId("save").ClickAsync();
+        await Expect(page.Value()).ToContainTextAsync("third");
+        await page.Button("Sign out").ClickAsync();
+
+        await page.GetByTestId("secret").WaitForAsync();
+        Assert.Equal("third", await site.Client.GetAsync("/proxied/x"));
+        Assert.Empty(site.Faults);
+    }
+}
