@@ -28,7 +28,7 @@ const UNDER_WAY_MS = 5000;
 export class Live {
     /** @type {Signal<Status>} */
     status = new Signal(/** @type {Status} */ ({ phase: 'connecting', behind: 0 }));
-    /** @type {Map<string, { glob: string, mode: string, next: number | undefined, handler: WatchHandler }>} */
+    /** @type {Map<string, { glob: string, ignoreCase?: boolean, mode: string, next: number | undefined, handler: WatchHandler }>} */
     #watches = new Map();
     /** @type {Map<string, Set<(frame: any) => void>>} */
     #feeds = new Map();
@@ -91,14 +91,14 @@ export class Live {
 
     /**
      * @param {string} name
-     * @param {{ glob: string, from: number, mode: 'all' | 'latest' }} what
+     * @param {{ glob: string, ignoreCase?: boolean, from: number, mode: 'all' | 'latest' }} what
      * @param {WatchHandler} handler
      * @returns {() => void} ends it
      */
-    watch(name, { glob, from, mode }, handler) {
+    watch(name, { glob, ignoreCase, from, mode }, handler) {
         // A number in the id, so that a frame of an ended watch is never taken for one of its successor.
         const id = `${name}-${++this.#watchNumber}`;
-        const watch = { glob, mode, next: from, handler };
+        const watch = { glob, ignoreCase, mode, next: from, handler };
         this.#watches.set(id, watch);
         this.#sendWatch(id);
         return () => {
@@ -152,7 +152,7 @@ export class Live {
     #sendWatch(id) {
         const watch = this.#watches.get(id);
         if (watch) {
-            this.socket.send({ type: 'watch', id, glob: watch.glob, from: watch.next, mode: watch.mode });
+            this.socket.send({ type: 'watch', id, glob: watch.glob, ignoreCase: watch.ignoreCase, from: watch.next, mode: watch.mode });
         }
     }
 

@@ -4,19 +4,23 @@
 /**
  * @typedef {import('../api/http.js').Http} Http
  * @typedef {{ literal?: string, escaped?: string, grain: string[], integerId?: string }} PathFilter
+ * @typedef {{ glob: string, ignoreCase: boolean }} Search
  */
 
 /**
- * The ID of an existing grain selects that grain, so that cart/7 does not also list cart/70. Other text matches any part of a path.
+ * The ID of an existing grain selects that grain, so that cart/7 does not also list cart/70. Other text matches any part of a path,
+ * or its start if it begins with a slash, in any letter case. A glob with wildcards is used as it is.
  * @param {Http} http
  * @param {string} text
  * @param {number | null} revision null for the latest
  * @param {AbortSignal} signal
- * @returns {Promise<{ globs: string[], hint: string }>}
+ * @returns {Promise<{ globs: Search[], hint: string }>}
  */
 export async function resolveFilter(http, text, revision, signal) {
     if (text.startsWith('/')) {
-        return { globs: [text], hint: '' };
+        const isGlob = /[*?]/.test(text);
+        const glob = isGlob && !text.endsWith('/') ? text : `${text}**`;
+        return { globs: [{ glob, ignoreCase: !isGlob }], hint: '' };
     }
 
     /** @type {(typed: string) => Promise<PathFilter>} */
@@ -30,7 +34,7 @@ export async function resolveFilter(http, text, revision, signal) {
 
     const filter = await translate(text);
     const encoded = await isGrain(filter) ? filter.grain : [filter.escaped];
-    const globs = [...new Set([...encoded, filter.literal])].flatMap((glob) => glob ?? []);
+    const globs = [...new Set([...encoded, filter.literal])].flatMap((glob) => (glob ? { glob, ignoreCase: !filter.grain.includes(glob) } : []));
     if (filter.integerId && await isGrain(await translate(filter.integerId))) {
         return { globs, hint: `IDs are hexadecimal: the grain with this integer key is ${filter.integerId}` };
     }

@@ -5,7 +5,10 @@ import { ApiError } from '../api/http.js';
 import { compareWalk } from '../lib/paths.js';
 import { resolveFilter } from './filter-globs.js';
 
-/** @typedef {import('../types.js').FoundFile} FoundFile */
+/**
+ * @typedef {import('../types.js').FoundFile} FoundFile
+ * @typedef {import('./filter-globs.js').Search} Search
+ */
 
 const PAGE = 500;
 const RETRY_MS = 5000;
@@ -21,7 +24,7 @@ export class FilterModel {
     hint = '';
     /** Why the search is incomplete, or an empty string. */
     problem = '';
-    /** @type {string[] | null} null until the text is resolved */
+    /** @type {Search[] | null} null until the text is resolved */
     #globs = null;
     /** The index of the glob whose pages are being loaded. */
     #current = 0;
@@ -81,7 +84,7 @@ export class FilterModel {
     }
 
     #follow() {
-        const watches = (this.#globs ?? []).map((glob) => this.live.watch('filter', { glob, from: this.#at + 1, mode: 'latest' }, {
+        const watches = (this.#globs ?? []).map((search) => this.live.watch('filter', { ...search, from: this.#at + 1, mode: 'latest' }, {
             events: (frame) => this.#take(frame.events),
             tooLate: () => void this.start(this.text, null),
             error: (message) => this.onProblem(message),
@@ -125,12 +128,13 @@ export class FilterModel {
         this.onChange();
     }
 
-    /** @param {string[]} globs @param {AbortSignal} signal */
+    /** @param {Search[]} globs @param {AbortSignal} signal */
     async #loadPage(globs, signal) {
         // Pages of one list belong together: all are of one revision. What changed since then is in the list already, and a page
         // is not taken over it (see #merge).
+        const { glob, ignoreCase } = globs[this.#current];
         const answer = await this.http.get('/api/find', {
-            glob: globs[this.#current], limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
+            glob, ignoreCase: String(ignoreCase), limit: PAGE, after: this.#after || null, revision: this.revision ?? (this.#at || null), values: 'true',
         }, signal);
         this.#at = answer.at;
         if (!answer.more) {

@@ -136,6 +136,7 @@ class TreeView {
             this.filter.stop();
         }
         this.grid.source = text === '' ? this.sources.tree : this.sources.filter;
+        this.grid.element.classList.toggle('filtered', text !== '');
         this.grid.active = 0;
         if (text !== '') {
             await this.filter.start(text, this.#revision);
