@@ -91,7 +91,7 @@ public sealed class EditTests(Browser browser, SharedWritableNode node)
     {
         await using var site = await node.VisitAsync(browser);
         await site.Client.SetAsync("/whole/a", "1");
-        var good = await site.Client.SetAsync("/whole/b", "1");
+        var good = await site.Client.SetAsync("/whole/b", "1", "ann");
         await site.Client.SetAsync("/whole/a", "2");
         await site.Client.DeleteAsync("/whole/b");
         await site.Client.SetAsync("/whole/c", "2");

@@ -146,6 +146,7 @@ public sealed class EncodedValueTests(Browser browser, SharedWritableNode node)
         var file = new FilePayload { Name = "value", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(content) };
         await page.GetByTestId("edit").ClickAsync();
         await page.GetByLabel("Replace the value with a file").SetInputFilesAsync(file);
+        await page.GetByTestId("agree").ClickAsync();
     }
 
     private static string Cart(string owner, int count = 20)

@@ -49,7 +49,7 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
     {
         await using var site = await node.VisitAsync(browser);
         var good = await site.Client.SetAsync("/rollout/Beta", "true");
-        await site.Client.DeleteAsync("/rollout/Beta");
+        await site.Client.DeleteAsync("/rollout/Beta", "ann");
         await site.Client.SetManyAsync(70, 10, i => ($"/rollout/Beta/{i}", "user"));
         var page = await site.OpenSignedInAsync("/tree/rollout", Site.ReadWrite);
         await page.GetByTestId("show-log").ClickAsync();
@@ -61,6 +61,9 @@ public sealed class SettingsTests(Browser browser, SharedWritableNode node)
 
         await page.GetByTestId("restore-all").ClickAsync();
         await Assertions.Expect(page.Locator("dialog")).ToContainTextAsync("2 transactions");
+        await Assertions.Expect(page.GetByTestId("confirm-restore-all")).ToBeDisabledAsync();
+        await page.ShowOnAPhoneAsync("restore");
+        await page.GetByTestId("force").CheckAsync();
         await page.GetByTestId("confirm-restore-all").ClickAsync();
 
         await Assertions.Expect(page.GetByTestId("since-summary")).ToContainTextAsync("Restored in revision");

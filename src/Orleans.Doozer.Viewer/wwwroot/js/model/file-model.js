@@ -25,6 +25,12 @@ export class FileModel {
     #unwatch = () => {};
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #reload;
+    #loadedAt = 0;
+    /** Counts the loads, so that a slow answer does not replace a later one. */
+    #loads = 0;
+    #shownLoad = 0;
+    /** The store's revision when a directory or a missing path was last checked. @type {number | undefined} */
+    #checked;
 
     /**
      * @param {import('../api/http.js').Http} http
@@ -40,6 +46,14 @@ export class FileModel {
                 void this.open(path, at);
             }
         });
+        // A path's own watch reports no changes below it, which create, fill and delete a directory.
+        live.status.follow(({ revision }) => {
+            const mayBeDirectory = this.content.kind !== 'file' && this.content.kind !== 'loading';
+            if (mayBeDirectory && this.path !== '' && this.revision === null && revision !== this.#checked) {
+                this.#checked = revision;
+                this.#reloadSoon();
+            }
+        });
     }
 
     /** @param {string} path @param {number | null} revision @param {boolean} isDirectory what the caller believes it to be */
@@ -50,9 +64,10 @@ export class FileModel {
         this.close();
         this.path = path;
         this.revision = revision;
-        this.#set({ kind: 'loading' });
+        this.#checked = undefined;
+        this.#set({ kind: 'loading' }, ++this.#loads);
         const { signal } = this.#abort;
-        const at = await (isDirectory ? this.#loadDirectory(signal) : this.#load(signal));
+        const at = await (isDirectory ? this.#loadDirectory(signal, ++this.#loads) : this.#load(signal));
         if (revision === null && at !== null && !signal.aborted) {
             this.#follow(at + 1);
         }
@@ -70,7 +85,9 @@ export class FileModel {
 
     /** Loads it again, for example after one's own change. */
     async refresh() {
-        await this.#load(this.#abort.signal);
+        if (this.path !== '') {
+            await this.#load(this.#abort.signal);
+        }
     }
 
     /** @param {number} from */
@@ -86,29 +103,27 @@ export class FileModel {
 
     /** @param {StoreEvent} event */
     #take(event) {
-        if (this.content.kind === 'file' && this.content.file.revision >= event.revision) {
-            return;
+        // An event has neither a long value, nor the file's lease, nor the permission to write it.
+        if (this.content.kind !== 'file' || this.content.file.revision < event.revision) {
+            this.#reloadSoon();
         }
-        if (event.kind === 'delete') {
-            // Nothing is left here; a directory may have come in its place meanwhile.
+    }
+
+    #reloadSoon() {
+        this.#reload ??= setTimeout(() => {
+            this.#reload = undefined;
+            this.#loadedAt = performance.now();
             void this.refresh();
-        } else if (event.kind === 'set' && event.truncated === false) {
-            const { revision, path, length = 0, encoding = 'text', value = '', time, author } = event;
-            this.#set({ kind: 'file', file: { at: revision, path, revision, length, encoding, value, truncated: false, time, author } });
-        } else {
-            this.#reload ??= setTimeout(() => {
-                this.#reload = undefined;
-                void this.refresh();
-            }, RELOAD_MS);
-        }
+        }, this.#loadedAt + RELOAD_MS - performance.now());
     }
 
     /** @param {AbortSignal} signal @returns {Promise<number | null>} the revision of the store that was read; null: not known */
     async #load(signal) {
         const { path, revision } = this;
+        const load = ++this.#loads;
         try {
             const file = await this.http.get('/api/file', { path, revision }, signal);
-            this.#set({ kind: 'file', file });
+            this.#set({ kind: 'file', file }, load);
             return file.at;
         } catch (error) {
             if (isAborted(error)) {
@@ -116,32 +131,39 @@ export class FileModel {
             }
             if (error instanceof ApiError && (error.status === 404 || error.code === 'token')) {
                 // An access token may list a directory that leads to its files, although it may not read that path.
-                return this.#loadDirectory(signal);
+                return this.#loadDirectory(signal, load);
             }
-            this.#set({ kind: 'problem', message: error instanceof Error ? error.message : String(error) });
+            this.#set({ kind: 'problem', message: error instanceof Error ? error.message : String(error) }, load);
             return null;
         }
     }
 
-    /** @param {AbortSignal} signal @returns {Promise<number | null>} */
-    async #loadDirectory(signal) {
+    /** @param {AbortSignal} signal @param {number} load @returns {Promise<number | null>} */
+    async #loadDirectory(signal, load) {
         const { path, revision } = this;
         try {
             const directory = await this.http.get('/api/tree', { path, limit: 1, revision }, signal);
-            this.#set({ kind: 'directory', count: directory.count });
+            this.#set({ kind: 'directory', count: directory.count }, load);
             return directory.at;
         } catch (error) {
             if (isAborted(error)) {
                 return null;
             }
             const gone = error instanceof ApiError && error.status === 404;
-            this.#set(gone ? { kind: 'missing' } : { kind: 'problem', message: error instanceof Error ? error.message : String(error) });
+            this.#set(gone ? { kind: 'missing' } : { kind: 'problem', message: error instanceof Error ? error.message : String(error) }, load);
             return gone ? this.live.status.value.revision ?? null : null;
         }
     }
 
-    /** @param {Content} content */
-    #set(content) {
+    /** @param {Content} content @param {number} load */
+    #set(content, load) {
+        if (load < this.#shownLoad) {
+            return;
+        }
+        this.#shownLoad = load;
+        if (content.kind !== 'file' && content.kind !== 'loading' && JSON.stringify(content) === JSON.stringify(this.content)) {
+            return;
+        }
         this.content = content;
         this.onChange();
     }

@@ -13,24 +13,26 @@ import { createLinesView } from './lines-view.js';
 
 /**
  * @param {string} path
- * @param {string} mine
+ * @param {string | null} mine null: it is binary
  * @param {FileAnswer | null} theirs null: they deleted it
  * @param {{ takeTheirs: () => void, keepEditing: () => void, useMine: () => void }} actions
  * @param {import('../../model/decoded-value.js').DecodedValue | null} decoded their whole value; null: they deleted it
+ * @param {boolean} wasEphemeral whether the file had a lease when the editor opened it
  */
-export function createConflictView(path, mine, theirs, actions, decoded) {
+export function createConflictView(path, mine, theirs, actions, decoded, wasEphemeral) {
     const text = decoded?.text ?? null;
     const encrypted = theirs !== null && isEncrypted(theirs);
-    const side = (/** @type {string} */ title, /** @type {string | null} */ value, /** @type {string} */ test) =>
+    const side = (/** @type {string} */ title, /** @type {string | null} */ value, /** @type {string} */ test, otherwise = 'A binary value.') =>
         h('section', { class: 'conflict-side', 'data-testid': test }, h('h3', {}, title), value === null
-            ? h('p', { class: 'quiet value-notice' }, theirs ? visible(decoded?.notice ?? 'A binary value.') : 'Deleted.')
+            ? h('p', { class: 'quiet value-notice' }, visible(otherwise))
             : createLinesView(toLines(value), (row, line) => row.append(visible(line.text)), { label: title, class: 'code' }));
     const heading = h('h2', { tabindex: -1 }, 'Another client changed this file');
     queueMicrotask(() => heading.focus());
     return h('div', { class: 'conflict', 'data-testid': 'conflict' }, heading,
         h('p', {}, theirs ? `${path} now has revision ${integer(theirs.revision)}. Your text is not saved yet.` : `${path} was deleted. Your text is not saved yet.`),
-        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}` : 'Theirs', text, 'theirs')),
-        text !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),
+        h('div', { class: 'conflict-sides' }, side('Yours, not saved', mine, 'yours'), side(theirs ? `Theirs, revision ${integer(theirs.revision)}` : 'Theirs', text, 'theirs', theirs ? decoded?.notice : 'Deleted.')),
+        wasEphemeral && !theirs && h('p', { class: 'notice warning' }, 'The file was ephemeral. If you create it again, it has no lease and does not expire.'),
+        text !== null && mine !== null && h('details', {}, h('summary', {}, 'Differences, from theirs to yours'), createDiffView(text, mine)),
         h('div', { class: 'editor-bar' },
             h('button', { type: 'button', class: 'button primary', on: { click: actions.keepEditing } }, 'Continue editing'),
             h('button', { type: 'button', class: 'button', on: { click: actions.takeTheirs } }, theirs ? 'Discard mine' : 'Discard mine, leave it deleted'),

@@ -4,13 +4,14 @@
 
 import { toBase64 } from '../../lib/bytes.js';
 import { MAX_DECODED_BYTES } from '../../lib/compression.js';
-import { openDialog } from '../../lib/dialog.js';
 import { fill, h, set } from '../../lib/dom.js';
-import { bytes, integer } from '../../lib/format.js';
+import { integer } from '../../lib/format.js';
+import { ask } from '../../lib/question.js';
 import { isCompressed } from '../../lib/value-format.js';
 import { countHidden, visible } from '../../lib/visible.js';
 import { CompressingWriter } from '../../model/compressing-writer.js';
 import { decodeValue, loadValue } from '../../model/decoded-value.js';
+import { fromEditable, toEditable } from '../../model/editable-text.js';
 import { Writer } from '../../model/writer.js';
 import { createConflictView } from './conflict-view.js';
 import { createDecodedDownload } from './decoded-download.js';
@@ -22,16 +23,19 @@ import { confirmJson, isJsonDocument } from './json-warning.js';
  * @typedef {import('../../model/writer.js').Outcome} Outcome
  */
 
-/** A text field lays out every character: what is larger, or has longer lines, is replaced by a file instead. */
+/** A text field lays out every character: what is larger, or has longer lines, is opened only on request. */
 const MAX_TEXT = 256 * 1024;
-const MAX_LINE = 10_000;
+const MAX_LINE = 64 * 1024;
 
 export class Editor {
     /** The revision that a save expects. */
     #revision;
     #noted = '';
-    #wasJson = false;
-    windows = false;
+    #wasJson;
+    /** The stored value as the field shows it; null: the field cannot show it. @type {string | null} */
+    #original = null;
+    #lineEnd = '\n';
+    #saving = false;
     notes = h('div', { class: 'value-notes', role: 'status' });
     field = h('textarea', {
         class: 'editor-field code', spellcheck: 'false', 'aria-label': 'New value', 'data-testid': 'editor', dir: 'ltr', on: { input: () => this.#typed() },
@@ -39,20 +43,20 @@ export class Editor {
     file = h('input', { type: 'file', 'aria-label': 'Replace the value with a file', on: { change: () => void this.#saveFile() } });
     saveButton = h('button', { type: 'button', class: 'button primary', 'data-testid': 'save', on: { click: () => void this.#saveText() } }, 'Save');
     base = h('span', { class: 'quiet' });
+    lease = h('p', { class: 'notice', 'data-testid': 'editor-lease' }, 'This file is ephemeral. Saving keeps its lease, so it is still deleted when that expires.');
     conflict = h('div', { class: 'conflict-slot' });
-    form = h('div', { class: 'editor-form' }, this.notes, this.field, h('div', { class: 'editor-bar' }, this.saveButton,
-        h('button', { type: 'button', class: 'button', 'data-testid': 'cancel', on: { click: () => this.#cancel() } }, 'Cancel'), this.base, h('span', { class: 'spacer' }),
+    form = h('div', { class: 'editor-form' }, h('div', { class: 'value-notes' }, this.lease, this.notes), this.field, h('div', { class: 'editor-bar' }, this.saveButton,
+        h('button', { type: 'button', class: 'button', 'data-testid': 'cancel', on: { click: () => void this.#cancel() } }, 'Cancel'), this.base, h('span', { class: 'spacer' }),
         h('label', { class: 'file-label' }, 'Replace with a file: ', this.file)));
     element = h('div', { class: 'editor', on: { keydown: (/** @type {KeyboardEvent} */ event) => this.#key(event) } }, this.conflict, this.form);
 
     /**
      * @param {App} app
      * @param {FileAnswer} file
-     * @param {string | null} text null: it cannot be edited as text
-     * @param {import('../../model/drafts.js').Draft | undefined} draft what was typed before and not saved
+     * @param {import('../../model/decoded-value.js').DecodedValue} content the file's whole value
      * @param {() => void} done
      */
-    constructor(app, file, text, draft, done) {
+    constructor(app, file, content, done) {
         this.app = app;
         this.path = file.path;
         this.done = () => {
@@ -62,41 +66,42 @@ export class Editor {
         this.compressed = isCompressed(file);
         this.writer = this.compressed
             ? new CompressingWriter(app.http, app.session.current.value?.maxValueBytes) : new Writer(app.http);
+        this.#wasJson = isJsonDocument(content.text);
+        this.lease.hidden = !file.ephemeral;
+        const draft = app.drafts.get(file.path);
         this.#revision = draft?.revision ?? file.revision;
-        this.#fillIn(text);
-        this.original = this.field.value;
+        this.#drawBase();
+        const editable = content.notice ? { problem: content.notice } : toEditable(content.text);
         if (draft) {
-            this.field.value = draft.text;
+            // The file may have become anything since, but the draft is always shown.
+            this.#fillIn({ lineEnd: '\n', ...draft });
+            this.#original = 'text' in editable && file.revision === draft.revision ? editable.text : null;
             this.#note('This is your earlier draft. It is not saved yet.');
+        } else if ('text' in editable && !isLarge(editable.text)) {
+            this.#fillIn(editable);
+        } else {
+            this.#offerReplacement(editable, content.inflated);
         }
     }
 
-    /** @param {App} app @param {FileAnswer} file @param {import('../../model/drafts.js').Draft | undefined} draft @param {() => void} done */
-    static async open(app, file, draft, done) {
-        const readable = file.truncated || file.encoding === 'text' || isCompressed(file);
-        const { text, notice, inflated } = readable ? await loadValue(app.http, file.path, file) : { text: null };
-        const fits = text !== null && text.length <= MAX_TEXT && !text.split('\n').some((line) => line.length > MAX_LINE);
-        const asText = fits || (draft !== undefined && (isCompressed(file) || notice !== undefined));
-        const editor = new Editor(app, file, asText ? text ?? '' : null, asText ? draft : undefined, done);
-        editor.#wasJson = isJsonDocument(text);
-        if (notice) {
-            editor.#note(notice);
-        }
-        if (inflated && !fits) {
-            editor.saveButton.after(createDecodedDownload(file.path, inflated));
-        }
-        if (inflated && !asText && text !== null) {
-            editor.#offerLargeText(text);
-        }
-        return editor;
+    /** @param {App} app @param {FileAnswer} file @param {() => void} done */
+    static async open(app, file, done) {
+        return new Editor(app, file, await loadValue(app.http, file.path, file), done);
     }
 
-    /** @param {string} text */
-    #offerLargeText(text) {
+    /** @param {ReturnType<typeof toEditable>} editable @param {Uint8Array | undefined} inflated */
+    #offerReplacement(editable, inflated) {
+        this.field.hidden = this.saveButton.hidden = true;
+        if (inflated) {
+            this.saveButton.after(createDecodedDownload(this.path, inflated));
+        }
+        if ('problem' in editable) {
+            this.#note(`${editable.problem} You can replace it with a file.`);
+            return;
+        }
         const edit = () => {
             button.remove();
-            this.#fillIn(text);
-            this.original = this.field.value;
+            this.#fillIn(editable);
             this.focus();
         };
         const button = h('button', { type: 'button', class: 'button small', on: { click: edit } }, 'Edit here');
@@ -104,35 +109,33 @@ export class Editor {
         this.#note('This value is large, so editing it here can be slow. You can also download it and replace it with a file.');
     }
 
-    /** @param {string | null} text */
-    #fillIn(text) {
-        // A text field knows "\n" only; a value that had "\r\n" throughout gets it back.
-        this.windows = text !== null && /\r\n/.test(text) && !/[^\r]\n|^\n|\r(?!\n)/.test(text);
-        this.field.value = text ?? '';
-        this.field.hidden = this.saveButton.hidden = text === null;
-        this.#drawBase();
-        this.#note(text === null ? 'This value is binary or too large to edit here. You can replace it with a file.' : describe(text, this.windows));
+    /** @param {import('../../model/editable-text.js').EditableText} editable */
+    #fillIn({ text, lineEnd }) {
+        this.#lineEnd = lineEnd;
+        this.field.value = this.#original = text;
+        this.field.hidden = this.saveButton.hidden = false;
+        const hidden = countHidden(text);
+        this.#note(hidden > 0 ? `${hidden} characters of this value are invisible here. The value view marks them.` : '');
+    }
+
+    get #isChanged() {
+        return !this.field.hidden && this.field.value !== this.#original;
     }
 
     #typed() {
-        if (this.field.value === this.original) {
-            this.app.drafts.remove(this.path);
+        // During a save, the original text is a change too, because it undoes that save.
+        if (this.#isChanged || this.#saving) {
+            this.app.drafts.set(this.path, { revision: this.#revision, text: this.field.value, lineEnd: this.#lineEnd });
         } else {
-            this.app.drafts.set(this.path, { revision: this.#revision, text: this.field.value });
+            this.app.drafts.remove(this.path);
         }
     }
 
-    #cancel() {
-        if (this.field.hidden || this.field.value === this.original) {
+    async #cancel() {
+        if (!this.#isChanged || await ask('Discard your draft?', { action: 'Discard' },
+            h('p', {}, 'It was not saved. If you go to another page instead, it is kept here.'))) {
             this.done();
-            return;
         }
-        const dialog = openDialog('Discard your draft?', h('p', {}, 'It was not saved. If you go to another page instead, it is kept here.'), h('div', { class: 'editor-bar' },
-            h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Continue editing'),
-            h('button', { type: 'button', class: 'button danger', 'data-testid': 'discard', on: { click: () => {
-                dialog.close();
-                this.done();
-            } } }, 'Discard')));
     }
 
     /** @param {KeyboardEvent} event */
@@ -151,7 +154,7 @@ export class Editor {
 
     /** What the store says meanwhile. @param {FileAnswer | null} file @param {boolean} gone */
     seen(file, gone) {
-        if (this.conflict.firstChild || (file === null && !gone) || (file && file.revision <= this.#revision)) {
+        if (this.#saving || this.conflict.firstChild || (file === null && !gone) || (file && file.revision <= this.#revision)) {
             return;
         }
         this.#note(gone ? 'Another client deleted this file while you were editing it. When you save, you can decide what to do.'
@@ -159,44 +162,69 @@ export class Editor {
     }
 
     async #saveText() {
-        const text = this.windows ? this.field.value.replaceAll('\n', '\r\n') : this.field.value;
+        if (!this.#isChanged) {
+            this.app.announcer.say('Nothing was changed');
+            this.done();
+            return;
+        }
+        const text = fromEditable({ text: this.field.value, lineEnd: this.#lineEnd });
         await this.#saveChecked({ encoding: 'text', value: text }, text);
     }
 
     async #saveFile() {
         const chosen = this.file.files?.[0];
         const limit = this.compressed ? MAX_DECODED_BYTES : this.app.session.current.value?.maxValueBytes ?? Infinity;
+        this.file.value = '';
         if (!chosen) {
             return;
         }
         if (chosen.size > limit) {
-            this.#note(`The file is too large: it has ${bytes(chosen.size)}, the limit is ${bytes(limit)}.`);
+            this.#note(`The file is too large: it has ${integer(chosen.size)} bytes, and the limit is ${integer(limit)}.`);
+            return;
+        }
+        if (!await ask('Replace the value?', { action: 'Replace', decline: 'Cancel' },
+            h('p', {}, h('code', { class: 'path' }, visible(this.path)), ' gets the contents of ', h('code', {}, visible(chosen.name)), '.'),
+            this.#isChanged && h('p', { class: 'notice warning' }, 'The text that you typed is discarded.'))) {
             return;
         }
         const content = new Uint8Array(await chosen.arrayBuffer());
         const { text } = await decodeValue(this.path, content);
-        await this.#saveChecked({ encoding: 'base64', value: toBase64(content) }, text ?? '');
+        await this.#saveChecked({ encoding: 'base64', value: toBase64(content) }, text);
     }
 
-    /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} text */
+    /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string | null} text null: it is binary */
     async #saveChecked(value, text) {
-        if (this.#wasJson && !await confirmJson(text)) {
-            this.file.value = '';
-            return;
+        if (!this.#wasJson || await confirmJson(text ?? '')) {
+            await this.#save(value, text);
         }
-        await this.#save(value, text);
     }
 
-    /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} mine as text, for a comparison */
+    /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string | null} mine as text, for a comparison */
     async #save(value, mine) {
-        this.saveButton.disabled = true;
+        const typed = this.field.value;
+        this.#saving = this.saveButton.disabled = this.file.disabled = true;
         const outcome = await this.writer.set(this.path, this.#revision, value);
-        this.saveButton.disabled = false;
-        this.file.value = '';
-        this.#settle(outcome, value, mine);
+        this.#saving = this.saveButton.disabled = this.file.disabled = false;
+
+        // The drafts also have the text of an editor that was opened for this file in the meantime.
+        const draft = this.app.drafts.get(this.path);
+        if (outcome.kind === 'done' && draft && draft.text !== typed) {
+            this.#continueAfter(outcome.revision, draft);
+        } else {
+            this.#settle(outcome, value, mine);
+        }
     }
 
-    /** @param {Outcome} outcome @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} mine */
+    /** Keeps the text that was typed during a save. @param {number} revision @param {import('../../model/drafts.js').Draft} draft */
+    #continueAfter(revision, draft) {
+        this.app.drafts.set(this.path, { ...draft, revision });
+        this.#revision = revision;
+        this.#original = null;
+        this.#drawBase();
+        this.#note(`Saved as revision ${integer(revision)}. What you typed after that is not saved yet.`);
+    }
+
+    /** @param {Outcome} outcome @param {{ encoding: 'text' | 'base64', value: string }} value @param {string | null} mine */
     #settle(outcome, value, mine) {
         if (outcome.kind === 'done') {
             this.app.announcer.say(`Saved as revision ${outcome.revision}`);
@@ -210,13 +238,18 @@ export class Editor {
         }
     }
 
-    /** @param {Extract<Outcome, { kind: 'conflict' }>} outcome @param {{ encoding: 'text' | 'base64', value: string }} value @param {string} mine */
+    /** @param {Extract<Outcome, { kind: 'conflict' }>} outcome @param {{ encoding: 'text' | 'base64', value: string }} value @param {string | null} mine */
     async #showConflict(outcome, value, mine) {
         if (outcome.directory) {
             this.#note(outcome.message);
             return;
         }
         const { current } = outcome;
+        if (value.encoding === 'text') {
+            // The user may have typed more while the save was under way.
+            mine = fromEditable({ text: this.field.value, lineEnd: this.#lineEnd });
+            value = { encoding: 'text', value: mine };
+        }
         this.form.hidden = true;
         const decoded = current && await loadValue(this.app.http, this.path, current);
         const leave = () => {
@@ -236,7 +269,7 @@ export class Editor {
                 this.#drawBase();
                 void this.#save(value, mine);
             },
-        }, decoded));
+        }, decoded, !this.lease.hidden));
         this.app.announcer.say('Not saved: the file was changed by another client');
     }
 
@@ -255,9 +288,5 @@ export class Editor {
     }
 }
 
-/** What a person should know of a text before changing it. @param {string} text @param {boolean} windows */
-function describe(text, windows) {
-    const mixed = !windows && text.includes('\r') ? 'This value has mixed line endings; saving converts all of them to "\\n". ' : '';
-    const hidden = countHidden(text.replaceAll('\r', ''));
-    return mixed + (hidden > 0 ? `${hidden} characters of this value are invisible here. The value view marks them.` : '');
-}
+/** @param {string} text */
+const isLarge = (text) => text.length > MAX_TEXT || text.split('\n').some((line) => line.length > MAX_LINE);

@@ -32,6 +32,10 @@ export class FilePane {
     #editor = null;
     /** Whether an editor is being made: it may need the whole value first. */
     #opening = false;
+    /** The path that the body shows. */
+    #bodyPath = ROOT;
+    /** The file whose Edit button was clicked on the History tab. */
+    #editNext = '';
     #drawn = 0;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #later;
@@ -43,10 +47,10 @@ export class FilePane {
         this.model = new FileModel(app.http, app.live);
         this.model.onChange = () => this.#changed();
         this.value = new StoredValueView(app, () => app.http.raw(this.#path, this.#shownRevision()));
-        this.history = new HistoryView(app);
+        this.history = new HistoryView(app, () => this.#draw());
         this.directory = new DirectoryView(app);
         this.head = new PaneHead({
-            close: () => moves.close(), edit: () => void this.#edit(true), remove: () => this.#remove(),
+            close: () => moves.close(), edit: () => this.#editByHand(), remove: () => this.#remove(),
             restore: () => this.#restore(),
             copied: (what) => app.announcer.say(`${what} copied`),
         }, this.value.modes);
@@ -78,6 +82,10 @@ export class FilePane {
         } else {
             void this.model.open(route.path, revision, kind === 'directory');
         }
+        if (this.#editNext === route.path) {
+            void this.#edit(true);
+        }
+        this.#editNext = '';
         this.#draw();
     }
 
@@ -115,18 +123,29 @@ export class FilePane {
         if (content.kind === 'file' && !this.#editor) {
             this.value.show(content.file);
         }
-        this.head.draw({ path: this.#path, tab: this.#tab, revision, content, canWrite: this.app.session.canWrite, editing: this.#editor !== null });
+        // An access token may write only some of the files that it reads.
+        const canWrite = content.kind === 'file' ? content.file.writable === true : this.app.session.canWrite;
+        this.head.draw({ path: this.#path, tab: this.#tab, revision, content, canWrite, editing: this.#editor !== null });
         if (this.#editor) {
             this.#editor.seen(content.kind === 'file' ? content.file : null, content.kind === 'missing');
             this.#put(this.#editor.element);
         } else if (this.#tab === 'history' && content.kind !== 'directory') {
-            this.history.show(this.#path, content.kind === 'file' ? content.file.revision : 0);
-            this.#put(this.history.element);
+            this.history.show(this.#path, content.kind === 'file' ? content.file.revision : 0, canWrite);
+            if (content.kind === 'missing' && this.history.isEmpty) {
+                // No file had this path, so it can only have been a directory.
+                this.directory.show(this.#path, revision, null);
+                this.#put(this.directory.element);
+            } else {
+                this.#put(this.history.element);
+            }
         } else if (content.kind === 'file') {
             this.#put(this.value.element);
         } else if (content.kind !== 'loading') {
             this.#put(this.#describe());
+        } else if (this.#bodyPath !== this.#path) {
+            fill(this.body);
         }
+        this.#bodyPath = this.#path;
     }
 
     /** Nothing is chosen: what is still to be saved is what somebody looks for. */
@@ -159,18 +178,27 @@ export class FilePane {
         }
     }
 
+    #editByHand() {
+        if (this.#tab === 'tree') {
+            void this.#edit(true);
+        } else {
+            this.#editNext = this.#path;
+            this.moves.changeRoute({ view: 'tree' });
+        }
+    }
+
     /** @param {boolean} byHand whether somebody asked for it; a draft comes back without taking the focus */
     async #edit(byHand) {
         const { content } = this.model;
         const [path, draft] = [this.#path, this.app.drafts.get(this.#path)];
         const file = content.kind === 'file' ? content.file
-            : content.kind === 'missing' && draft ? { at: 0, path, revision: draft.revision, length: 0, encoding: /** @type {const} */ ('text'), value: '', truncated: false } : null;
+            : (content.kind === 'missing' || content.kind === 'directory') && draft ? { at: 0, path, revision: -1, length: 0, encoding: /** @type {const} */ ('text'), value: '', truncated: false } : null;
         if (!file || this.#opening || isEncrypted(file)) {
             return;
         }
         this.#opening = true;
         try {
-            const editor = await Editor.open(this.app, file, draft, () => this.#edited());
+            const editor = await Editor.open(this.app, file, () => this.#edited(path));
             if (path !== this.#path || this.#tab !== 'tree') {
                 return;
             }
@@ -184,8 +212,12 @@ export class FilePane {
         }
     }
 
-    /** The keyboard goes on where it was before. */
-    #edited() {
+    /** The keyboard goes on where it was before. @param {string} path */
+    #edited(path) {
+        // A slow save can complete after the user has opened another file's editor.
+        if (path !== this.#path) {
+            return;
+        }
         this.#editor = null;
         void this.model.refresh().then(() => this.head.focusEdit());
         this.#draw();

@@ -39,10 +39,16 @@ export class HistoryView {
     #timer;
     #loadedAt = 0;
     #showSecrets = false;
+    #canWrite = false;
+    /** The two revisions of the difference that is shown. */
+    #compared = '';
+    /** Whether the node knows no version of the file. */
+    isEmpty = false;
 
-    /** @param {App} app */
-    constructor(app) {
+    /** @param {App} app @param {() => void} onEmpty */
+    constructor(app, onEmpty) {
         this.app = app;
+        this.onEmpty = onEmpty;
         this.list = h('ol', { class: 'versions', 'aria-label': 'Versions, newest first', 'data-testid': 'versions' });
         this.note = h('p', { class: 'quiet versions-note' });
         this.bases = h('select', { 'aria-label': 'Compare with', on: { change: () => this.#compareWith(Number(this.bases.value)) } });
@@ -51,8 +57,8 @@ export class HistoryView {
         this.element = h('div', { class: 'history' }, h('div', { class: 'versions-side' }, this.list, this.note), h('div', { class: 'diff-side' }, this.diffHead, this.diff));
     }
 
-    /** @param {string} path @param {number} revision the newest revision of the file; a new one loads the list again */
-    show(path, revision) {
+    /** @param {string} path @param {number} revision the newest revision of the file; a new one loads the list again @param {boolean} canWrite */
+    show(path, revision, canWrite) {
         if (path !== this.#path) {
             this.#path = path;
             this.#chosen = this.#base = 0;
@@ -60,7 +66,12 @@ export class HistoryView {
             this.#seen = -1;
             this.#showSecrets = false;
             this.#loadedAt = 0;
-            fill(this.list);
+            this.isEmpty = false;
+            [this.list, this.note, this.diffHead, this.diff].forEach((element) => fill(element));
+        }
+        if (canWrite !== this.#canWrite) {
+            this.#canWrite = canWrite;
+            void this.#drawDiff();
         }
         if (revision !== this.#seen) {
             this.#seen = revision;
@@ -79,16 +90,23 @@ export class HistoryView {
             if (path !== this.#path) {
                 return;
             }
-            this.#versions = before === undefined ? joined(answer.versions, this.#versions) : [...this.#versions, ...answer.versions];
+            this.#versions = before === undefined ? joined(answer.versions, this.#versions) : [...this.#versions.filter((version) => version.revision >= before), ...answer.versions];
             this.#more = before === undefined && this.#versions.length > answer.versions.length ? this.#more : answer.more;
             this.#oldest = answer.oldest;
             this.#versioned = answer.versioned === true;
+            this.isEmpty = this.#versions.length === 0;
             this.#draw();
+            if (this.isEmpty) {
+                this.onEmpty();
+            }
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 throw error;
             }
-            fill(this.note, visible(error.message));
+            if (path === this.#path) {
+                fill(this.note, visible(error.message), ' ',
+                    h('button', { type: 'button', class: 'button small', on: { click: () => void this.#load(before) } }, 'Try again'));
+            }
         }
     }
 
@@ -113,7 +131,7 @@ export class HistoryView {
 
     get #baseVersion() {
         const chosen = this.#chosenVersion;
-        return this.#versions.find((version) => version.revision === this.#base) ?? this.#versions[this.#versions.indexOf(chosen) + 1];
+        return this.#versions.find((version) => version.revision === this.#base && version !== chosen) ?? this.#versions[this.#versions.indexOf(chosen) + 1];
     }
 
     /** @param {number} revision */
@@ -145,10 +163,20 @@ export class HistoryView {
         this.#drawBases(chosen);
         const isOld = chosen.kind === 'set' && chosen !== this.#versions[0];
         fill(this.diffHead, h('span', {}, 'Revision ', h('b', {}, integer(chosen.revision)), ' compared with '), this.bases,
-            isOld && this.app.session.canWrite && h('button', {
+            isOld && this.#canWrite && h('button', {
                 type: 'button', class: 'button small', 'data-testid': 'put-back', on: { click: () => openRestore(this.app, this.#path, chosen.revision, () => void this.#load()) },
             }, 'Restore this version'),
             h('a', { class: 'quiet-link', href: link('tree', this.#path, { revision: chosen.revision }) }, 'Show the whole tree at this revision'));
+        const compared = `${base?.revision} ${chosen.revision}`;
+        if (compared !== this.#compared) {
+            this.#compared = compared;
+            fill(this.diff);
+        }
+        if (!base && this.#more) {
+            // The previous version is on the next page.
+            await this.#load(chosen.revision);
+            return;
+        }
         const path = this.#path;
         const [before, after] = await Promise.all([base, chosen]
             .map((version) => (version?.kind === 'set' ? loadValue(this.app.http, path, version) : ABSENT)));

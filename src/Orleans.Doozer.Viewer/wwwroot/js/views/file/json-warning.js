@@ -1,8 +1,8 @@
 // @ts-check
 // Asks before a JSON document is replaced with text that is not valid JSON.
 
-import { openDialog } from '../../lib/dialog.js';
 import { h } from '../../lib/dom.js';
+import { ask } from '../../lib/question.js';
 import { visible } from '../../lib/visible.js';
 
 /**
@@ -41,13 +41,7 @@ export function confirmJson(text) {
     if (problem === null) {
         return Promise.resolve(true);
     }
-    return new Promise((resolve) => {
-        const dialog = openDialog('Save invalid JSON?',
-            h('p', {}, 'The stored value is valid JSON, but the new one is not. Applications that parse it may fail.'),
-            h('p', { class: 'notice warning' }, visible(problem)),
-            h('div', { class: 'editor-bar' },
-                h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Continue editing'),
-                h('button', { type: 'button', class: 'button danger', on: { click: () => dialog.close('save') } }, 'Save anyway')));
-        dialog.addEventListener('close', () => resolve(dialog.returnValue === 'save'));
-    });
+    return ask('Save invalid JSON?', { action: 'Save anyway' },
+        h('p', {}, 'The stored value is valid JSON, but the new one is not. Applications that parse it may fail.'),
+        h('p', { class: 'notice warning' }, visible(problem)));
 }

@@ -4,6 +4,7 @@
 import { openDialog } from '../../lib/dialog.js';
 import { fill, h } from '../../lib/dom.js';
 import { isPath } from '../../lib/paths.js';
+import { ask } from '../../lib/question.js';
 import { visible } from '../../lib/visible.js';
 import { Writer } from '../../model/writer.js';
 
@@ -29,10 +30,7 @@ export function openNewFile(app, start, done) {
     const form = h('form', { class: 'dialog-form', on: { submit: (/** @type {Event} */ event) => void save(event), input: keep, keydown: key } },
         h('label', {}, 'Path', path), h('label', {}, 'Value', value), note,
         h('div', { class: 'editor-bar' }, h('button', { type: 'submit', class: 'button primary', 'data-testid': 'create' }, 'Create'),
-            h('button', { type: 'button', class: 'button', on: { click: () => {
-                app.drafts.remove(KEY);
-                dialog.close();
-            } } }, 'Cancel')));
+            h('button', { type: 'button', class: 'button', on: { click: () => void cancel() } }, 'Cancel')));
     if (kept) {
         const end = kept.text.indexOf('\n');
         [path.value, value.value] = [kept.text.slice(0, end), kept.text.slice(end + 1)];
@@ -41,15 +39,28 @@ export function openNewFile(app, start, done) {
     const dialog = openDialog('New file', form);
     path.setSelectionRange(path.value.length, path.value.length);
 
+    async function cancel() {
+        if (value.value === '' || await ask('Discard your draft?', { action: 'Discard' }, h('p', {}, 'The file was not created.'))) {
+            app.drafts.remove(KEY);
+            dialog.close();
+        }
+    }
+
     /** @param {Event} event */
     async function save(event) {
         event.preventDefault();
+        if (value.readOnly) {
+            return;
+        }
         const problem = describe(path.value);
         if (problem) {
             say(problem);
             return;
         }
+        // The dialog closes on success, so it accepts no more text meanwhile.
+        path.readOnly = value.readOnly = true;
         const outcome = await writer.set(path.value, 0, { encoding: 'text', value: value.value });
+        path.readOnly = value.readOnly = false;
         if (outcome.kind === 'done') {
             app.drafts.remove(KEY);
             app.announcer.say(`Created in revision ${outcome.revision}`);

@@ -57,7 +57,7 @@ export class PaneHead {
         const { content } = state;
         const format = content.kind === 'file' ? formatOf(headOf(content.file)) : 'plain';
         const shape = JSON.stringify(
-            [state.path, state.tab, state.revision, content.kind, state.canWrite, state.editing, format]);
+            [state.path, state.tab, state.revision, content.kind, state.canWrite, state.editing, format, content.kind === 'file' && content.file.ephemeral]);
         if (shape !== this.#shape) {
             this.#shape = shape;
             // The title keeps the path as commands need it.
@@ -113,6 +113,7 @@ export class PaneHead {
         const edits = canWrite && revision === null && !editing;
         const restores = canWrite && revision !== null;
         return h('div', { class: 'pane-facts' }, h('span', {}, 'revision ', this.#revision), this.#size, this.#encoding, this.#changed,
+            content.kind === 'file' && content.file.ephemeral && h('span', { class: 'tag', title: 'The file is deleted when its lease expires' }, 'ephemeral'),
             h('span', { class: 'spacer' }), this.#save,
             restores && h('button', { class: 'button small', type: 'button', 'data-testid': 'put-back', on: { click: this.actions.restore } }, 'Restore this version'),
             edits && !encrypted && h('button', { class: 'button small', type: 'button', 'data-testid': 'edit', on: { click: this.actions.edit } }, icon('edit'), 'Edit'),

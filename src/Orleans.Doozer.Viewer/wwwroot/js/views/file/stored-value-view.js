@@ -108,12 +108,14 @@ export class StoredValueView {
                 h('code', {}, 'doozer get --decode'), ' with this key.'));
 
         // Drafts are otherwise discarded in the editor, which does not open for this value.
-        if (this.#app.drafts.get(file.path)) {
+        const draft = this.#app.drafts.get(file.path);
+        if (draft) {
             const discard = () => {
                 this.#app.drafts.remove(file.path);
                 fill(this.#banner);
             };
-            fill(this.#banner, h('p', { class: 'notice warning' }, 'Your draft cannot replace an encrypted value.',
+            fill(this.#banner, h('p', { class: 'notice warning' }, 'Your draft cannot replace an encrypted value:',
+                h('code', { class: 'excerpt' }, visible(draft.text)),
                 h('button', { type: 'button', class: 'button small', on: { click: discard } }, 'Discard draft')));
         }
     }

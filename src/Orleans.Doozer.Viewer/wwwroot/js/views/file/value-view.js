@@ -1,6 +1,7 @@
 // @ts-check
 // A value as text, as JSON or as hex.
 
+import { ApiError } from '../../api/http.js';
 import { contentOf, hexRow, toBytes, toText } from '../../lib/bytes.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes as size, plural } from '../../lib/format.js';
@@ -96,12 +97,23 @@ export class ValueView {
 
     async #all() {
         const before = this.#value;
-        const all = await this.loadAll();
+        let all;
+        try {
+            all = await this.loadAll();
+        } catch (error) {
+            if (!(error instanceof ApiError)) {
+                throw error;
+            }
+            if (before && before === this.#value) {
+                this.#drawNotes(before, this.#mode);
+                this.notes.append(h('p', { class: 'notice danger', role: 'alert' }, 'Cannot load the whole value: ', visible(error.message), '.'));
+            }
+            return;
+        }
         if (before !== this.#value || !before) {
             return;
         }
         const text = toText(all);
-        // The server calls a value text by its beginning; the whole may be otherwise.
         this.show(text !== null && before.encoding === 'text'
             ? { length: all.length, encoding: 'text', value: text, truncated: false }
             : { length: all.length, encoding: 'base64', value: '', truncated: false, ...{ bytes: all } });
