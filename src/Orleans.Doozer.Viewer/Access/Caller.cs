@@ -52,12 +52,15 @@ internal sealed record AccessRequirement(AccessLevel Level)
     public static AccessRequirement WriteFiles { get; } = new(AccessLevel.Write) { AcceptsTokens = true };
 
     /// <summary>Open to every access token that can read something: metrics contain no paths or values.</summary>
-    public static AccessRequirement ReadMetrics { get; } = new(AccessLevel.Read) { AcceptsTokens = true };
+    public static AccessRequirement ReadMetrics { get; } = new(AccessLevel.Read) { AcceptsTokens = true, IsLocal = true };
 
     /// <summary>Requires read access, and accepts an access token only in a session. The route checks each feed and watch.</summary>
     public static AccessRequirement ReadFeeds { get; } = new(AccessLevel.Read) { AcceptsTokenSessions = true };
 
     public bool AcceptsTokens { get; private init; }
+
+    /// <summary>Gets whether the route describes only this node, and must therefore respond without a quorum.</summary>
+    public bool IsLocal { get; private init; }
 
     private bool AcceptsTokenSessions { get; init; }
 

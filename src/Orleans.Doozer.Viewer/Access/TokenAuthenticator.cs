@@ -31,6 +31,12 @@ internal sealed class TokenAuthenticator(ViewerNode node, ReadBarrier barrier)
         }
 
         var serving = node.Require(context);
+        if (context.GetEndpoint()?.Metadata.GetMetadata<AccessRequirement>() is { IsLocal: true }
+            && Find(token, await barrier.ReadAvailableAsync(context, serving)) is { } known)
+        {
+            return known;
+        }
+
         if (context.Request.IsRead())
         {
             // Local state that lacks the token's revocation also lacks every later write, so a stale read reveals only what the

@@ -20,6 +20,7 @@ internal sealed class HistoryRoutes(
     private const int EventsMax = 1000;
     private const int BytesMax = 4 << 20;
     private const int WaitMax = 60;
+    private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(5);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -132,7 +133,7 @@ internal sealed class HistoryRoutes(
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
         var owner = new WatchOwner(TokenAuthorization.CallerOf(context).Token?.Token);
-        var reply = await WaitAsync(serving, owner, pattern.Pattern, first, timeout, count, context.RequestAborted);
+        var reply = await WaitAsync(context, serving, owner, pattern.Pattern, first, timeout, count);
         if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token } caller)
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
@@ -156,21 +157,22 @@ internal sealed class HistoryRoutes(
 
     /// <summary>Long-polls for the next changes. It returns as soon as there is one, or when the timeout expires.</summary>
     private async Task<WatchReply> WaitAsync(
-        ServingNode serving, WatchOwner owner, string glob, Revision from, TimeSpan timeout, int limit,
-        CancellationToken cancellationToken)
+        HttpContext context, ServingNode serving, WatchOwner owner, string glob, Revision from, TimeSpan timeout, int limit)
     {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, serving.Stopped);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, serving.Stopped);
         var started = time.GetTimestamp();
         while (true)
         {
             var left = timeout - time.GetElapsedTime(started);
-            var request = new WatchRequest(glob, from, left > TimeSpan.Zero ? left : TimeSpan.Zero, limit);
-            var reply = await ReadAsync(serving, owner, request, linked.Token);
+            var wait = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, ConfirmationInterval.Ticks));
+            var reply = await ReadAsync(serving, owner, new(glob, from, wait, limit), linked.Token);
             if (reply.Events.Length > 0 || left <= TimeSpan.Zero)
             {
                 return reply;
             }
 
+            // A node that was partitioned meanwhile sees no changes either, so only a quorum can tell that there were none.
+            await ReadBarrier.ConfirmAsync(context, serving);
             from = reply.Next;
         }
     }

@@ -8,19 +8,19 @@ using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
 
-/// <summary>The route that reports the permissions, limits and usage of access tokens, from this node's replica.</summary>
-internal sealed class TokenRoutes(ViewerNode node)
+/// <summary>The route that reports the permissions, limits and usage of access tokens.</summary>
+internal sealed class TokenRoutes(ViewerNode node, ReadBarrier barrier)
 {
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapMethods("/api/tokens", ApiRouting.ReadMethods, ListAsync).WithMetadata(AccessRequirement.ReadFiles);
 
-    private Task ListAsync(HttpContext context)
+    private async Task ListAsync(HttpContext context)
     {
-        var view = node.Require(context).Store.Current;
+        var view = await barrier.ReadLatestAsync(context, node.Require(context));
         var caller = TokenAuthorization.CallerOf(context).Token;
         var tokens = caller.ListTokens(view).Select(
             token => new TokenRow(token.Name, token.Bytes, token.Limits.Quota, token.Limits.Rate, FindPermissions(token.Name)));
-        return context.Response.WriteAsJsonAsync(
+        await context.Response.WriteAsJsonAsync(
             new TokensReply([.. tokens]), ViewerJson.Shapes.TokensReply, cancellationToken: context.RequestAborted);
 
         // During a renewal, a token has two entries, and the newer one will remain.

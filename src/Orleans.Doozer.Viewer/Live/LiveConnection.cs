@@ -29,6 +29,9 @@ internal sealed class LiveConnection(
     private long? _stateAt;
     private string _state = "";
 
+    /// <summary>Gets or sets whether the node reaches no quorum, so that the frames may lack acknowledged writes.</summary>
+    public bool IsStale { get; set; }
+
     /// <summary>Processes the page's messages until it closes the connection.</summary>
     /// <exception cref="JsonException">The page sent an invalid message.</exception>
     public async Task ReceiveAsync()
@@ -149,7 +152,12 @@ internal sealed class LiveConnection(
     {
         var sources = _subscriptions.Sources;
         var isBehind = sources.Any(source => source.Cursor.MeasureLag() > LiveLag);
-        var state = isBehind ? "behind" : "live";
+        var state = (IsStale, isBehind) switch
+        {
+            (true, _) => "stale",
+            (_, true) => "behind",
+            _ => "live",
+        };
         if (state == _state && _stateAt is { } sent && time.GetElapsedTime(sent) < StateInterval)
         {
             return;

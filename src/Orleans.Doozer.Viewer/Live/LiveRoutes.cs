@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Viewer.Access;
+using Orleans.Doozer.Viewer.Api;
 using Orleans.Doozer.Viewer.Feeds;
 
 namespace Orleans.Doozer.Viewer.Live;
@@ -15,12 +16,13 @@ namespace Orleans.Doozer.Viewer.Live;
 internal sealed partial class LiveRoutes(
     DoozerViewerOptions options, ViewerNode node, AccessPolicy policy, SessionStore sessions, SessionRoutes session,
     ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time, IHostApplicationLifetime lifetime,
-    TokenSessions tokenSessions, ILogger<LiveRoutes> logger)
+    TokenSessions tokenSessions, ReadBarrier barrier, ILogger<LiveRoutes> logger)
 {
     private const int InvalidMessage = 4400;
     private const int SessionEnded = 4401;
     private const int TryAgainLater = 1013;
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);
     private int _sockets;
 
     public void Map(IEndpointRouteBuilder routes) =>
@@ -44,6 +46,7 @@ internal sealed partial class LiveRoutes(
                     $"this node has reached its limit of {options.MaxSockets} WebSocket connections; close a page");
             }
 
+            await ReadBarrier.ConfirmAsync(context, serving);
             await RunAsync(context, serving, context.Features.GetRequiredFeature<Caller>());
         }
         finally
@@ -54,6 +57,9 @@ internal sealed partial class LiveRoutes(
 
     private async Task RunAsync(HttpContext context, ServingNode serving, Caller caller)
     {
+        var acceptsStale = ReadBarrier.IsStale(context);
+        var isStale = acceptsStale && !await barrier.HasQuorumAsync(serving);
+
         // The source is not disposed, because the secret may be revoked as the page disconnects. It holds only memory.
         var revoked = new CancellationTokenSource();
         using var registration =
@@ -69,13 +75,15 @@ internal sealed partial class LiveRoutes(
         var connection = new LiveConnection(
             socket, serving, feeds, session.Describe(context, caller, csrf: null), caller.Token,
             () => tokenSessions.IsUnchanged(caller, serving), options.SendTimeout, time, abort.Token);
+        connection.IsStale = isStale;
+        var confirming = ConfirmAsync(connection, serving, acceptsStale, end.Token);
         var sending = connection.SendAsync(end.Token);
         var receiving = connection.ReceiveAsync();
-        await Task.WhenAny(sending, receiving);
+        await Task.WhenAny(sending, receiving, confirming);
         await end.CancelAsync();
         var hasSamePermissions = tokenSessions.IsUnchanged(caller, serving);
         var code = sessionEnd.IsCancellationRequested ? SessionEnded
-            : serving.Stopped.IsCancellationRequested || !hasSamePermissions ? TryAgainLater
+            : serving.Stopped.IsCancellationRequested || !hasSamePermissions || confirming.IsCompletedSuccessfully ? TryAgainLater
             : lifetime.ApplicationStopping.IsCancellationRequested ? (int)WebSocketCloseStatus.EndpointUnavailable
             : receiving.Exception?.InnerException is JsonException ? InvalidMessage
             : receiving.IsCompletedSuccessfully ? (int)WebSocketCloseStatus.NormalClosure
@@ -84,6 +92,18 @@ internal sealed partial class LiveRoutes(
         await FinishAsync(sending);
         await CloseAsync(socket, code, receiving.Exception?.InnerException is JsonException bad ? bad.Message : "", abort.Token);
         await FinishAsync(receiving);
+        await FinishAsync(confirming);
+    }
+
+    /// <summary>Tracks whether a quorum confirms a connection's data. Returns when it does not and the client needs that.</summary>
+    private async Task ConfirmAsync(
+        LiveConnection connection, ServingNode serving, bool acceptsStale, CancellationToken cancellationToken)
+    {
+        while (acceptsStale || !connection.IsStale)
+        {
+            await Task.Delay(ConfirmationInterval, time, cancellationToken);
+            connection.IsStale = !await barrier.HasQuorumAsync(serving).WaitAsync(cancellationToken);
+        }
     }
 
     private async Task CloseAsync(WebSocket socket, int code, string reason, CancellationToken cancellationToken)

@@ -103,7 +103,7 @@ public sealed class HealthTests
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/livez"));
 
         // The page still shows this node's local data.
-        await site.GetJsonAsync("/api/tree");
+        await site.GetJsonAsync("/api/tree?fresh=false");
         var nodes = (await site.GetJsonAsync("/api/cluster")).GetProperty("nodes").EnumerateArray().ToList();
         Assert.Equal(3, nodes.Count);
         Assert.Equal(2, nodes.Count(node => !node.GetProperty("reachable").GetBoolean() && node.GetProperty("voter").GetBoolean()));

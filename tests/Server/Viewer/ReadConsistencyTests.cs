@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Gateway.Tests.Support;
@@ -6,6 +7,7 @@ using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Api;
+using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
 
@@ -31,6 +33,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         "/api/jobs?",
         "/api/log?path=/app",
         "/api/space?path=/app",
+        "/api/tokens?",
     ];
 
     public async Task InitializeAsync()
@@ -69,30 +72,89 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [MemberData(nameof(Routes))]
-    public async Task Read_WithoutAQuorum_FallsBackWithinASecondUnlessItIsFresh(string route)
+    public async Task Read_WithoutAQuorum_FailsUnlessItIsLocal(string route)
     {
         LoseQuorum();
-        var fallback = await GetAsync(route);
-        var fresh = await GetAsync($"{route}&fresh=true");
 
-        Assert.Equal((HttpStatusCode.OK, true), (fallback.Status, fallback.IsStale));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, fresh.Status);
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, false, false), await GetAsync(route));
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, false, false), await GetAsync($"{route}&fresh=true"));
+        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync($"{route}&fresh=false"));
     }
 
-    [Theory]
-    [InlineData(749, false)]
-    [InlineData(750, true)]
-    public async Task Read_QuorumIsSlow_FallsBackAfter750Milliseconds(int milliseconds, bool isStale)
+    [Fact]
+    public async Task Read_QuorumIsSlow_WaitsForIt()
     {
         _store.OnRead = (_, cancellationToken) =>
         {
-            _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            _time.Advance(TimeSpan.FromSeconds(9));
             cancellationToken.ThrowIfCancellationRequested();
             return Task.CompletedTask;
         };
 
-        Assert.Equal((HttpStatusCode.OK, isStale, false), await GetAsync("/api/file?path=/app/x"));
-        Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync("/api/file?path=/app/x&fresh=true"));
+        Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync("/api/file?path=/app/x"));
+    }
+
+    [Fact]
+    public async Task Read_WithoutAQuorum_NamesTheParameterForLocalData()
+    {
+        LoseQuorum();
+
+        using var response = await _client.GetAsync(new Uri("/api/raw?path=/app/x", UriKind.Relative));
+
+        Assert.Contains("fresh=false", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("&fresh=false", HttpStatusCode.OK)]
+    public async Task LongPoll_QuorumIsLostWhileItWaits_FailsUnlessItIsLocal(string query, HttpStatusCode expected)
+    {
+        _store.OnWatch = _ =>
+        {
+            LoseQuorum();
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return Task.CompletedTask;
+        };
+
+        Assert.Equal(expected, (await GetAsync($"/api/events?glob=/app/**&wait=0.01{query}")).Status);
+    }
+
+    [Fact]
+    public async Task LongPoll_AtANodeThatFallsBehind_SeesTheAcknowledgedWrite()
+    {
+        _store.OnWatch = _ =>
+        {
+            _store.OnWatch = null;
+            ApplyWritesAt(ReadConsistency.Linearizable);
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return Task.CompletedTask;
+        };
+
+        Assert.Equal((HttpStatusCode.OK, false, true), await GetAsync("/api/events?glob=/app/**&wait=0.01"));
+    }
+
+    [Fact]
+    public async Task Stream_QuorumIsLost_ClosesAndIsRefusedAfterward()
+    {
+        using var page = await ConnectAsync("/api/live");
+        Assert.Equal("live", await ReceiveStateAsync(page));
+        LoseQuorum();
+
+        Assert.Equal(1013, await AdvanceUntilAsync(page.ReceiveCloseAsync()));
+        var refusal = await Assert.ThrowsAsync<WebSocketException>(() => ConnectAsync("/api/live"));
+        Assert.Contains("503", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stream_OfLocalData_IsStaleUntilAQuorumAnswers()
+    {
+        LoseQuorum();
+        using var page = await ConnectAsync("/api/live?fresh=false");
+        Assert.Equal("stale", await ReceiveStateAsync(page));
+
+        _store.OnRead = null;
+
+        await Wait.UntilAsync(async () => await AdvanceUntilAsync(ReceiveStateAsync(page)) == "live", "the stream is live");
     }
 
     [Theory]
@@ -108,23 +170,25 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Read_WithoutAQuorum_MarksErrorsButNotAppliedRevisions()
+    public async Task Read_WithoutAQuorum_ServesAppliedRevisionsButDeniesNoFile()
     {
         LoseQuorum();
         var revision = _store.Current.Revision.Value;
         Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync($"/api/file?path=/app/x&revision={revision}"));
-        Assert.Equal((HttpStatusCode.BadRequest, true, false), await GetAsync($"/api/file?path=/app/x&revision={revision + 1}"));
-        Assert.Equal((HttpStatusCode.NotFound, true, false), await GetAsync("/api/file?path=/app/missing"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync($"/api/file?path=/app/x&revision={revision + 1}")).Status);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync("/api/file?path=/app/missing")).Status);
+        Assert.Equal((HttpStatusCode.NotFound, true, false), await GetAsync("/api/file?path=/app/missing&fresh=false"));
         Assert.Equal(HttpStatusCode.BadRequest, (await GetAsync("/api/file?path=/app/x&fresh=yes")).Status);
     }
 
     [Fact]
-    public async Task AccessToken_WithoutAQuorum_ReadsAndScrapesButDoesNotWrite()
+    public async Task AccessToken_WithoutAQuorum_OnlyReadsLocallyAndScrapes()
     {
         UseToken(reads: [], writes: ["/app/**"]);
         LoseQuorum();
 
-        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/file?path=/app/x"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync("/api/file?path=/app/x")).Status);
+        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/file?path=/app/x&fresh=false"));
         Assert.Equal(HttpStatusCode.OK, (await GetAsync("/metrics")).Status);
         using var write = await _client.PutAsync(new Uri("/api/raw?path=/app/y&revision=0", UriKind.Relative), null);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, write.StatusCode);
@@ -226,15 +290,6 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         Assert.Equal((HttpStatusCode.OK, true), (read.Status, read.SeesWrite));
     }
 
-    [Fact]
-    public async Task Read_StoreFailsBeforeTheDeadline_FallsBackUnlessItIsFresh()
-    {
-        _store.OnRead = (_, _) => throw new DoozerUnavailableException("no quorum");
-
-        Assert.Equal((HttpStatusCode.OK, true, false), await GetAsync("/api/file?path=/app/x"));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync("/api/file?path=/app/x&fresh=true")).Status);
-    }
-
     [Theory]
     [InlineData("/api/log?path=/app", HttpStatusCode.OK)]
     [InlineData("/api/changes?limit=9", HttpStatusCode.OK)]
@@ -251,6 +306,28 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         Assert.Equal(expected, (await GetAsync(route)).Status);
     }
 
+    private static async Task<string?> ReceiveStateAsync(PageSocket page) =>
+        (await page.ReceiveAsync("state")).GetProperty("state").GetString();
+
+    private async Task<PageSocket> ConnectAsync(string route)
+    {
+        var socket = new ClientWebSocket();
+        await socket.ConnectAsync(new($"ws://{_host.Address.Authority}{route}"), CancellationToken.None);
+        return new(socket);
+    }
+
+    private async Task<T> AdvanceUntilAsync<T>(Task<T> task)
+    {
+        await Wait.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return Task.FromResult(task.IsCompleted);
+            },
+            "the node answers");
+        return await task;
+    }
+
     private void RevokeAndWrite(string tokenPath)
     {
         _store.AfterCurrent = null;
@@ -258,7 +335,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         _store.Set($"/app/{Marker}", "");
     }
 
-    /// <summary>Makes the node apply three writes only when a read waits for them.</summary>
+    /// <summary>Makes the node apply some writes only when a read waits for them.</summary>
     private void ApplyWritesAt(ReadConsistency consistency, Action? first = null) => _store.OnRead = (read, _) =>
     {
         if (read.Consistency == consistency)
@@ -268,6 +345,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
             _store.Set("/app/x", Marker);
             _store.Set($"/app/{Marker}", "");
             _store.Set($"/lock/{Marker}/0000000000000001", "");
+            _store.Set(AccessEntry.PathOf(Marker), new AccessEntry("key", ["/app/**"], [], Operates: false).ToString());
             _store.Set(JobFiles.StateOf(Marker), """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
         }
 

@@ -17,6 +17,9 @@ export class Health {
 
     /** @param {import('./live.js').Live} live @param {import('./session.js').SessionState} session */
     constructor(live, session) {
+        live.socket.heartbeat.follow((heartbeat) => {
+            live.http.stale.value = heartbeat?.state === 'stale';
+        });
         live.feed('cluster', (frame) => {
             this.#heard = performance.now();
             this.silent.value = false;

@@ -1,6 +1,7 @@
 // @ts-check
 // Requests to this node's /api. Every refusal becomes an ApiError whose message is one sentence for people.
 
+import { Signal } from '../lib/signal.js';
 import { inStore, withoutStore } from '../lib/store.js';
 
 /** @typedef {import('../types.js').Session} Session */
@@ -30,6 +31,8 @@ export class Http {
     csrf;
     /** Called when an answer says that the session that this page had is none any more. */
     onSignIn = () => {};
+    /** Whether the node reaches no quorum, so that reads return its local data. Its next good heartbeat resets this. */
+    stale = new Signal(false);
 
     /**
      * @param {string} route
@@ -37,8 +40,9 @@ export class Http {
      * @param {AbortSignal} [signal]
      * @returns {Promise<any>}
      */
-    get(route, parameters = {}, signal) {
-        return this.#send('GET', route, parameters, undefined, signal);
+    async get(route, parameters = {}, signal) {
+        const response = await this.#read(address(route, parameters), signal);
+        return response.json();
     }
 
     /**
@@ -48,8 +52,9 @@ export class Http {
      * @param {object} [body]
      * @returns {Promise<any>}
      */
-    change(method, route, parameters = {}, body = undefined) {
-        return this.#send(method, route, parameters, body);
+    async change(method, route, parameters = {}, body = undefined) {
+        const response = await this.#fetch(method, address(route, parameters), body);
+        return response.json();
     }
 
     /**
@@ -60,20 +65,42 @@ export class Http {
      * @returns {Promise<Uint8Array>}
      */
     async raw(path, revision, signal) {
-        const response = await this.#fetch('GET', rawLink(path, revision), undefined, signal);
+        const response = await this.#read(rawLink(path, revision), signal);
         return new Uint8Array(await response.arrayBuffer());
     }
 
     /**
-     * @param {string} method
-     * @param {string} route
-     * @param {Record<string, any>} parameters
-     * @param {object} [body]
+     * Reads the current state, or the node's local one if it has no quorum and the caller has not set `fresh`.
+     * @param {string} url
      * @param {AbortSignal} [signal]
+     * @returns {Promise<Response>}
      */
-    async #send(method, route, parameters, body, signal) {
-        const response = await this.#fetch(method, address(route, parameters), body, signal);
-        return response.json();
+    async #read(url, signal) {
+        const local = new URL(url, location.href);
+        if (local.searchParams.has('fresh')) {
+            return this.#fetch('GET', url, undefined, signal);
+        }
+        local.searchParams.set('fresh', 'false');
+        const readLocal = () => this.#fetch('GET', local.pathname + local.search, undefined, signal);
+
+        // The node waits 10 s for a quorum, but its heartbeat reports the loss sooner.
+        const lost = new AbortController();
+        const unfollow = this.stale.follow((isStale) => isStale && lost.abort());
+        try {
+            return await this.#fetch('GET', url, undefined, AbortSignal.any(signal ? [signal, lost.signal] : [lost.signal]));
+        } catch (error) {
+            if (lost.signal.aborted) {
+                return await readLocal();
+            }
+            if (!(error instanceof ApiError) || error.status !== 503) {
+                throw error;
+            }
+            const response = await readLocal();
+            this.stale.value ||= response.headers.has('Doozer-Stale');
+            return response;
+        } finally {
+            unfollow();
+        }
     }
 
     /**

@@ -1,5 +1,5 @@
 // @ts-check
-// One websocket that comes back by itself. It knows nothing of what is said on it.
+// One websocket that comes back by itself. Of its messages, it knows only the heartbeat.
 
 import { storePrefix } from '../lib/store.js';
 import { Signal } from '../lib/signal.js';
@@ -15,6 +15,8 @@ const CLOSED = { signIn: 4401, protocol: 4400, unavailable: 1013 };
 export class Socket {
     /** @type {Signal<Phase>} */
     phase = new Signal(/** @type {Phase} */ ('stopped'));
+    /** The node's latest heartbeat. @type {Signal<{ state: 'live' | 'behind' | 'stale' } | null>} */
+    heartbeat = new Signal(/** @type {{ state: 'live' | 'behind' | 'stale' } | null} */ (null));
     /** @type {WebSocket | null} */
     #socket = null;
     #retries = 0;
@@ -63,7 +65,7 @@ export class Socket {
     #connect(phase) {
         clearTimeout(this.#timer);
         this.phase.value = phase;
-        const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${storePrefix}/api/live`);
+        const socket = new WebSocket(`${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${storePrefix}/api/live?fresh=false`);
         this.#socket = socket;
         this.#lastFrame = performance.now();
         socket.onopen = () => {
@@ -72,7 +74,11 @@ export class Socket {
         };
         socket.onmessage = (message) => {
             this.#lastFrame = performance.now();
-            this.options.received(JSON.parse(message.data));
+            const frame = JSON.parse(message.data);
+            if (frame.type === 'state') {
+                this.heartbeat.value = frame;
+            }
+            this.options.received(frame);
         };
         socket.onclose = (close) => {
             if (this.#socket === socket) {

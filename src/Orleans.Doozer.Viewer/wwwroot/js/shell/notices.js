@@ -44,6 +44,13 @@ export function createNotices(app, element) {
             put('warning', 'Your session has expired.', `Sign in again. ${asOf}`);
         } else if (away || app.health.silent.value) {
             put('stopped', 'This node is not responding.', `It may be down or unresponsive. Open another node's web UI, or wait: this page reconnects automatically. ${asOf}`);
+        } else if (app.http.stale.value) {
+            const old = `This node reaches no quorum, so its data may be out of date. ${asOf}`;
+            if (frame?.standing === 'stopped' && app.router.current.value.view !== 'overview') {
+                put('stopped', `${old} ${frame.sentence}`, frame.nextStep, true);
+            } else {
+                put('stopped', old);
+            }
         } else if (app.router.current.value.view === 'overview') {
             // It says the same, and more, in larger letters.
             put('', '');
@@ -74,4 +81,5 @@ export function createNotices(app, element) {
     app.session.current.follow(draw);
     app.health.current.follow(draw);
     app.health.silent.follow(draw);
+    app.http.stale.follow(draw);
 }

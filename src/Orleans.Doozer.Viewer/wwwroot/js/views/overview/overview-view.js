@@ -140,7 +140,7 @@ class OverviewView {
             return;
         }
         try {
-            const { changes } = await this.app.http.get('/api/changes', { limit: CHANGES, fresh: 'false' });
+            const { changes } = await this.app.http.get('/api/changes', { limit: CHANGES });
             this.#asked = revision;
             this.#drawChanges(changes);
         } catch (error) {
