@@ -117,7 +117,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
 
         Assert.Equal("InvalidOperationException: no paper", Assert.Single(await shared.Store.WaitForJobAsync(_name)).Error);
         await shared.Cluster.UntilAsync(
-            () => Check(host) == $"Degraded: {_name} failed: InvalidOperationException: no paper",
+            () => Check(host) == $"Degraded: {_name} failed in its last run: InvalidOperationException: no paper",
             "the health check did not report the job");
         Assert.Equal("System.InvalidOperationException", Assert.Single(measured.Of("doozer.job.duration")).Error);
     }
@@ -135,7 +135,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         await shared.Client.SetAsync(begun.Path, due.Format(), begun.Revision);
 
         await shared.Cluster.UntilAsync(
-            () => Check(host).StartsWith($"Degraded: {_name} is late by 00:02:", StringComparison.Ordinal),
+            () => Check(host).StartsWith($"Degraded: {_name} is late: ", StringComparison.Ordinal),
             "the health check did not report the job");
         Assert.InRange(measured.Of("doozer.job.delay").Single().Value, 120, 180);
         await abandon.CancelAsync();

@@ -1,7 +1,6 @@
 using Doozer.Cli.Locks;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Operations.Jobs;
 
 namespace Doozer.Cli.Jobs;
 

@@ -66,7 +66,7 @@ internal static class JobText
         return text;
     }
 
-    internal static string Format(DateTimeOffset? time) => JobReport.FormatTime(time);
+    internal static string Format(DateTimeOffset? time) => JobProblems.FormatTime(time);
 
     private static string DescribeRetry(JobReport job)
     {

@@ -13,7 +13,6 @@ internal sealed class JobsCommand : Verb
 {
     private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
     private static readonly VerbOption<bool> Force = VerbOption.Flag("--force");
-    private static readonly TimeSpan EffectTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     internal override string Name => "jobs";
@@ -103,7 +102,7 @@ internal sealed class JobsCommand : Verb
             "run" => Request(job, state, now),
             "cancel" => JobControl.Cancel(state, job.Owner is not null, context.Get(Force), StampText.CurrentAuthor, now)
                 ?? throw new ExitException($"the job {name} has no run or retry to cancel", ExitCode.RevisionMismatch),
-            "pause" => JobRules.Pause(state),
+            "pause" => JobControl.Pause(state, job.Owner is not null, now),
             "resume" => JobControl.Resume(state, job.Owner is not null, now),
             _ => job.Owner is null ? null : throw Busy(name, job),
         }, cancellationToken);
@@ -116,7 +115,7 @@ internal sealed class JobsCommand : Verb
         if (action == "run" && !await WaitAsync(state => state.Turn is not { Attempt: 0 }))
         {
             context.Console.WriteError(
-                $"doozer: no process has started the job {name} yet; the run stays requested. {JobReport.NoProcessRemedy}");
+                $"doozer: no process has started the job {name} yet; the run stays requested. {JobProblems.NoProcessRemedy}");
         }
 
         if (action == "cancel" && !await WaitAsync(state => JobRules.FindCancellation(state) is null))
@@ -135,7 +134,7 @@ internal sealed class JobsCommand : Verb
         {
             try
             {
-                for (TimeSpan waited = default; waited < EffectTimeout; waited += PollInterval)
+                for (TimeSpan waited = default; waited < JobProblems.ReactionTime; waited += PollInterval)
                 {
                     await context.Console.DelayAsync(PollInterval, cancellationToken);
                     if ((await jobs.ReadAsync(DirectoryOf(name), cancellationToken)).State is not { } state || hasEffect(state))

@@ -52,13 +52,9 @@ public static class JobExtensions
                 now = now.AddTicks(1);
             }
 
-            // Instances of earlier releases leave such a run pending. A later claim changes the state, and fails the write.
-            if (JobRules.IsStoppedByPause(state) && !await IsClaimedAsync().ConfigureAwait(false))
-            {
-                state = JobRules.CompleteAbandoned(state, now)!;
-            }
-
-            if (JobRules.RequestRun(state, now) is not { } requested)
+            // A later claim changes the state, and fails the write.
+            var isClaimed = state.Turn is not null && await IsClaimedAsync().ConfigureAwait(false);
+            if (JobControl.Run(state, isClaimed, now) is not { } requested)
             {
                 var isStopped = JobRules.IsStoppedByPause(state);
                 var glob = isStopped ? JobFiles.AllOf(DoozerPath.Escape(name)) : path;

@@ -49,23 +49,21 @@ internal sealed partial class JobService(
     private readonly Lock _lock = new();
     private int _running;
 
-    /// <summary>Returns the jobs that are late, with their delays, and the jobs whose last run failed.</summary>
-    public (IReadOnlyList<(string Job, TimeSpan Delay)> Late, IReadOnlyList<(string Job, string Error)> Failed) FindProblems()
+    /// <summary>Returns the jobs that need attention, each with its problem as a predicate.</summary>
+    public IReadOnlyList<(string Job, string Problem)> FindProblems()
     {
         lock (_lock)
         {
-            return (
-                [.. _scheduler.FindLate(_storeClock.Now).Select(late => (_jobs[late.Name].Name, late.Delay))],
-                [.. _scheduler.FindFailed().Select(failed => (_jobs[failed.Name].Name, failed.Error))]);
+            return [.. _scheduler.FindProblems(_storeClock.Now).Select(job => (_jobs[job.Name].Name, job.Problem))];
         }
     }
 
-    /// <summary>Returns the jobs that any process is running beyond their time limits.</summary>
-    public IReadOnlyList<(string Job, TimeSpan Limit)> FindOverrunning()
+    /// <summary>Returns the jobs that are overdue, with their delays.</summary>
+    public IReadOnlyList<(string Job, TimeSpan Delay)> FindDelays()
     {
         lock (_lock)
         {
-            return [.. _scheduler.FindOverrunning(_storeClock.Now).Select(job => (_jobs[job.Name].Name, job.Limit))];
+            return [.. _scheduler.FindDelays(_storeClock.Now).Select(job => (_jobs[job.Name].Name, job.Delay))];
         }
     }
 
@@ -112,7 +110,7 @@ internal sealed partial class JobService(
 
         Post(_scheduler.AwaitInitialState);
         var following = Task.WhenAll(_jobs.Keys.Select(name => FollowAsync(name, shutdown.Token)));
-        using var meter = new JobMeter(() => FindProblems().Late);
+        using var meter = new JobMeter(FindDelays);
         while (!shutdown.IsCancellationRequested)
         {
             try

@@ -32,6 +32,11 @@ internal sealed record JobState
     /// <summary>The first due time that no run covers; null when there is none or it has not been computed yet.</summary>
     public DateTimeOffset? Next { get; init; }
 
+    /// <summary>
+    /// Since when a resumed job has waited for a process to compute <see cref="Next"/>. It is void while that has a value.
+    /// </summary>
+    public DateTimeOffset? UnattendedSince { get; init; }
+
     /// <summary>The pending run: one that was started but not completed, or one that was requested manually.</summary>
     public JobTurn? Turn { get; init; }
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Orleans.Doozer.Operations.Jobs;
 
 /// <summary>
@@ -8,11 +6,6 @@ namespace Orleans.Doozer.Operations.Jobs;
 /// </summary>
 internal sealed class JobReport(string name, JobState state, string? owner, DateTimeOffset now)
 {
-    internal const string NoProcessRemedy =
-        "Start a process that has the job; if it was removed or renamed, use 'doozer jobs forget'";
-
-    private static readonly TimeSpan LateAfter = TimeSpan.FromMinutes(1);
-
     public string Name => name;
 
     public string Status => this switch
@@ -28,10 +21,7 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
     };
 
     /// <summary>Gets why the job needs attention, as a predicate of the job, or null.</summary>
-    public string? Problem => ExceededLimit is { } limit
-        ? $"is still running after its time limit of {limit}, in {owner}; "
-            + "restart that process, or abandon the run with 'doozer jobs cancel --force'"
-        : DescribeDelay() ?? DescribeFailures();
+    public string? Problem => JobProblems.Describe(state, isClaimed: owner is not null, now);
 
     public string Cron => state.Plan.Cron;
 
@@ -55,44 +45,6 @@ internal sealed class JobReport(string name, JobState state, string? owner, Date
     private bool IsPending => state.Turn is not null && !JobRules.IsStoppedByPause(state);
 
     private TimeSpan? ExceededLimit => owner is null ? null : JobRules.FindExceededLimit(state, now);
-
-    internal static string FormatTime(DateTimeOffset? time) =>
-        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
-
-    private string? DescribeDelay()
-    {
-        if (FindDueSince() is not { } due || now - due <= LateAfter)
-        {
-            return null;
-        }
-
-        string cause = owner is null ? $"no process is running it. {NoProcessRemedy}" : "its previous run has not finished";
-        return $"is late: it has been due since {FormatTime(due)}, and {cause}";
-    }
-
-    // A start deadline does not matter here: only a process that runs the job advances its next due time.
-    private DateTimeOffset? FindDueSince()
-    {
-        if (IsPending && owner is null)
-        {
-            return state.Turn!.First;
-        }
-
-        return Next;
-    }
-
-    // A failure needs no attention if its retry succeeded, or if it is the only one and a later run succeeded.
-    private string? DescribeFailures()
-    {
-        var repaired = History.Where(run => run.Outcome == JobAttempt.Succeeded).Select(run => run.Due);
-        var failures = History.Where(run => run.Outcome == JobAttempt.Failed && !repaired.Contains(run.Due)).ToList();
-        if (failures.Count > 1)
-        {
-            return $"failed in {failures.Count} of its last {History.Count} runs: {failures[0].Error}";
-        }
-
-        return History is [{ Outcome: JobAttempt.Failed } last, ..] ? $"failed in its last run: {last.Error}" : null;
-    }
 
     internal sealed record CurrentRun(DateTimeOffset? Due, int? Attempt, DateTimeOffset? Started, string Owner);
 

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Operations.Jobs;
 using Orleans.Doozer.Runtime.Access;
 using Orleans.Doozer.Viewer.Access;
 
@@ -98,7 +97,7 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
         "cancel" or "forceCancel" => (state, isClaimed) =>
             JobControl.Cancel(state, isClaimed, force: command == "forceCancel", author, time.GetUtcNow())
             ?? throw ViewerException.Conflict("the job has no run or retry to cancel"),
-        "pause" => (state, _) => JobRules.Pause(state),
+        "pause" => (state, isClaimed) => JobControl.Pause(state, isClaimed, time.GetUtcNow()),
         "resume" => (state, isClaimed) => JobControl.Resume(state, isClaimed, time.GetUtcNow()),
         _ => throw ViewerException.BadRequest("the command must be run, cancel, forceCancel, pause or resume"),
     };

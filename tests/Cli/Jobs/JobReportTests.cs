@@ -19,4 +19,23 @@ public sealed class JobReportTests
             Assert.Equal(job.IsLate, report.Problem?.StartsWith("is late", StringComparison.Ordinal) == true);
         });
     }
+
+    [Theory]
+    [InlineData(-120, 0, true)]
+    [InlineData(-60, 60, false)]
+    [InlineData(3600, 60, false)]
+    [InlineData(3600, 61, true)]
+    public void Problem_ResumedWithoutAProcess_IsLateIfItWasOrAfterAMinute(int dueAtPause, int sinceResume, bool isLate)
+    {
+        var paused = DateTimeOffset.Parse(JobDelayCase.Now, CultureInfo.InvariantCulture);
+        DateTimeOffset resumed = paused.AddDays(3);
+        var state = new JobState { Plan = new("0 2 * * *", "UTC"), Next = paused.AddSeconds(dueAtPause) };
+
+        state = JobControl.Pause(state, isClaimed: false, paused);
+        state = JobControl.Pause(state, isClaimed: false, resumed);
+        Assert.Null(new JobReport("report", state, null, resumed).Problem);
+        state = JobControl.Resume(state, isClaimed: false, resumed);
+
+        Assert.Equal(isLate, new JobReport("report", state, null, resumed.AddSeconds(sinceResume)).Problem is not null);
+    }
 }

@@ -180,24 +180,20 @@ internal sealed class JobScheduler(
     }
 
     /// <summary>Returns the delay of each overdue job: no process has capacity, or its previous run is unfinished.</summary>
-    public IEnumerable<(string Name, TimeSpan Delay)> FindLate(DateTimeOffset now) =>
+    public IEnumerable<(string Name, TimeSpan Delay)> FindDelays(DateTimeOffset now) =>
         from job in _jobs.Values
         where job.State is not null
-        let due = JobRules.FindDue(job.State!, job.Schedule, now)
-        where due is not null
-        select (job.Name, now - due.First);
+        let due = JobProblems.FindDueSince(job.State!, job.IsClaimed)
+        where due <= now
+        select (job.Name, now - due.Value);
 
-    /// <summary>Returns the jobs whose last run failed, with their errors.</summary>
-    public IEnumerable<(string Name, string Error)> FindFailed() =>
-        from job in _jobs.Values let error = job.State?.Last?.Error where error is not null select (job.Name, error);
-
-    /// <summary>Returns the jobs that any process is running beyond their time limits.</summary>
-    public IEnumerable<(string Name, TimeSpan Limit)> FindOverrunning(DateTimeOffset now) =>
+    /// <summary>Returns the jobs that need attention, each with its problem as a predicate.</summary>
+    public IEnumerable<(string Name, string Problem)> FindProblems(DateTimeOffset now) =>
         from job in _jobs.Values
-        where job is { IsClaimed: true, State: not null }
-        let limit = JobRules.FindExceededLimit(job.State!, now)
-        where limit is not null
-        select (job.Name, limit.Value);
+        where job.State is not null
+        let problem = JobProblems.Describe(job.State!, job.IsClaimed, now)
+        where problem is not null
+        select (job.Name, problem);
 
     /// <summary>
     /// Returns the jobs that another application or environment also registers. Each run happens in only one of the two.
@@ -281,9 +277,13 @@ internal sealed class JobScheduler(
         job.IsPlanStored = true;
 
         // Resuming a job clears its next due time, which is recomputed here.
-        return job.State.Next is null && job.Schedule is { } schedule && JobRules.FindNext(job.State, schedule, now) is { } next
-            ? new(job.Name, job.Revision, job.State with { Next = next }, null)
-            : null;
+        if (job.State.Next is not null || job.Schedule is not { } schedule)
+        {
+            return null;
+        }
+
+        var scheduled = job.State with { Next = JobRules.FindNext(job.State, schedule, now), UnattendedSince = null };
+        return scheduled == job.State ? null : new(job.Name, job.Revision, scheduled, null);
     }
 
     /// <summary>Moves the next due time back after the store's clock was corrected. Due times that ran early run again.</summary>

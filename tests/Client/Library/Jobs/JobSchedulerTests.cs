@@ -115,6 +115,41 @@ public sealed class JobSchedulerTests
     }
 
     [Fact]
+    public void Resume_OfALateJob_IsLateUntilAProcessHasScheduledIt()
+    {
+        var (board, state) = Start(AtTwo);
+        var now = Ten.AddDays(3);
+        See(board, JobControl.Resume(JobControl.Pause(state, isClaimed: false, now), isClaimed: false, now));
+        Assert.Single(board.FindProblems(now));
+
+        var scheduled = Assert.IsType<JobStep.Save>(board.Next(now, true)).State;
+        See(board, scheduled);
+
+        Assert.Null(scheduled.UnattendedSince);
+        Assert.Empty(board.FindProblems(now));
+    }
+
+    [Theory]
+    [InlineData(true, JobAttempt.Failed)]
+    [InlineData(false, JobAttempt.Failed, JobAttempt.Succeeded)]
+    [InlineData(true, JobAttempt.Failed, JobAttempt.Failed, JobAttempt.Succeeded)]
+    [InlineData(false, JobAttempt.Canceled)]
+    public void FindProblems_ByTheOutcomesOfItsRuns_ReportsOnlyLastOrRepeatedFailures(bool hasProblem, params string[] outcomes)
+    {
+        var (board, state) = Start(AtTwo);
+        foreach (var (index, outcome) in outcomes.Index())
+        {
+            var due = Ten.AddMinutes(index);
+            var error = outcome == JobAttempt.Succeeded ? null : "error";
+            state = JobRules.Complete(state, new(new(due, due, 1, 1), due, due, "host", error) { Outcome = outcome });
+        }
+
+        See(board, state);
+
+        Assert.Equal(hasProblem, board.FindProblems(Ten.AddHours(1)).Any());
+    }
+
+    [Fact]
     public void Trigger_PausedJob_RunsItOnce()
     {
         var (board, state) = Start(AtTwo);

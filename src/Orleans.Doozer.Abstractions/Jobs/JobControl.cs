@@ -1,8 +1,8 @@
-namespace Orleans.Doozer.Operations.Jobs;
+namespace Orleans.Doozer;
 
 /// <summary>
-/// Applies an operator's commands to a job's state, for the CLI and the HTTP API. A job without a claim may have no process left
-/// to complete its run, so the commands do that themselves. Pausing needs only <see cref="JobRules.Pause"/>.
+/// Applies an operator's commands to a job's state, for the CLI, the HTTP API and the client. A job without a claim may have no
+/// process left to complete its run, so the commands do that themselves.
 /// </summary>
 internal static class JobControl
 {
@@ -25,9 +25,28 @@ internal static class JobControl
         return JobRules.CompleteCanceled(requested, now) ?? requested;
     }
 
+    /// <summary>Pauses a job. If it is late for lack of a process, it is late again as soon as it is resumed.</summary>
+    public static JobState Pause(JobState state, bool isClaimed, DateTimeOffset now)
+    {
+        if (state.IsPaused)
+        {
+            return state;
+        }
+
+        var lateSince = isClaimed ? null : JobProblems.FindLateSince(state, isClaimed, now);
+        return JobRules.Pause(state) with { UnattendedSince = lateSince };
+    }
+
     /// <summary>Resumes a paused job, and leaves any other job unchanged.</summary>
-    public static JobState Resume(JobState state, bool isClaimed, DateTimeOffset now) =>
-        state.IsPaused ? JobRules.Resume(Settle(state, isClaimed, now), isClaimed) : state;
+    public static JobState Resume(JobState state, bool isClaimed, DateTimeOffset now)
+    {
+        if (!state.IsPaused)
+        {
+            return state;
+        }
+
+        return JobRules.Resume(Settle(state, isClaimed, now), isClaimed) with { UnattendedSince = state.UnattendedSince ?? now };
+    }
 
     /// <summary>Determines whether a change completes the current run, whose claim must be deleted with it.</summary>
     public static bool CompletesRun(JobState state, JobState? changed) => state.Turn is not null && changed?.Turn is null;
