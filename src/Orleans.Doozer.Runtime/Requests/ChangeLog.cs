@@ -30,7 +30,7 @@ public static class ChangeLog
         var limit = 1;
         for (var next = first; next <= last;)
         {
-            var reply = await node.WatchAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), cancellationToken);
+            var reply = await node.ScanAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), cancellationToken);
             if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
             {
                 next = Revision.Max(next.Next, node.Status.OldestRevision);

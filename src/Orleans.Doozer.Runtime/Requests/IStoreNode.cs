@@ -84,6 +84,10 @@ public interface IStoreNode
     /// <summary>Serves a long poll within its owner's part of the watches' share.</summary>
     internal Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken);
 
+    /// <summary>Reads a page of the history for a scan, whose changes do not count as events of a watch.</summary>
+    internal Task<WatchReply> ScanAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        WatchAsync(request, cancellationToken);
+
     /// <summary>Renews or queries leases within an access token's part of the memory for that.</summary>
     internal Task<LeaseReply> RequestLeasesAsync(string? token, LeaseRequest request);
 }

@@ -152,6 +152,9 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
         return reply with { CompleteThrough = host.Machine?.History.LastTransactionEndBefore(reply.Next) ?? default };
     }
 
+    public async Task<WatchReply> ScanAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        await watches.Polls.ReadAsync(default, request, cancellationToken);
+
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 

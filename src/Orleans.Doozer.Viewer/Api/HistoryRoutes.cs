@@ -119,7 +119,7 @@ internal sealed class HistoryRoutes(
         return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 
-    private async Task<IResult> EventsAsync(HttpContext context, string? glob, long? from, int? limit, double? wait)
+    private async Task<IResult> EventsAsync(HttpContext context, string? glob, long? from, int? limit, double? wait, bool? newest)
     {
         var serving = node.Require(context);
         var pattern = StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern);
@@ -128,12 +128,27 @@ internal sealed class HistoryRoutes(
         var timeout = wait is null or (>= 0 and <= WaitMax)
             ? TimeSpan.FromSeconds(wait ?? 0)
             : throw ViewerException.BadRequest($"wait must be between 0 and {WaitMax} seconds");
+        if (newest == true && wait is not null)
+        {
+            throw ViewerException.BadRequest("newest cannot be used together with wait; wait from the reply's next instead");
+        }
+
         var at = (await barrier.ReadLatestAsync(context, serving)).Revision;
         var oldest = serving.Store.Status.OldestRevision;
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
-        var owner = new WatchOwner(TokenAuthorization.CallerOf(context).Token?.Token);
-        var reply = await WaitAsync(context, serving, owner, pattern.Pattern, first, timeout, count);
+        WatchReply reply;
+        if (newest == true)
+        {
+            (var found, first) = await RecentChanges.ReadNewestAsync(
+                serving, pattern.Pattern, limitedTo, count, Revision.Max(first, oldest), at, context.RequestAborted);
+            reply = new(default, found, Revision.Max(first, at.Next));
+        }
+        else
+        {
+            reply = await WaitAsync(context, serving, pattern.Pattern, first, timeout, count);
+        }
+
         if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token } caller)
         {
             // The token may have been revoked meanwhile. The local state is at least as new as every event in the reply.
@@ -150,15 +165,16 @@ internal sealed class HistoryRoutes(
             .Where(change => limitedTo.Shows(change.Path))
             .Select(change => EventWriter.Describe(change, ref budget))
             .ToList();
-        var newest = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
+        var last = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
         return TypedResults.Json(
-            new EventsReply(newest.Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);
+            new EventsReply(last.Value, oldest.Value, first.Value, reply.Next.Value, events), ViewerJson.Shapes.EventsReply);
     }
 
     /// <summary>Long-polls for the next changes. It returns as soon as there is one, or when the timeout expires.</summary>
     private async Task<WatchReply> WaitAsync(
-        HttpContext context, ServingNode serving, WatchOwner owner, string glob, Revision from, TimeSpan timeout, int limit)
+        HttpContext context, ServingNode serving, string glob, Revision from, TimeSpan timeout, int limit)
     {
+        var owner = new WatchOwner(TokenAuthorization.CallerOf(context).Token?.Token);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, serving.Stopped);
         var started = time.GetTimestamp();
         while (true)

@@ -46,6 +46,43 @@ internal sealed class RecentChanges(TimeProvider time)
             : await ScanAsync(serving, head, Glob.Everything.Pattern, IsAppFile, limit, cancellationToken);
     }
 
+    /// <summary>Returns the newest changes in a range, oldest first, and the revision from which they are complete.</summary>
+    public static async Task<(DoozerEvent[] Changes, Revision From)> ReadNewestAsync(
+        ServingNode serving, string glob, Principal? token, int limit, Revision first, Revision head,
+        CancellationToken cancellationToken)
+    {
+        List<DoozerEvent> newest = [];
+        foreach (var window in ReadBackward(serving, glob, first, head, cancellationToken))
+        {
+            // One extra change shows that there are more.
+            var found = window.Where(change => token.Shows(change.Path)).TakeLast(limit + 1 - newest.Count);
+            newest.InsertRange(0, await found.ToListAsync(cancellationToken));
+            if (newest.Count > limit)
+            {
+                first = newest[0].Revision.Next;
+                break;
+            }
+        }
+
+        // The history may have been compacted during the scan.
+        var from = Revision.Max(first, serving.Store.Status.OldestRevision);
+        return ([.. newest.Where(change => change.Revision >= from)], from);
+    }
+
+    /// <summary>Enumerates ever wider windows of the history, newest first. Each window's changes are in order.</summary>
+    private static IEnumerable<IAsyncEnumerable<DoozerEvent>> ReadBackward(
+        ServingNode serving, string glob, Revision first, Revision head, CancellationToken cancellationToken)
+    {
+        var end = head.Next;
+        for (long width = InitialWindow; end > first; width *= WindowGrowth)
+        {
+            var from = Revision.Max(first, new(end.Value - width));
+            yield return ChangeLog.ReadRangeAsync(
+                serving.Store, glob, from, new(end.Value - 1), skipCompacted: true, cancellationToken);
+            end = from;
+        }
+    }
+
     private static bool IsAppFile(string path) =>
         !Array.Exists(SystemPrefixes, other => path.StartsWith(other, StringComparison.Ordinal));
 
@@ -55,13 +92,9 @@ internal sealed class RecentChanges(TimeProvider time)
     {
         var newest = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
         var oldest = serving.Store.Status.OldestRevision;
-        var end = head.Next;
-        for (long width = InitialWindow; end > oldest && newest.Count < limit; width *= WindowGrowth)
+        foreach (var window in ReadBackward(serving, glob, oldest, head, cancellationToken))
         {
-            var from = Revision.Max(oldest, new(end.Value - width));
             var found = new Dictionary<string, (DoozerEvent Change, int Count)>(StringComparer.Ordinal);
-            var window = ChangeLog.ReadRangeAsync(
-                serving.Store, glob, from, new(end.Value - 1), skipCompacted: true, cancellationToken);
             await foreach (var change in window.Where(change => change.Kind != DoozerEventKind.Nop && isWanted(change.Path)))
             {
                 found[change.Path] = (change, found.TryGetValue(change.Path, out var before) ? before.Count + 1 : 1);
@@ -72,7 +105,10 @@ internal sealed class RecentChanges(TimeProvider time)
                 newest[path] = newest.TryGetValue(path, out var later) ? (later.Change, later.Count + count) : (change, count);
             }
 
-            end = from;
+            if (newest.Count >= limit)
+            {
+                break;
+            }
         }
 
         var budget = 0;
