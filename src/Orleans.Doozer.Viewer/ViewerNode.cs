@@ -31,6 +31,9 @@ public sealed class ViewerNode : IDisposable
 
     internal ViewerState State => _state;
 
+    /// <summary>Gets or sets the URL at which the web UI listens, once it does. The other nodes link to it.</summary>
+    internal string? WebUrl { get; set; }
+
     /// <summary>Marks the node as serving a store.</summary>
     /// <param name="silo">The silo's services, including those that <c>AddDoozer()</c> registers.</param>
     /// <param name="store">The store to show.</param>

@@ -223,6 +223,10 @@ public sealed record NodeStatus
     [Id(41)]
     internal bool RunsStopHooks { get; init; }
 
+    /// <summary>Gets the URL at which the node's web UI listens, or null. Its host may be a wildcard.</summary>
+    [Id(110)]
+    internal string? WebUrl { get; init; }
+
     /// <summary>Gets the voters that have not answered this node for several seconds; null from an older node.</summary>
     [Id(82)]
     internal string[]? UnreachablePeers { get; init; }

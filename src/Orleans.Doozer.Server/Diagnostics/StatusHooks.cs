@@ -4,6 +4,7 @@ using Orleans.Doozer.Consensus;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime;
 using Orleans.Doozer.Runtime.Diagnostics;
+using Orleans.Doozer.Viewer;
 
 namespace Orleans.Doozer.Server;
 
@@ -13,23 +14,27 @@ internal static class StatusHooks
     public static HostHooks Create(IServiceProvider provider, Func<IEnumerable<string>> hostNotices)
     {
         var settings = provider.GetRequiredService<NodeSettings>();
+        var viewer = provider.GetService<ViewerNode>();
 
         // The stores depend on the hooks, so they are resolved lazily. The hooks may also be called while the silo stops.
         var stores = new Lazy<IStoreNodes>(provider.GetRequiredService<IStoreNodes>);
         var copies = new Lazy<SoleCopyMonitor>(provider.GetRequiredService<SoleCopyMonitor>);
         if (provider.GetService<RegisterNode>() is not { } register)
         {
-            return new(Notices, () => []);
+            return new(Notices, () => []) { WebUrl = WebUrl };
         }
 
         return new(Notices, () => register.Acceptors.Select(acceptor => acceptor.Node.Value))
         {
+            WebUrl = WebUrl,
             FindReplaced = async cancellationToken =>
                 [.. (await register.Peers.SurveyAcceptorsAsync(cancellationToken)).Replaced.Select(AddressOf)],
             IsUnresponsive = node => register.Peers.IsUnresponsive(Find(member => member.Node == node)?.RegisterId ?? node),
             GetRejectionReason = address => register.Peers.GetRejectionReason(NameOf(address)),
             OtherClusterAt = address => register.Peers.OtherClusterAt(NameOf(address)),
         };
+
+        string? WebUrl() => viewer?.WebUrl;
 
         IStoreNode Store() => stores.Value.Get(settings.Stores[0]);
 

@@ -106,6 +106,7 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
             _ => "follower",
         },
         Address = status.Address,
+        Web = WebLink.Of(status.WebUrl, status.Address),
         Hostname = status.HostName,
         Version = status.Version,
         Joined = status.HasJoined,

@@ -54,6 +54,8 @@ internal sealed record ClusterNode
 
     public string? Address { get; init; }
 
+    public string? Web { get; init; }
+
     public string? Hostname { get; init; }
 
     public string? Version { get; init; }

@@ -16,7 +16,7 @@ internal sealed class LockFeed(TimeProvider time)
     /// <summary>Reads a given state instead of the result that the open pages share.</summary>
     public async Task<LocksFrame> ReadAsync(ServingNode serving, StoreView view, LockFilter filter, bool askLeader)
     {
-        var (count, unexamined, waiting, matching, locks) = new LockReader(view).Read(filter);
+        var (count, unexamined, waiting, contended, matching, locks) = new LockReader(view).Read(filter);
         string[] leases = [.. locks.SelectMany(held => held.Queue).Select(entry => entry.Lease?.Id).OfType<string>().Distinct()];
         var (left, problem) = leases.Length == 0 ? ([], null)
             : askLeader ? await AskLeaderAsync(serving, leases)
@@ -26,7 +26,7 @@ internal sealed class LockFeed(TimeProvider time)
 
         return new(
             "locks", time.GetUtcNow().ToUnixTimeMilliseconds(), view.Revision.Value, view.Stat(LeaseId.Directory).Length,
-            count, unexamined, waiting, matching, problem, [.. locks.Select(WithRemainingTime)]);
+            count, unexamined, waiting, contended, matching, problem, [.. locks.Select(WithRemainingTime)]);
     }
 
     private static LeaseInfo? AddRemaining(LeaseInfo? lease, Dictionary<string, int> left) =>

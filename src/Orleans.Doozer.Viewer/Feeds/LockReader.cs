@@ -14,19 +14,21 @@ internal sealed class LockReader(StoreView view)
     private const int TextMax = 256;
     private const string Elections = LockQueueFiles.EscapedElectionPrefix;
 
-    /// <summary>Returns the totals and the first matching locks: contended locks first, then ordered by name.</summary>
-    public (int Count, int Unexamined, int Waiting, int Matching, IReadOnlyList<LockInfo> Shown) Read(LockFilter filter)
+    /// <summary>Returns the totals and the first matching locks: those with the most waiters first, then by name.</summary>
+    public (int Count, int Unexamined, int Waiting, int Contended, int Matching, IReadOnlyList<LockInfo> Shown) Read(
+        LockFilter filter)
     {
         var queues = ListQueues(LockFile.Locks).Concat(ListQueues(LockFile.Semaphores)).ToList();
         var matching = queues.FindAll(queue => Matches(queue, filter));
         var shown = matching
-            .OrderByDescending(queue => queue.Waiting > 0)
+            .OrderByDescending(queue => queue.Waiting ?? 0)
             .ThenBy(queue => queue.Path, StringComparer.Ordinal)
             .Take(LocksMax);
         var others = new[] { LockFile.Locks, LockFile.Semaphores }
             .Sum(directory => Math.Max(0, CountNames(directory) - CountedMax));
         var waiting = queues.Sum(queue => queue.Waiting ?? 0);
-        return (queues.Count + others, others, waiting, matching.Count, [.. shown.Select(Describe)]);
+        var contended = queues.Count(queue => queue.Waiting > 0);
+        return (queues.Count + others, others, waiting, contended, matching.Count, [.. shown.Select(Describe)]);
     }
 
     private bool Matches(Queue queue, LockFilter filter)

@@ -1,8 +1,8 @@
 namespace Orleans.Doozer.Viewer.Feeds;
 
 internal sealed record LocksFrame(
-    string Type, long At, long Revision, int Leases, int Count, int Unexamined, int Waiting, int Matching, string? Problem,
-    IReadOnlyList<LockInfo> Locks);
+    string Type, long At, long Revision, int Leases, int Count, int Unexamined, int Waiting, int Contended, int Matching,
+    string? Problem, IReadOnlyList<LockInfo> Locks);
 
 /// <summary>A lock, an election or a semaphore, with the first entries of its queue.</summary>
 internal sealed record LockInfo(

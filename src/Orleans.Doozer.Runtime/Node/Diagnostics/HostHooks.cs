@@ -11,6 +11,9 @@ internal sealed record HostHooks(Func<IEnumerable<string>> Notices, Func<IEnumer
     public Func<CancellationToken, Task<IReadOnlyList<string>>> FindReplaced { get; init; } =
         _ => Task.FromResult<IReadOnlyList<string>>([]);
 
+    /// <summary>Returns the URL at which the node's web UI listens, or null if it has none.</summary>
+    public Func<string?> WebUrl { get; init; } = () => null;
+
     /// <summary>Returns why the running node at an address rejects this node, or null if that is unknown.</summary>
     public Func<string, string?> GetRejectionReason { get; init; } = _ => null;
 

@@ -69,6 +69,7 @@ internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostSe
         {
             Notices = [.. status.Notices ?? [], .. hooks.Notices()],
             RegisterKeepers = [.. hooks.RegisterAcceptors()],
+            WebUrl = hooks.WebUrl(),
         };
     }
 
