@@ -33,7 +33,7 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(job).ToContainTextAsync("db2 shop");
         using var stored = JsonDocument.Parse(await site.Client.GetAsync("/job/a%20report/state"));
         var fields = stored.RootElement.EnumerateObject().Select(field => field.Name);
-        Assert.Equal(["colour", "isPaused", "last", "plan", "turn"], fields.Order());
+        Assert.Equal(["colour", "isPaused", "last", "plan", "turn", "unattendedSince"], fields.Order());
         Assert.False(stored.RootElement.GetProperty("isPaused").GetBoolean());
         Assert.Empty(site.Faults);
     }

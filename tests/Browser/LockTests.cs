@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 namespace Orleans.Doozer.Viewer.BrowserTests;
 
 [Collection(OneBrowser.Name)]
-public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNode writable)
+public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNode writable, HostedCluster hosted)
 {
     [SkippableFact]
     public async Task Locks_HolderLeaves_ShowsTheNextHolderWhateverItsName()
@@ -41,5 +41,48 @@ public sealed class LockTests(Browser browser, SharedNode node, SharedWritableNo
         await page.GetByTestId("confirm-free").ClickAsync();
         await Assertions.Expect(page.Locator(".place[data-state=holds]").Filter(new() { HasText = "db2 waits" })).ToHaveCountAsync(1);
         Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Release_IsRefusedAndThenItsHolderFinishes_ClaimsOnlyWhatItKnows()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await using var held = await hosted.Client.AcquireLockAsync("finishing");
+        var page = await user.OpenAsync("/locks");
+        await page.RouteAsync(
+            "**/api/file?*",
+            route => route.FulfillAsync(new() { Status = 413, Json = new { error = new { message = "try again later" } } }),
+            new() { Times = 1 });
+        await page.GetByTestId("lock").Filter(new() { HasText = "finishing" }).GetByTestId("free").ClickAsync();
+
+        // The page cannot tell whether a lease is being renewed.
+        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("its lease then expires within");
+        await Assertions.Expect(page.GetByRole(AriaRole.Dialog)).Not.ToContainTextAsync("renewed");
+        await page.GetByTestId("confirm-free").ClickAsync();
+        await user.Expect("command").ToContainTextAsync("try again later");
+        await held.DisposeAsync();
+        await page.GetByTestId("confirm-free").ClickAsync();
+
+        await user.Expect("command").ToContainTextAsync("no longer holds the lock");
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Overview_ManyContendedLocks_ListsTheLongestQueuesAndTheTotal()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        string[] entries =
+        [
+            .. from number in Enumerable.Range(1, 13)
+               from place in Enumerable.Range(1, number == 13 ? 5 : 2)
+               select $"/lock/queue-{number:00}/{place:D16}",
+        ];
+        await Task.WhenAll(entries.Select(path => hosted.Client.SetAsync(path, "2026-12-17T21:00:00Z db1", Revision.Missing)));
+
+        var waiting = (await user.OpenAsync("/")).GetByTestId("first-waiting");
+
+        await Assertions.Expect(waiting.GetByRole(AriaRole.Listitem).First).ToContainTextAsync("queue-13: 4 processes");
+        await Assertions.Expect(waiting).ToContainTextAsync("8 of 13");
+        await Task.WhenAll(entries.Select(path => hosted.Client.DeleteAsync(path, Revision.Clobber)));
     }
 }

@@ -24,4 +24,14 @@ public sealed class SpaceTests(Browser browser, SharedWritableNode node)
         await Assertions.Expect(links.First).ToHaveTextAsync("/grain/shop/Default/%3Cb%3Ecart%2F2");
         Assert.Empty(site.Faults);
     }
+
+    [SkippableFact]
+    public async Task Space_MissingPath_ReportsThatItHasNoFiles()
+    {
+        await using var site = await node.VisitAsync(browser);
+
+        var page = await site.OpenSignedInAsync("/space?path=/mistyped", Site.ReadWrite);
+
+        await Assertions.Expect(page.GetByTestId("summary")).ToContainTextAsync("There are no files at /mistyped");
+    }
 }

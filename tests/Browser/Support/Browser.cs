@@ -53,7 +53,8 @@ public sealed class Browser : IAsyncLifetime
 /// <summary>Runs the tests serially, because they measure time and the machine is small.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class OneBrowser
-    : ICollectionFixture<Browser>, ICollectionFixture<SharedNode>, ICollectionFixture<SharedWritableNode>, ICollectionFixture<SharedCluster>
+    : ICollectionFixture<Browser>, ICollectionFixture<SharedNode>, ICollectionFixture<SharedWritableNode>,
+        ICollectionFixture<SharedCluster>, ICollectionFixture<HostedCluster>
 {
     public const string Name = "browser";
 }

@@ -58,13 +58,27 @@ export function latency(milliseconds) {
         : `${milliseconds.toFixed(milliseconds < 10 ? 2 : milliseconds < 100 ? 1 : 0)} ms`;
 }
 
+/** The browser's offset from UTC at that time: "UTC", "UTC+2" or "UTC-3:30". @param {number} at */
+function zone(at) {
+    const offset = -new Date(at).getTimezoneOffset();
+    if (offset === 0) {
+        return 'UTC';
+    }
+    const minutes = Math.abs(offset) % 60;
+    const hours = `UTC${offset > 0 ? '+' : '-'}${Math.floor(Math.abs(offset) / 60)}`;
+    return minutes === 0 ? hours : `${hours}:${minutes}`;
+}
+
 /** @param {number} at milliseconds since 1970 */
-export function clock(at) {
+export const clock = (at) => `${timeOfDay(at)} ${zone(at)}`;
+
+/** @param {number} at */
+function timeOfDay(at) {
     const time = new Date(at);
     return [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => String(part).padStart(2, '0')).join(':');
 }
 
-/** The day and the time: "2026-12-21 18:04:11". @param {number} at milliseconds since 1970 */
+/** The day and the time: "2026-12-21 18:04:11 UTC+1". @param {number} at milliseconds since 1970 */
 export function moment(at) {
     const time = new Date(at);
     const day = [time.getFullYear(), time.getMonth() + 1, time.getDate()].map((part) => String(part).padStart(2, '0')).join('-');
@@ -72,7 +86,7 @@ export function moment(at) {
 }
 
 /** @param {number} at */
-export const clockMs = (at) => `${clock(at)}.${String(new Date(at).getMilliseconds()).padStart(3, '0')}`;
+export const clockMs = (at) => `${timeOfDay(at)}.${String(new Date(at).getMilliseconds()).padStart(3, '0')} ${zone(at)}`;
 
 /**
  * A node id, short enough for a label; the full one belongs in the title.

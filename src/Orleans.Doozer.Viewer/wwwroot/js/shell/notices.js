@@ -1,8 +1,9 @@
 // @ts-check
 // What concerns every page, in one sentence with the next step: how the cluster stands, or why that is not known here.
 
-import { fill, h } from '../lib/dom.js';
+import { fill, h, set } from '../lib/dom.js';
 import { about, integer } from '../lib/format.js';
+import { linkToNode } from '../lib/node-links.js';
 import { visible } from '../lib/visible.js';
 
 /** @typedef {import('../main.js').App} App */
@@ -19,16 +20,16 @@ export function createNotices(app, element) {
     let away = false;
     let drawn = '';
 
-    /** @param {string} standing @param {string} sentence @param {string} [next] @param {boolean} [linked] */
-    function put(standing, sentence, next = '', linked = false) {
-        const text = [standing, sentence, next].join('\n');
+    /** @param {string} standing @param {string} sentence @param {string} [next] @param {HTMLElement[]} [links] */
+    function put(standing, sentence, next = '', links = []) {
+        const text = [standing, sentence, next, ...links.map((link) => link.getAttribute('href'))].join('\n');
         if (text === drawn) {
             return;
         }
         drawn = text;
         fill(element, sentence === '' ? null : h('p', { class: 'standing', 'data-standing': standing, 'data-testid': 'standing', role: 'status' },
             h('strong', {}, visible(sentence)), next === '' ? null : h('span', { 'data-testid': 'next-step' }, ' ', visible(next)),
-            linked && h('a', { href: '/cluster' }, 'Nodes')));
+            ...links));
     }
 
     function draw() {
@@ -36,20 +37,22 @@ export function createNotices(app, element) {
         const { phase, revision } = app.live.status.value;
         const asOf = revision === undefined ? '' : `This page shows revision ${integer(revision)}.`;
         const frame = app.health.current.value;
+        const details = h('a', { href: '/cluster' }, 'Nodes');
+        const others = app.health.lastNodes.flatMap((node) => linkToNode(node, `Open ${node.name ?? node.node}`) ?? []);
         if (session?.access === 'none') {
             put('', '');
         } else if (session && session.state !== 'serving' && (phase === 'waiting' || !away)) {
-            put('stopped', `This node is ${session.state}${session.reason ? `: ${session.reason}` : ''}.`, `Open another node's web UI to see the cluster status. ${asOf}`);
+            put('stopped', `This node is ${session.state}${session.reason ? `: ${session.reason}` : ''}.`, `Open another node's web UI to see the cluster status. ${asOf}`, others);
         } else if (away && phase === 'signedOut') {
             put('warning', 'Your session has expired.', `Sign in again. ${asOf}`);
         } else if (away || app.health.silent.value) {
-            put('stopped', 'This node is not responding.', `It may be down or unresponsive. Open another node's web UI, or wait: this page reconnects automatically. ${asOf}`);
+            put('stopped', 'This node is not responding.', `It may be down or unresponsive. Open another node's web UI, or wait: this page reconnects automatically. ${asOf}`, others);
         } else if (app.http.stale.value) {
             const old = `This node reaches no quorum, so its data may be out of date. ${asOf}`;
             if (frame?.standing === 'stopped' && app.router.current.value.view !== 'overview') {
-                put('stopped', `${old} ${frame.sentence}`, frame.nextStep, true);
+                put('stopped', `${old} ${frame.sentence}`, frame.nextStep, [details, ...others]);
             } else {
-                put('stopped', old);
+                put('stopped', old, '', others);
             }
         } else if (app.router.current.value.view === 'overview') {
             // It says the same, and more, in larger letters.
@@ -57,7 +60,7 @@ export function createNotices(app, element) {
         } else if (frame) {
             const lasts = frame.since === undefined ? 0 : frame.at - frame.since;
             const since = frame.standing !== 'good' && lasts > LONG_MS ? ` (for ${about(lasts)})` : '';
-            put(frame.standing, frame.sentence + since, frame.nextStep, frame.standing !== 'good');
+            put(frame.standing, frame.sentence + since, frame.nextStep, frame.standing === 'good' ? [] : [details]);
         } else {
             put('', '');
         }
@@ -82,4 +85,5 @@ export function createNotices(app, element) {
     app.health.current.follow(draw);
     app.health.silent.follow(draw);
     app.http.stale.follow(draw);
+    app.health.outdated.follow((reason) => set(document.body, 'data-outdated', reason !== ''));
 }

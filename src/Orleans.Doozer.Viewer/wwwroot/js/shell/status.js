@@ -19,6 +19,9 @@ function words(app) {
         case 'live':
         case 'behind': {
             const frame = app.health.current.value;
+            if (app.http.stale.value && !app.health.silent.value && frame?.standing !== 'stopped') {
+                return 'no quorum';
+            }
             return app.health.silent.value ? 'node not responding' : frame && frame.standing !== 'good' ? STANDINGS[frame.standing]
                 : phase === 'behind' ? `behind by ${integer(behind)}` : frame ? STANDINGS.good : 'connected';
         }
@@ -41,7 +44,7 @@ export function createStatus(app) {
         const status = app.live.status.value;
         const now = words(app);
         set(element, 'data-phase', status.phase);
-        set(element, 'data-standing', app.health.silent.value ? 'stopped' : app.health.current.value?.standing ?? 'unknown');
+        set(element, 'data-standing', app.health.outdated.value !== '' ? 'stopped' : app.health.current.value?.standing ?? 'unknown');
         setText(text, now);
         setText(revision, status.revision === undefined ? '' : `revision ${integer(status.revision)}`);
         // "behind by 12", "behind by 11", ... is for the eye only; of the cluster the line below tells.
@@ -56,6 +59,6 @@ export function createStatus(app) {
 
     app.live.status.follow(draw);
     app.health.current.follow(draw);
-    app.health.silent.follow(draw);
+    app.health.outdated.follow(draw);
     return element;
 }

@@ -4,6 +4,7 @@
 import { ApiError, isAborted } from '../api/http.js';
 import { fill, h, set } from '../lib/dom.js';
 import { visible } from '../lib/visible.js';
+import { Summary } from './summary.js';
 
 const INTERVAL_MS = 2000;
 
@@ -11,24 +12,26 @@ export class PolledPage {
     /** @type {AbortController | null} */
     #shown = null;
 
-    summary = h('p', { 'data-testid': 'summary' }, 'Loading.');
     problem = h('p', { class: 'notice warning', hidden: true });
-    content = h('div', { class: 'locks' });
+    content = h('div', { class: 'locks dated' });
 
     /**
+     * @param {import('../api/health.js').Health} health
      * @param {string} title
      * @param {(signal: AbortSignal) => Promise<void>} load Requests the content and draws it.
      */
-    constructor(title, load) {
+    constructor(health, title, load) {
         this.title = title;
         this.load = load;
-        const head = h('div', { class: 'page-head' }, h('h1', {}, title), this.summary);
+        this.summary = new Summary(health, { 'data-testid': 'summary' });
+        const head = h('div', { class: 'page-head' }, h('h1', {}, title), this.summary.element);
         this.element = h('div', { class: 'page' }, head, this.problem, this.content);
     }
 
     show() {
         if (this.#shown === null) {
             this.#shown = new AbortController();
+            this.summary.show('Loading.');
             void this.#poll(this.#shown.signal);
         }
     }
@@ -55,7 +58,7 @@ export class PolledPage {
             this.#report('');
         } catch (error) {
             if (error instanceof ApiError) {
-                fill(this.summary, 'The current state is unknown. Retrying.');
+                this.summary.show('The current state is unknown. Retrying.');
                 this.#report(error.message);
             } else if (!isAborted(error)) {
                 throw error;

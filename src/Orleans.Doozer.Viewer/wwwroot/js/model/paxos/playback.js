@@ -11,7 +11,8 @@
 
 /** So many events can be shown one after the other before the story is too far ahead. */
 const PATIENCE = 30;
-const RARE = new Set(['preVote', 'preVoteReply', 'prepare', 'promise', 'rejected', 'leader', 'voters']);
+/** Pre-votes are not among these, because a node without a quorum repeats them for as long as the outage lasts. */
+const RARE = new Set(['prepare', 'promise', 'rejected', 'leader', 'voters']);
 
 export class Playback {
     /** The next entry to show. */
@@ -85,7 +86,7 @@ export class Playback {
         }
     }
 
-    /** To the next rare event, or to the newest slot whose story is told to its end. */
+    /** To the next rare event, or to the newest slot whose story is told to its end, or else to the present. */
     #jump() {
         const { recording } = this;
         /** @type {Map<string, number>} by node */
@@ -107,10 +108,8 @@ export class Playback {
         const everywhere = Math.min(...decided.values());
         const slot = Math.max(...[...proposed.keys()].filter((candidate) => candidate <= everywhere));
         const place = proposed.get(slot);
-        if (place !== undefined) {
-            this.place = place;
-            this.focus = slot;
-        }
+        this.place = place ?? recording.end;
+        this.focus = place === undefined ? null : slot;
     }
 
     /** Which entries are shown: all, or those of the slot that is followed. @returns {(place: number) => StoryEvent | null} */

@@ -144,16 +144,18 @@ function takeNumbers(state, { nodes }) {
         node.leader = told.leader;
         // Under load not every event is told: the numbers fill in what the events left out.
         HANDLERS.decided(state, { kind: 'decided', node: told.node, n: 0, at: 0, slot: told.decided ?? 0 }, node);
-        if (told.leader === told.node) {
-            state.leader = told.node;
-            state.ballot = told.ballot;
-        }
     }
     for (const id of state.nodes.keys()) {
         if (!nodes.some((told) => told.node === id)) {
             state.nodes.delete(id);
         }
     }
+
+    // A node may still consider itself the leader after it has lost its voters.
+    const followersOf = (/** @type {string} */ id) => [...state.nodes.values()].filter((node) => node.reachable && node.voter && node.leader === id).length;
+    const leader = nodes.find((told) => followersOf(told.node) >= quorumOf(state).majority);
+    state.leader = leader?.node;
+    state.ballot = leader && nodes.find((told) => told.reachable && told.leader === leader.node)?.ballot;
 }
 
 /** @param {State} state @param {string} id @returns {NodeState} */

@@ -6,6 +6,7 @@ import { fill, h, set, setText } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
 import { nodeNames } from '../../lib/node-names.js';
 import { visible } from '../../lib/visible.js';
+import { describeUnknown } from '../summary.js';
 import { NodeCard } from './node-card.js';
 
 /**
@@ -37,13 +38,22 @@ class ClusterView {
     show() {
         if (!this.#shown) {
             this.#shown = true;
-            this.#unfollow = this.app.live.feed('cluster', (frame) => this.#draw(frame));
+            this.#unfollow = this.app.health.current.follow((frame) => (frame ? this.#draw(frame) : this.#drawUnknown()));
         }
     }
 
     hide() {
         this.#shown = false;
         this.#unfollow();
+    }
+
+    #drawUnknown() {
+        const { silent, outdated } = this.app.health;
+        fill(this.summary, silent.value ? h('strong', { class: 'unknown' }, describeUnknown(outdated.value)) : 'Loading the node status.');
+        this.quorum.hidden = true;
+        fill(this.verdict);
+        fill(this.cards);
+        this.#cards.clear();
     }
 
     /** @param {ClusterFrame} frame */

@@ -3,6 +3,7 @@
 
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, duration, integer, shortBallot, shortNode } from '../../lib/format.js';
+import { linkToNode } from '../../lib/node-links.js';
 import { link } from '../../lib/paths.js';
 import { visible } from '../../lib/visible.js';
 
@@ -28,11 +29,15 @@ const BARS = [
 ];
 
 export class NodeCard {
+    /** @type {string | undefined} */
+    #web;
+
     name = h('h2');
     role = h('span', { class: 'role' });
     files = h('a', { class: 'code' });
     place = h('span');
-    where = h('p', { class: 'node-where' }, this.files, this.place);
+    webLink = h('span');
+    where = h('p', { class: 'node-where' }, this.files, this.place, this.webLink);
     problem = h('p', { class: 'notice danger node-problem' });
     bars = BARS.map(([name, meaning]) => {
         const number = h('span', { class: 'bar-number' });
@@ -55,8 +60,13 @@ export class NodeCard {
         set(this.files, 'title', `The files of node ${node.node}`);
         setText(this.files, shortNode(node.node));
         fill(this.place, ' at ', visible(node.address ?? 'an unknown address'),
-            node.calSlot === undefined ? '' : `, voter seat ${node.calSlot} (CAL slot /ctl/cal/${node.calSlot})`, node.zone ? ', zone ' : '', node.zone ? visible(node.zone) : '',
-            node.self ? null : webLink(node.web));
+            node.calSlot === undefined ? '' : `, voter seat ${node.calSlot} (CAL slot /ctl/cal/${node.calSlot})`, node.zone ? ', zone ' : '', node.zone ? visible(node.zone) : '');
+        if (node.web !== this.#web) {
+            // Drawing the link every second would take the focus from it.
+            this.#web = node.web;
+            const anchor = linkToNode(node, 'open its web UI');
+            fill(this.webLink, anchor && ', ', anchor);
+        }
         set(this.problem, 'hidden', node.reachable && !node.problem);
         fill(this.problem, visible(node.problem ?? 'This node is not responding.'));
         set(this.live, 'hidden', !node.reachable);
@@ -76,9 +86,4 @@ export class NodeCard {
             fillBar.style.width = `${value === undefined ? 0 : Math.max(0, 100 - (most - value))}%`;
         });
     }
-}
-
-/** The node's own page. What it says of its address is not trusted further than that. @param {string | undefined} web */
-function webLink(web) {
-    return web && /^[\w.\-[\]:]+$/.test(web) && h('span', {}, ', ', h('a', { href: `${location.protocol}//${web}/cluster`, rel: 'noreferrer' }, 'open its web UI'));
 }

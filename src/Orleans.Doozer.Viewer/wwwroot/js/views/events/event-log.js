@@ -3,7 +3,7 @@
 
 /** @typedef {import('../../types.js').StoreEvent} StoreEvent @typedef {StoreEvent | { gap: string }} LogRow */
 
-const MOST = 5000;
+export const MOST = 5000;
 
 export class EventLog {
     /** @type {LogRow[]} oldest first */
@@ -16,6 +16,11 @@ export class EventLog {
 
     get count() {
         return this.#rows.length;
+    }
+
+    /** The changes among the rows, oldest first. @returns {StoreEvent[]} */
+    get changes() {
+        return this.#rows.filter((row) => 'revision' in row);
     }
 
     /** @param {number} index from the newest */
@@ -38,11 +43,6 @@ export class EventLog {
         }
         this.#rows = [...this.#rows, ...rows].slice(-MOST);
         return rows.length;
-    }
-
-    /** @param {string} gap what is not in the log */
-    addGap(gap) {
-        return this.add([{ gap }]);
     }
 
     /** @param {boolean} held */

@@ -29,7 +29,7 @@ export function renderEventRow(row, event) {
         h('span', {}, h('span', { class: `tag tag-${kind}` }, verb)),
         h('a', { class: 'event-path code', href: kind === 'delete' ? link('history', path) : link('tree', path) },
             h('bdi', { dir: 'ltr', title: path }, readable(path))),
-        h('span', { class: 'event-stamp' }, event.time === undefined ? '' : `${moment(event.time)} `, visible(event.author ?? '')),
+        h('span', { class: 'event-stamp', title: event.author }, event.time === undefined ? '' : `${moment(event.time)} `, visible(event.author ?? '')),
         h('span', { class: 'event-value code' }, excerpt(event)));
 }
 

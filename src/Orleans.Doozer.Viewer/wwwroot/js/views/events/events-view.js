@@ -1,15 +1,16 @@
 // @ts-check
 // The stream of changes, newest first: filtered by a glob, held still with one click.
 
-import { ApiError } from '../../api/http.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
 import { globOf, link, ROOT } from '../../lib/paths.js';
 import { VirtualList } from '../../lib/virtual-list.js';
 import { visible } from '../../lib/visible.js';
-import { EventLog } from './event-log.js';
+import { Summary } from '../summary.js';
+import { EventLog, MOST } from './event-log.js';
 import { createEventRow, renderEventRow } from './event-row.js';
+import { EventStream } from './event-stream.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -17,18 +18,16 @@ import { createEventRow, renderEventRow } from './event-row.js';
  */
 
 const EVERYTHING = '/**';
-/** How far back the stream begins, in revisions. */
-const BEGIN = 200;
 const TYPING_MS = 250;
 
 class EventsView {
     title = 'Events';
     log = new EventLog();
-    #glob = '';
+    /** @type {EventStream | null} */
+    #stream = null;
+    /** The revision at which the user started the stream. @type {number | undefined} */
+    #start;
     #paused = false;
-    /** Whether it could not begin. */
-    #failed = false;
-    #unwatch = () => {};
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #typing;
     /** Revisions shown per second, for the eye that cannot count them. */
@@ -38,9 +37,10 @@ class EventsView {
         type: 'search', class: 'filter', placeholder: 'All files; or a part of a path, or a glob like /app/**', 'aria-label': 'Only changes of these files',
         spellcheck: 'false', autocomplete: 'off', 'data-testid': 'events-filter', on: { input: () => this.#typed() },
     });
-    from = h('input', { type: 'number', class: 'time-field', min: 1, 'aria-label': 'Start at revision', placeholder: 'from revision', on: { change: () => this.#beginAt() } });
+    from = h('input', { type: 'number', class: 'time-field', min: 1, 'aria-label': 'Start at revision', placeholder: 'from revision', on: { change: () => this.#go() } });
     pauseButton = h('button', { type: 'button', class: 'button', 'data-testid': 'pause', on: { click: () => this.#pause(!this.#paused) } });
-    note = h('p', { class: 'tree-note', 'data-testid': 'events-note' });
+    later = h('button', { type: 'button', class: 'button small', hidden: true, on: { click: () => this.#showLater() } }, 'Show later changes');
+    note = h('div', { class: 'events-note' }, this.later);
     speed = h('span', { class: 'badge' });
     scroller = h('div', { class: 'event-scroller', tabindex: 0, role: 'log', 'aria-live': 'off', 'aria-label': 'Changes, newest first', 'data-testid': 'events' });
     element = h('div', { class: 'events-view' }, h('h1', { class: 'visually-hidden' }, 'Events'),
@@ -48,7 +48,7 @@ class EventsView {
         this.note, h('div', { class: 'event-row event-head', 'aria-hidden': 'true' }, h('span', {}, 'Revision'), h('span', {}, 'Change'), h('span', {}, 'Path'), h('span', {}, 'Time and author'), h('span', {}, 'Value')),
         this.scroller);
     list = new VirtualList({
-        viewport: this.scroller, rowHeight: matchMedia('(max-width: 860px)').matches ? 54 : 32,
+        viewport: this.scroller, rowHeight: matchMedia('(max-width: 860px)').matches ? 72 : 32,
         create: createEventRow, render: (row, index) => renderEventRow(row, this.log.at(index)),
     });
 
@@ -56,11 +56,8 @@ class EventsView {
     constructor(app) {
         this.app = app;
         app.live.status.follow(({ revision }) => this.#measure(revision));
-        app.live.whenBack(() => {
-            if (this.#failed && this.#glob !== '') {
-                void this.#begin();
-            }
-        });
+        this.summary = new Summary(app.health, { class: 'tree-note', 'data-testid': 'events-note' });
+        this.note.prepend(this.summary.element);
         this.#pause(false);
     }
 
@@ -71,56 +68,30 @@ class EventsView {
         if (document.activeElement !== this.filter) {
             this.filter.value = text;
         }
-        if (glob !== this.#glob) {
-            this.#glob = glob;
-            void this.#begin();
+        const revision = Number(route.query.get('from'));
+        const start = Number.isSafeInteger(revision) && revision > 0 ? revision : undefined;
+        if (glob !== this.#stream?.glob || start !== this.#start) {
+            this.from.value = String(start ?? '');
+            this.#begin(glob, start);
         }
     }
 
     hide() {
         // A stream that nobody sees is not sent. Coming back begins it again, with what happened shortly before.
-        this.#unwatch();
-        this.#glob = '';
+        clearTimeout(this.#typing);
+        this.#stream?.close();
+        this.#stream = null;
     }
 
-    /** @param {number} [revision] where to begin; left out: shortly before now */
-    async #begin(revision) {
-        this.#unwatch();
-        this.#failed = false;
+    /** @param {string} glob @param {number} [start] where to begin; left out: shortly before now */
+    #begin(glob, start) {
+        this.#stream?.close();
         this.log.clear();
+        this.#start = start;
+        this.#stream = new EventStream(this.app, glob, (rows) => this.#take(this.log.add(rows)));
+        this.#stream.start(start);
         this.list.update(0);
-        const glob = this.#glob;
-        try {
-            // Where the history stands, and whether the glob is one.
-            const { at, oldest } = await this.app.http.get('/api/events', { glob, from: this.app.session.current.value?.revision ?? 1, limit: 1 });
-            if (glob !== this.#glob) {
-                return;
-            }
-            if (revision !== undefined && revision < oldest) {
-                this.#take(this.log.addGap(`Changes before revision ${integer(oldest)} are no longer in the history`));
-            }
-            this.#watch(Math.max(oldest, Math.min(at + 1, revision ?? at - BEGIN)));
-            this.#draw();
-        } catch (error) {
-            if (!(error instanceof ApiError)) {
-                throw error;
-            }
-            this.#failed = true;
-            fill(this.note, visible(error.message));
-        }
-    }
-
-    /** @param {number} from */
-    #watch(from) {
-        this.#unwatch = this.app.live.watch('events', { glob: this.#glob, from, mode: 'all' }, {
-            events: ({ events }) => this.#take(this.log.add(events)),
-            skipped: ({ from: first, next }) => this.#take(this.log.addGap(`${plural(next - first, 'revision')} skipped because the stream fell behind: ${integer(first)} to ${integer(next - 1)}`)),
-            tooLate: ({ oldest }) => {
-                this.#take(this.log.addGap(`Changes before revision ${integer(oldest)} are no longer in the history`));
-                this.#watch(oldest);
-            },
-            error: (message) => fill(this.note, visible(message)),
-        });
+        this.#draw();
     }
 
     /** @param {number} added */
@@ -132,13 +103,28 @@ class EventsView {
     }
 
     #draw() {
+        set(this.later, 'hidden', this.#paused || this.#stream?.phase !== 'full');
         if (this.#paused) {
-            fill(this.note, this.log.waiting === 0 ? 'Paused.' : `Paused; ${plural(this.log.waiting, 'newer change')} waiting.`);
-            return;
+            this.summary.show(this.log.waiting === 0 ? 'Paused.' : `Paused; ${plural(this.log.waiting, 'newer change')} waiting.`);
+        } else if (this.#stream) {
+            this.summary.show(visible(this.#describe(this.#stream)));
+            this.list.update(this.log.count);
         }
-        fill(this.note, this.#glob === EVERYTHING ? 'All changes' : ['Changes of ', this.#glob].join(''),
-            this.log.count === 0 ? '. No changes yet.' : `, newest first. ${plural(this.log.count, 'change')} on this page.`);
-        this.list.update(this.log.count);
+    }
+
+    /** @param {EventStream} stream @returns {string} */
+    #describe({ glob, phase, problem, first, next = 1 }) {
+        if (problem !== '' || phase === 'loading') {
+            return problem || 'Loading the changes.';
+        }
+        const { changes } = this.log;
+        const files = glob === EVERYTHING ? '' : ` of ${glob}`;
+        const since = integer(this.log.count === MOST ? changes[0].revision : first);
+        if (changes.length === 0) {
+            return `No changes${files} since revision ${since}.`;
+        }
+        const range = phase === 'full' ? `from revision ${since} to ${integer(next - 1)}` : `since revision ${since}`;
+        return `${plural(changes.length, 'change')}${files} ${range}, newest first.`;
     }
 
     /** @param {boolean} paused */
@@ -152,12 +138,16 @@ class EventsView {
 
     #typed() {
         clearTimeout(this.#typing);
-        this.#typing = setTimeout(() => this.app.router.go(link('events', ROOT, { filter: this.filter.value.trim() }), { replace: true }), TYPING_MS);
+        this.#typing = setTimeout(() => this.#go(), TYPING_MS);
     }
 
-    #beginAt() {
-        const revision = Number(this.from.value);
-        void this.#begin(Number.isInteger(revision) && revision > 0 ? revision : undefined);
+    #showLater() {
+        this.from.value = String(this.#stream?.next);
+        this.#go();
+    }
+
+    #go() {
+        this.app.router.go(link('events', ROOT, { filter: this.filter.value.trim(), from: this.from.value }), { replace: true });
     }
 
     /** @param {number | undefined} revision */

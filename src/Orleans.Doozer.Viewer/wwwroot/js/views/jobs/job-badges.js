@@ -23,3 +23,16 @@ const BADGES = new Map([
  * @returns {Badge}
  */
 export const badgeOf = (name) => BADGES.get(name) ?? { label: 'Unknown', tone: 'neutral' };
+
+/**
+ * A job that does nothing looks healthy only if it has no problem.
+ * @param {import('./job-feed.js').Job} job
+ * @returns {Badge}
+ */
+export function badgeOfJob({ status, late, problem }) {
+    if (late && status !== 'running' && status !== 'timedOut' && status !== 'canceling') {
+        return { label: 'Late', tone: 'bad' };
+    }
+    const badge = badgeOf(status);
+    return problem !== undefined && badge.tone === 'good' ? { ...badge, tone: 'warn' } : badge;
+}

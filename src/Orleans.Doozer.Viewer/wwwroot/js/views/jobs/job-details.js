@@ -14,16 +14,15 @@ import { badgeOf } from './job-badges.js';
  * @param {import('./job-feed.js').Job} job
  * @returns {import('../../lib/dom.js').Child[]}
  */
-export function describeDetails({ path, status, problem, cron, zone, next, retryAt, running, history }) {
+export function describeDetails({ path, status, cron, zone, next, retryAt, running, history }) {
     const thrown = history.find((attempt) => attempt.exception);
     return [
-        problem !== undefined && h('p', { class: 'notice danger' }, visible(`The job ${problem}`)),
         status === 'canceling' && h('p', { class: 'notice warning' },
             'The cancellation is requested, but the run has not stopped yet.'),
         h('p', {}, 'Schedule: ', h('code', {}, visible(cron)), visible(` (${zone}). `),
             next !== undefined && `Next run at ${moment(next)}. `,
             retryAt !== undefined && `Retry at ${moment(retryAt)}. `,
-            "Times are in this browser's time zone. ", h('a', { href: link('tree', path) }, 'State file')),
+            h('a', { href: link('tree', path) }, 'State file')),
         running && h('p', {}, 'Running', running.started !== undefined && ` since ${moment(running.started)}`, ' in ',
             h('strong', {}, visible(running.owner)), '.'),
         history.length > 0 && h('table', { class: 'plain' },
@@ -45,7 +44,7 @@ function describeAttempt(attempt) {
         h('td', {}, moment(attempt.started)),
         h('td', {}, h('span', { class: 'badge', 'data-tone': tone }, label)),
         h('td', {}, elapsed < 60_000 ? `${(elapsed / 1000).toFixed(1)} s` : duration(elapsed)),
-        h('td', {}, attempt.attempt, attempt.manual && ' (manual)'),
+        h('td', { 'data-label': 'Attempt' }, attempt.attempt, attempt.manual && ' (manual)'),
         h('td', {}, visible(attempt.owner ?? '')),
         h('td', {}, visible(attempt.error ?? '')));
 }

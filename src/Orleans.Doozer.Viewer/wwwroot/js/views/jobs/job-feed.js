@@ -23,6 +23,8 @@ import { plural } from '../../lib/format.js';
  * @property {string} zone
  * @property {boolean} paused
  * @property {string} [problem] Why the job needs attention, as a predicate of the job.
+ * @property {boolean} late
+ * @property {string} [warning]
  * @property {number} [next]
  * @property {number} [retryAt]
  * @property {boolean} hasRetry

@@ -1,21 +1,29 @@
 // @ts-check
 // One job in the table. It is updated in place, so that it keeps the focus and the selection.
 
+import { Command } from '../../lib/command.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment } from '../../lib/format.js';
 import { visibleText } from '../../lib/visible.js';
-import { badgeOf } from './job-badges.js';
+import { confirmForce } from './force-dialog.js';
+import { badgeOf, badgeOfJob } from './job-badges.js';
 import { describeDetails } from './job-details.js';
 
 /**
  * @typedef {import('./job-feed.js').Job} Job
  * @typedef {object} Actions
- * @property {(job: Job, command: string, revision?: number) => void} send
- * @property {(job: Job) => void} abandon
+ * @property {(job: Job, command: string, revision?: number) => Promise<void>} send
  * @property {(job: Job) => void} toggle
  */
 
 export const COLUMNS = ['Job', 'Status', 'Recent runs', 'Details', 'Schedule', 'Next run'];
+
+const TEXTS = {
+    run: { progress: 'Requesting a run', failure: 'The run was not requested' },
+    cancel: { progress: 'Canceling', failure: 'The run was not canceled' },
+    pause: { progress: 'Pausing', failure: 'The job was not paused' },
+    resume: { progress: 'Resuming', failure: 'The job was not resumed' },
+};
 
 export class JobRow {
     #drawn = '';
@@ -25,16 +33,18 @@ export class JobRow {
     runs = h('div', { class: 'job-runs', role: 'img' });
     note = h('td', { class: 'job-note' });
     schedule = h('td', { class: 'code' });
-    next = h('td', {});
+    next = h('td', { 'data-label': 'Next run' });
     run = h('button', { type: 'button', class: 'button small' }, 'Run now');
     cancel = h('button', { type: 'button', class: 'button small danger' });
     pause = h('button', { type: 'button', class: 'button small' });
     buttons = h('div', { class: 'job-actions' }, this.run, this.cancel, this.pause);
+    command = new Command();
     row = h('tr', { class: 'job-row' }, h('td', {}, this.name), h('td', {}, this.badge), h('td', {}, this.runs),
         this.note, this.schedule, this.next, h('td', {}, this.buttons));
+    commandRow = h('tr', { class: 'job-command' }, h('td', { colspan: COLUMNS.length + 1 }, this.command.element));
     details = h('div', { class: 'job-details' });
     detailsRow = h('tr', {}, h('td', { colspan: COLUMNS.length + 1 }, this.details));
-    element = h('tbody', { 'data-testid': 'job' }, this.row, this.detailsRow);
+    element = h('tbody', { 'data-testid': 'job' }, this.row, this.commandRow, this.detailsRow);
 
     /** @param {Actions} actions */
     constructor(actions) {
@@ -47,23 +57,22 @@ export class JobRow {
      * @param {{ now: number, canWrite: boolean, isOpen: boolean }} view
      */
     draw(job, { now, canWrite, isOpen }) {
-        const problem = job.problem ?? '';
+        const problem = describeProblem(job);
         setText(this.note, visibleText(problem || describeActivity(job, now)));
         setText(this.next, describeNext(job, now));
         set(this.buttons, 'hidden', !canWrite);
         this.#drawButtons(job);
 
-        const key = JSON.stringify([job.revision, job.status, job.running, problem, isOpen]);
+        const key = JSON.stringify([job.revision, job.status, job.late, job.running, problem, isOpen]);
         if (key === this.#drawn) {
             return;
         }
         this.#drawn = key;
-        const { label, tone } = badgeOf(job.status);
+        const { label, tone } = badgeOfJob(job);
         setText(this.name, visibleText(job.name));
         setText(this.badge, label);
         set(this.badge, 'data-tone', tone);
         set(this.note, 'data-tone', problem === '' ? 'neutral' : 'bad');
-        set(this.note, 'title', visibleText(problem));
         setText(this.schedule, visibleText(job.cron));
         set(this.schedule, 'title', visibleText(job.zone));
         this.#drawRuns(job);
@@ -84,7 +93,7 @@ export class JobRow {
 
     /** @param {Job} job */
     #drawButtons(job) {
-        const { send, abandon, toggle } = this.actions;
+        const { send, toggle } = this.actions;
         const offersForce = job.status === 'canceling' && job.running !== undefined;
         setText(this.run, job.hasRetry ? 'Run now, replacing the retry' : 'Run now');
         set(this.run, 'hidden', !job.canRun);
@@ -92,21 +101,35 @@ export class JobRow {
         setText(this.cancel, offersForce ? 'Force cancel' : 'Cancel');
         setText(this.pause, job.paused ? 'Resume' : 'Pause');
         this.row.onclick = () => toggle(job);
-        this.run.onclick = () => send(job, 'run');
-        this.pause.onclick = () => send(job, job.paused ? 'resume' : 'pause');
-        this.cancel.onclick = (event) => {
-            // This button replaces "Run now", so the second half of a double click must not cancel the new run.
-            if (event.detail > 1) {
-                return;
-            }
-            if (offersForce) {
-                abandon(job);
-            } else {
-                // The revision keeps the command from canceling a later run than the user has seen.
-                send(job, 'cancel', job.revision);
-            }
-        };
+        this.#bind(this.run, job, 'run');
+        this.#bind(this.pause, job, job.paused ? 'resume' : 'pause');
+
+        // The revision keeps the command from canceling a later run than the user has seen.
+        if (offersForce) {
+            this.command.bind(this.cancel, () => confirmForce(job.name, () => send(job, 'forceCancel', job.revision)));
+        } else {
+            this.#bind(this.cancel, job, 'cancel', job.revision);
+        }
     }
+
+    /**
+     * @param {HTMLElement} button
+     * @param {Job} job
+     * @param {keyof typeof TEXTS} name
+     * @param {number} [revision]
+     */
+    #bind(button, job, name, revision) {
+        this.command.bind(button, () => this.command.run(button, TEXTS[name], () => this.actions.send(job, name, revision)));
+    }
+}
+
+/**
+ * @param {Job} job
+ * @returns {string}
+ */
+function describeProblem({ problem = '', warning = '', late }) {
+    // The problem of a late job already includes the warning's remedy.
+    return late ? problem : [problem, warning].filter((text) => text !== '').join('. ');
 }
 
 /**

@@ -1,14 +1,13 @@
 // @ts-check
 // The jobs of all applications: when each is due, who runs it, how it ended.
 
-import { ApiError } from '../../api/http.js';
 import { arrange } from '../../lib/arrange.js';
-import { fill, h, set } from '../../lib/dom.js';
+import { h, set } from '../../lib/dom.js';
 import { plural } from '../../lib/format.js';
 import { ListFilter } from '../../lib/list-filter.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
-import { confirmForce } from './force-dialog.js';
+import { Summary } from '../summary.js';
 import { JobFeed } from './job-feed.js';
 import { COLUMNS, JobRow } from './job-row.js';
 
@@ -35,18 +34,26 @@ class JobsView {
     /** The names of the jobs in the page's address. @type {string[]} */
     #linked = [];
 
-    summary = h('p', { 'data-testid': 'jobs-summary' }, 'Loading the jobs.');
-    problem = h('p', { class: 'notice warning', hidden: true });
+    pageHead = h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'));
     filter = new ListFilter('Search by name', 'Only jobs that need attention', () => this.feed.refresh());
     head = tableHead(...COLUMNS, h('span', { class: 'visually-hidden' }, 'Actions'));
     table = h('table', { class: 'plain' });
-    card = h('div', { class: 'card jobs', hidden: true }, this.table);
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Jobs'), this.summary), this.problem, this.filter.element, this.card, this.filter.rest);
+    card = h('div', { class: 'card jobs dated', hidden: true }, this.table);
+    element = h('div', { class: 'page' }, this.pageHead, this.filter.element, this.card, this.filter.rest);
 
     /** @param {App} app */
     constructor(app) {
         this.app = app;
         this.feed = new JobFeed(app.http, () => this.#query(), () => this.#draw());
+        this.summary = new Summary(app.health, { 'data-testid': 'jobs-summary' });
+        this.pageHead.append(this.summary.element);
+        app.health.outdated.follow((reason) => {
+            if (reason === '') {
+                // The commands that failed during the outage can be repeated, and a request may still be waiting for its end.
+                this.#rows.forEach((row) => row.command.clearFailure());
+                this.feed.refresh();
+            }
+        });
     }
 
     /** @returns {import('./job-feed.js').JobQuery} */
@@ -80,15 +87,9 @@ class JobsView {
         this.#draw();
     }
 
-    /** Cancels the run that the user has seen, and never a later one. @param {Job} job */
-    #abandon(job) {
-        confirmForce(job.name, () => void this.#send(job, 'forceCancel', job.revision));
-    }
-
     #createRow() {
         return new JobRow({
-            send: (job, command, revision) => void this.#send(job, command, revision),
-            abandon: (job) => this.#abandon(job),
+            send: (job, command, revision) => this.#send(job, command, revision),
             toggle: (job) => this.#toggle(job),
         });
     }
@@ -98,20 +99,9 @@ class JobsView {
         this.#controlled = [...new Set([name, ...this.#controlled])].slice(0, CONTROLLED_MAX);
         try {
             await this.app.http.change('POST', '/api/job', { path, command, ...(revision === undefined ? {} : { revision }) });
-            this.#tell('');
-        } catch (error) {
-            if (!(error instanceof ApiError)) {
-                throw error;
-            }
-            this.#tell(error.message);
+        } finally {
+            this.feed.refresh();
         }
-        this.feed.refresh();
-    }
-
-    /** @param {string} problem */
-    #tell(problem) {
-        set(this.problem, 'hidden', problem === '');
-        fill(this.problem, visible(problem));
     }
 
     #draw() {
@@ -127,13 +117,13 @@ class JobsView {
         const { unknown } = this.feed;
         this.filter.isPartial = unknown !== '';
         if (count === 0 && unknown !== '') {
-            fill(this.summary, visible(unknown));
+            this.summary.show(visible(unknown));
         } else if (count === 0 && this.app.session.current.value?.token) {
-            fill(this.summary, 'There are no jobs that this access token may read.');
+            this.summary.show('There are no jobs that this access token may read.');
         } else if (count === 0) {
-            fill(this.summary, 'There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
+            this.summary.show('There are no jobs. ', h('code', {}, 'doozer job NAME CRON -- COMMAND'), ' creates one, and so does an application with ', h('code', {}, 'AddScheduledJob'), '.');
         } else {
-            fill(this.summary, plural(count, 'job'),
+            this.summary.show(plural(count, 'job'),
                 problems > 0 && `, ${plural(problems, 'needs', 'need')} attention`,
                 unknown !== '' && visible(`. ${unknown}`));
         }

@@ -6,6 +6,7 @@ import { fill, h, set } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { ListFilter } from '../../lib/list-filter.js';
 import { visible } from '../../lib/visible.js';
+import { Summary } from '../summary.js';
 import { confirmFree } from './free-dialog.js';
 import { LockCard } from './lock-card.js';
 import { LockSearch } from './lock-search.js';
@@ -25,15 +26,17 @@ class LocksView {
     /** The feed's latest frame. @type {LocksFrame | null} */
     #unfiltered = null;
 
-    summary = h('p', { 'data-testid': 'locks-summary' }, 'Loading the locks.');
+    head = h('div', { class: 'page-head' }, h('h1', {}, 'Locks'));
     problem = h('p', { class: 'notice warning', hidden: true });
-    cards = h('div', { class: 'locks' });
+    cards = h('div', { class: 'locks dated' });
     filter = new ListFilter('Search by name', 'Only locks with waiters or without a lease', () => this.#update());
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Locks'), this.summary), this.problem, this.filter.element, this.cards, this.filter.rest);
+    element = h('div', { class: 'page' }, this.head, this.problem, this.filter.element, this.cards, this.filter.rest);
 
     /** @param {App} app */
     constructor(app) {
         this.app = app;
+        this.summary = new Summary(app.health, { 'data-testid': 'locks-summary' });
+        this.head.append(this.summary.element);
         this.search = new LockSearch(app.http, this.filter, (frame) => this.#draw(frame), (message) => {
             set(this.filter.rest, 'hidden', true);
             this.#report(`The search failed: ${message}`);
@@ -43,6 +46,7 @@ class LocksView {
     show() {
         if (!this.#shown) {
             this.#shown = true;
+            this.summary.show('Loading the locks.');
             this.#unfollow = this.app.live.feed('locks', (frame) => {
                 this.#unfiltered = frame;
                 this.#update();
@@ -72,13 +76,16 @@ class LocksView {
     /** @param {LocksFrame} frame */
     #draw(frame) {
         if (frame.count === 0) {
-            fill(this.summary, 'No locks are held. ', h('code', {}, 'doozer lock NAME -- COMMAND'), ' acquires one.');
+            this.summary.show('No locks are held. ', h('code', {}, 'doozer lock NAME -- COMMAND'), ' acquires one.');
         } else {
-            fill(this.summary, `${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`,
+            this.summary.show(`${plural(frame.count, 'lock')}, ${integer(frame.waiting)} waiting, ${plural(frame.leases, 'lease')}`,
                 frame.unexamined > 0 && `. ${describeUnexamined(frame)}`);
         }
         this.#report(frame.problem === undefined ? '' : `The remaining lease times are unknown: ${frame.problem}`);
-        arrange(this.cards, this.#cards, frame.locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
+
+        // The node orders by the number of waiters, which would move the cards while the user aims at one.
+        const locks = frame.locks.toSorted((left, right) => Number(Boolean(right.waiting)) - Number(Boolean(left.waiting)) || (left.path < right.path ? -1 : 1));
+        arrange(this.cards, this.#cards, locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
         this.filter.isPartial = frame.unexamined > 0;
         this.filter.count(frame.locks.length, this.filter.isActive ? frame.matching : frame.count);
     }

@@ -10,6 +10,7 @@ import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
 import { describeUnexamined } from '../locks/unexamined.js';
 import { describeCapacity, drawCapacity } from '../space/capacity.js';
+import { describeUnknown } from '../summary.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -35,6 +36,10 @@ class OverviewView {
     #timer;
     /** @type {LocksFrame | null} */
     #locks = null;
+    /** @type {StoreEvent[] | null} */
+    #changes = null;
+    /** Why the changes could not be read, or an empty string. */
+    #changesProblem = '';
     /** What is drawn; a second is no reason to take the focus away. @type {Map<HTMLElement, string>} */
     #drawn = new Map();
 
@@ -55,11 +60,8 @@ class OverviewView {
     constructor(app) {
         this.app = app;
         this.jobs = new JobFeed(app.http, () => ({ limit: JOBS, problems: true }), () => this.#drawWarnings());
-        app.health.current.follow((frame) => {
-            if (frame && this.#shown) {
-                this.#drawHealth(frame);
-            }
-        });
+        app.health.current.follow(() => this.#draw());
+        app.health.outdated.follow(() => this.#draw());
     }
 
     show() {
@@ -68,16 +70,13 @@ class OverviewView {
         }
         this.#shown = true;
         this.#locks = null;
-        this.#drawWaiting();
+        this.#changes = null;
         this.#unfollow = this.app.live.feed('locks', (frame) => {
             this.#locks = frame;
             this.#drawWaiting();
         });
         this.jobs.start();
-        const { value } = this.app.health.current;
-        if (value) {
-            this.#drawHealth(value);
-        }
+        this.#draw();
         this.#asked = -1;
         this.#timer = setInterval(() => void this.#ask(), ASK_MS);
         void this.#ask();
@@ -98,6 +97,34 @@ class OverviewView {
         }
     }
 
+    #draw() {
+        if (!this.#shown) {
+            return;
+        }
+        const frame = this.app.health.current.value;
+        if (frame) {
+            this.#drawHealth(frame);
+        } else {
+            this.#drawUnknownHealth();
+        }
+        this.#drawWarnings();
+        this.#drawWaiting();
+        this.#drawChanges();
+    }
+
+    /** @param {HTMLElement} element @param {string} text */
+    #putText(element, text) {
+        this.#put(element, text, () => [h('p', { class: 'quiet' }, visible(text))]);
+    }
+
+    #drawUnknownHealth() {
+        const { silent, outdated } = this.app.health;
+        const sentence = silent.value ? describeUnknown(outdated.value) : 'Loading the cluster status.';
+        this.#put(this.verdict, sentence, () => [
+            h('span', { class: 'first-dot', 'data-standing': 'unknown', 'aria-hidden': 'true' }), h('div', {}, h('h2', {}, sentence))]);
+        [this.nodes, this.capacity].forEach((element) => this.#putText(element, silent.value ? 'Unknown.' : 'Loading.'));
+    }
+
     /** @param {ClusterFrame} frame */
     #drawHealth(frame) {
         const { standing, sentence, nextStep = '', remedy = '', summary } = frame;
@@ -112,16 +139,22 @@ class OverviewView {
             () => [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['Node', 'Role', 'State', 'Disk'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...nodes.map((node) => row(node, frame.at))))]);
         this.#put(this.capacity, frame.capacity.map(describeCapacity).join(), () => frame.capacity.map(drawCapacity));
-        this.#drawWarnings();
     }
 
     #drawWarnings() {
         const frame = this.app.health.current.value;
         const soon = (frame?.nodes ?? [])
             .flatMap((node) => (node.notices ?? []).map((notice) => [node.name ?? node.node, notice]));
-        const jobs = this.jobs.list.jobs.map(({ name, problem = '' }) => [name, problem]);
-        const more = this.jobs.list.problems - jobs.length;
-        const unknown = [this.jobs.unknown, describeSilentNodes(frame)].filter((text) => text !== '');
+        const { silent, outdated } = this.app.health;
+        if (silent.value) {
+            this.#putText(this.soon, 'Unknown.');
+            return;
+        }
+        const list = outdated.value === '' ? this.jobs.list : { jobs: [], problems: 0 };
+        const jobs = list.jobs.map(({ name, problem = '' }) => [name, problem]);
+        const more = list.problems - jobs.length;
+        const unknownJobs = outdated.value === '' ? this.jobs.unknown : `The state of the jobs is unknown, because ${outdated.value}.`;
+        const unknown = [unknownJobs, describeSilentNodes(frame)].filter((text) => text !== '');
         if (this.app.session.current.value?.token) {
             unknown.push('Only the jobs that this access token may read are examined.');
         }
@@ -142,21 +175,28 @@ class OverviewView {
         try {
             const { changes } = await this.app.http.get('/api/changes', { limit: CHANGES });
             this.#asked = revision;
-            this.#drawChanges(changes);
+            this.#changes = changes;
+            this.#changesProblem = '';
         } catch (error) {
             if (!(error instanceof ApiError)) {
                 throw error;
             }
-            fill(this.changes, h('p', { class: 'notice warning' }, visible(error.message)));
-            this.#drawn.delete(this.changes);
+            this.#changesProblem = error.message;
         }
+        this.#drawChanges();
     }
 
-    /** @param {StoreEvent[]} changes newest first */
-    #drawChanges(changes) {
-        this.#put(this.changes, JSON.stringify(changes.map(({ path, revision }) => [path, revision])), () => (changes.length === 0
+    #drawChanges() {
+        const changes = this.#changes ?? [];
+        const reason = this.app.health.outdated.value || this.#changesProblem;
+        const unknown = reason === '' ? '' : `Later changes may be missing: ${reason}.`;
+        if (this.#changes === null || (changes.length === 0 && unknown !== '')) {
+            this.#putText(this.changes, reason === '' ? 'Loading.' : `Unknown: ${reason}.`);
+            return;
+        }
+        this.#put(this.changes, JSON.stringify([unknown, changes.map(({ path, revision }) => [path, revision])]), () => (changes.length === 0
             ? [h('p', { class: 'quiet' }, `The history has no application changes${this.app.session.current.value?.token ? ' that this access token may read' : ''}.`)]
-            : [h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
+            : [unknown !== '' && h('p', { class: 'unknown' }, visible(unknown)), h('table', { class: 'plain' }, h('thead', {}, h('tr', {}, ...['When', 'File', 'Change', 'By'].map((name) => h('th', { scope: 'col' }, name)))),
                 h('tbody', {}, ...changes.map((change) => h('tr', {},
                     h('td', { class: 'when' }, change.time === undefined ? `revision ${integer(change.revision)}` : moment(change.time)),
                     h('td', { class: 'code' }, h('a', { href: link('history', change.path), title: 'View or restore earlier versions' }, readable(change.path))),
@@ -165,12 +205,19 @@ class OverviewView {
     }
 
     #drawWaiting() {
+        const outdated = this.app.health.outdated.value;
+        if (outdated !== '') {
+            this.#putText(this.waiting, describeUnknown(outdated));
+            return;
+        }
         const locks = (this.#locks?.locks ?? []).filter((lock) => (lock.waiting ?? 0) > 0).slice(0, LOCKS);
         const now = this.#locks?.at ?? Date.now();
         const rows = locks.map((lock) => ({ name: lock.name, href: '/locks', text: `${plural(lock.waiting ?? 0, 'process', 'processes')} ${lock.waiting === 1 ? 'waits' : 'wait'}; ${holder(lock, now)}` }));
         const unknown = this.#locks === null ? 'Loading the locks.' : describeUnexamined(this.#locks);
-        this.#put(this.waiting, JSON.stringify([rows, unknown]), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, unknown || 'No process is waiting for a lock.')]
+        const contended = this.#locks?.contended ?? 0;
+        this.#put(this.waiting, JSON.stringify([rows, contended, unknown]), () => (rows.length === 0 ? [h('p', { class: 'quiet' }, unknown || 'No process is waiting for a lock.')]
             : [h('ul', { class: 'plain-list' }, ...rows.map(({ name, href, text }) => h('li', {}, h('a', { href }, visible(name)), ': ', visible(text))),
+                contended > rows.length && h('li', { class: 'quiet' }, `These ${rows.length} of ${integer(contended)} contended locks have the most waiters.`),
                 unknown !== '' && h('li', { class: 'quiet' }, unknown))]));
     }
 }

@@ -1,12 +1,13 @@
 // @ts-check
 // Paxos at work: the messages of this cluster, as its nodes tell of them, at a pace that can be followed.
 
-import { fill, h, set, setText } from '../../lib/dom.js';
+import { fill, h, set } from '../../lib/dom.js';
 import { clock, integer, plural, shortBallot, shortNode } from '../../lib/format.js';
 import { nodeNames } from '../../lib/node-names.js';
 import { Playback } from '../../model/paxos/playback.js';
 import { Recording } from '../../model/paxos/recording.js';
-import { emptyState, quorumOf } from '../../model/paxos/state.js';
+import { advance, emptyState, quorumOf } from '../../model/paxos/state.js';
+import { Summary } from '../summary.js';
 import { Controls } from './controls.js';
 import { createLegend, createPhases } from './legend.js';
 import { Ring } from './ring.js';
@@ -18,7 +19,6 @@ import { sentence } from './words.js';
 /**
  * @typedef {import('../../main.js').App} App
  * @typedef {import('../../types.js').PaxosFrame} PaxosFrame
- * @typedef {import('../../types.js').ClusterFrame} ClusterFrame
  * @typedef {import('../../model/paxos/playback.js').Step} Step
  * @typedef {import('./controls.js').Mode} Mode
  */
@@ -29,7 +29,10 @@ class PaxosView {
     #mode = 'slow';
     /** What "go on" goes on with. @type {Mode} */
     #before = 'slow';
+    /** The state at the place that is shown. */
     #state = emptyState();
+    /** The state of the latest frame, which slow motion and pauses lag behind. */
+    #present = emptyState();
     /** @type {Map<string, string>} */
     #names = new Map();
     /** @type {(() => void)[]} */
@@ -47,12 +50,12 @@ class PaxosView {
         mode: (mode) => this.#setMode(mode), toggle: () => this.#setMode(this.#mode === 'paused' ? this.#before : 'paused'),
         step: (by) => this.#stepBy(by), seek: (place) => this.#seek(place), release: () => this.#followSlot(null),
     });
-    summary = h('p', { 'data-testid': 'paxos-summary' }, 'Loading the Paxos messages.');
+    head = h('div', { class: 'page-head' }, h('h1', {}, 'Paxos at work'));
     elections = h('ol', { class: 'elections' });
     element = h('div', { class: 'page' },
-        h('div', { class: 'page-head' }, h('h1', {}, 'Paxos at work'), this.summary),
+        this.head,
         this.controls.element,
-        h('div', { class: 'paxos-layout' },
+        h('div', { class: 'paxos-layout dated' },
             h('div', { class: 'paxos-left' }, h('section', { class: 'card stage-card', 'aria-label': 'Messages' }, this.phases.element, this.ring.element),
                 h('section', { class: 'card', 'aria-label': 'Slots on each acceptor' }, this.grid.element)),
             this.steps.element),
@@ -63,13 +66,17 @@ class PaxosView {
     /** @param {App} app */
     constructor(app) {
         this.app = app;
+        this.summary = new Summary(app.health, { 'data-testid': 'paxos-summary' });
+        this.head.append(this.summary.element);
     }
 
     show() {
         if (this.#unfollow.length === 0) {
+            this.#present = emptyState();
+            this.#drawSummary();
             this.#unfollow = [
                 this.app.live.feed('paxos', (frame) => this.#take(frame)),
-                this.app.live.feed('cluster', (/** @type {ClusterFrame} */ frame) => { this.#names = nodeNames(frame.nodes); }),
+                this.app.health.current.follow(() => { this.#names = nodeNames(this.app.health.lastNodes); }),
             ];
             this.#schedule();
         }
@@ -88,6 +95,7 @@ class PaxosView {
         const first = this.recording.end === 0;
         const events = this.recording.take(frame, this.playback.place);
         this.#traffic.take(frame);
+        advance(this.#present, { kind: 'numbers', nodes: frame.nodes });
         if (this.#mode === 'live' || first) {
             this.recording.play(this.#state, this.playback.place, this.recording.end);
             this.playback.place = this.recording.end;
@@ -114,6 +122,12 @@ class PaxosView {
             this.#show(step, from);
         } else {
             this.ring.clear();
+            if (!this.playback.chosen) {
+                // No step is left, but the nodes' numbers may have changed.
+                this.recording.play(this.#state, from, this.recording.end);
+                this.playback.place = this.recording.end;
+                this.#draw();
+            }
         }
         this.#schedule();
     }
@@ -195,16 +209,21 @@ class PaxosView {
 
     #draw() {
         const { playback, recording } = this;
-        this.ring.draw(this.#state, this.#name);
+        this.ring.draw(this.#state, this.#name, this.#mode === 'paused' ? this.#state : this.#present);
         this.grid.draw(this.#state, this.#name, playback.focus);
         this.controls.draw(this.#mode, { first: recording.first, place: playback.place, end: recording.end }, playback.chosen ? playback.focus : null);
         set(this.element, 'data-mode', this.#mode);
-        const { voters, majority } = quorumOf(this.#state);
-        const slots = this.#traffic.perSecond('decided');
-        setText(this.summary, this.#state.nodes.size === 0 ? 'Loading the Paxos messages.'
-            : `${this.#state.leader ? `${this.#name(this.#state.leader)} is the leader with ballot ${shortBallot(this.#state.ballot)}.` : 'No leader is known.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
-            + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`));
+        this.#drawSummary();
         this.#drawElections();
+    }
+
+    #drawSummary() {
+        const { nodes, leader, ballot } = this.#present;
+        const { voters, majority } = quorumOf(this.#present);
+        const slots = this.#traffic.perSecond('decided');
+        this.summary.show(nodes.size === 0 ? 'Loading the Paxos messages.'
+            : `${leader ? `${this.#name(leader)} is the leader with ballot ${shortBallot(ballot)}.` : 'No leader is known.'} ${plural(voters, 'voter')}, the majority is ${majority}.`
+            + (this.#mode === 'live' || slots < 2 ? '' : ` The cluster decides about ${integer(Math.round(slots))} slots per second; slow motion shows some of them.`));
     }
 
     #drawElections() {

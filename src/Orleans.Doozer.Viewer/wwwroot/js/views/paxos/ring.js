@@ -34,8 +34,8 @@ export class Ring {
     messages = svg('g');
     element = svg('svg', { class: 'ring', viewBox: `0 0 ${WIDTH} ${HEIGHT}`, 'aria-hidden': 'true' }, this.edges, this.trails, this.circles, this.messages);
 
-    /** @param {State} state @param {(id: string | undefined) => string} name */
-    draw(state, name) {
+    /** @param {State} state @param {(id: string | undefined) => string} name @param {State} present decides who responds and who leads */
+    draw(state, name, present) {
         const ids = orderedIds(state, name);
         if (ids.join() !== this.#shape) {
             this.#shape = ids.join();
@@ -44,11 +44,12 @@ export class Ring {
         for (const [id, node] of state.nodes) {
             const drawn = this.#nodes.get(id);
             if (drawn) {
-                const leads = state.leader === id && node.reachable;
-                set(drawn.group, 'data-role', !node.reachable ? 'away' : leads ? 'leader' : node.voter ? 'voter' : 'follower');
+                const reachable = present.nodes.get(id)?.reachable ?? false;
+                const leads = present.leader === id && reachable;
+                set(drawn.group, 'data-role', !reachable ? 'away' : leads ? 'leader' : node.voter ? 'voter' : 'follower');
                 setText(drawn.name, name(id));
-                setText(drawn.role, !node.reachable ? 'not responding' : leads ? `leader, ballot ${shortBallot(state.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
-                setText(drawn.number, integer(node.decided));
+                setText(drawn.role, !reachable ? 'not responding' : leads ? `leader, ballot ${shortBallot(present.ballot)}` : node.voter ? `voter, promised ${shortBallot(node.promised)}` : 'no vote');
+                setText(drawn.number, reachable ? integer(node.decided) : '?');
             }
         }
     }

@@ -12,7 +12,8 @@ import { orderedIds } from './order.js';
  */
 
 const COLUMN = 54;
-const HEAD = 150;
+const PADDING = 28;
+const HEAD = 130;
 
 /** @type {Record<Cell | 'none', string>} */
 export const CELLS = { none: 'nothing yet', sent: 'sent to the node', arrived: 'received', accepted: 'accepted, on disk', decided: 'decided and applied' };
@@ -30,9 +31,12 @@ export class SlotGrid {
         this.choose = choose;
         this.table = h('table', { class: 'slots' });
         this.element = h('div', { class: 'slot-grid' }, this.table);
-        new ResizeObserver(() => {
-            this.#columns = Math.max(4, Math.min(24, Math.floor((this.element.clientWidth - HEAD) / COLUMN)));
-        }).observe(this.element);
+        const observer = new ResizeObserver(() => {
+            const names = this.table.querySelector('th')?.offsetWidth ?? HEAD;
+            this.#columns = Math.max(3, Math.min(24, Math.floor((this.element.clientWidth - PADDING - names) / COLUMN)));
+        });
+        observer.observe(this.element);
+        observer.observe(this.table);
     }
 
     /** @param {State} state @param {(id: string | undefined) => string} name @param {number | null} focus */

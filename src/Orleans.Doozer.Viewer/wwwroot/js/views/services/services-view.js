@@ -21,8 +21,8 @@ const WILDCARD_HOSTS = ['0.0.0.0', '[::]'];
 
 class AddressRow {
     address = h('a', { class: 'lock-name', 'data-testid': 'instance' });
-    owner = h('td', { 'data-testid': 'instance-owner' });
-    age = h('td', { 'data-testid': 'instance-age' });
+    owner = h('td', { 'data-testid': 'instance-owner', 'data-label': 'Owner' });
+    age = h('td', { 'data-testid': 'instance-age', 'data-label': 'Age' });
     problem = h('p', { class: 'notice warning', 'data-testid': 'instance-problem' });
     element = h('tr', {}, h('td', {}, h('span', { class: 'code' }, this.address), this.problem), this.owner, this.age);
 
@@ -52,12 +52,11 @@ class ServiceCard {
         h('table', { class: 'plain instances' }, tableHead('Address', 'Owner', 'Age'), this.addresses));
 
     /**
-     * @param {string} directory
      * @param {FoundFile[]} files The files to show.
      * @param {FoundFile[]} all
      */
-    draw(directory, files, all) {
-        fill(this.name, visible(nameOf(directory)));
+    draw(files, all) {
+        fill(this.name, visible([...new Set(all.map(directoryOf))].map(nameOf).join(', ')));
         setText(this.count, plural(new Set(all.map(instanceOf)).size, 'instance'));
         arrange(this.addresses, this.#rows, files, (file) => file.path, () => new AddressRow(), (row, file) => row.draw(file));
     }
@@ -75,6 +74,13 @@ const instanceOf = (file) => file.path.replace(/(\/[0-9a-f]{32})-\d+$/, '$1');
  * @returns {string}
  */
 const directoryOf = (file) => file.path.split('/')[2];
+
+/**
+ * Clients compare the names of services without regard to case.
+ * @param {FoundFile} file
+ * @returns {string}
+ */
+const serviceOf = (file) => nameOf(directoryOf(file)).toUpperCase();
 
 /**
  * Explains why .NET clients ignore an address (ServiceAddress.FindProblem), or returns an empty string.
@@ -114,7 +120,7 @@ export function create(app) {
     /** @type {FindAnswer | null} */
     let found = null;
     const filter = new ListFilter('Search by service, address or owner', 'Only invalid addresses', draw);
-    const page = new PolledPage('Services', async (signal) => {
+    const page = new PolledPage(app.health, 'Services', async (signal) => {
         found = await findAll(app.http, { glob: '/service/**' }, signal);
         draw();
     });
@@ -126,23 +132,23 @@ export function create(app) {
         if (found === null) {
             return;
         }
-        const services = Map.groupBy(found.files, directoryOf);
+        const services = Map.groupBy(found.files, serviceOf);
         filter.isPartial = found.more;
         const shown = filter.select(
             found.files,
             (file) => [nameOf(directoryOf(file)), file.value, file.author].join('\n'),
             (file) => findProblem(file) !== '');
-        arrange(page.content, cards, [...Map.groupBy(shown, directoryOf)], ([directory]) => directory, () => new ServiceCard(),
-            (card, [directory, files]) => card.draw(directory, files, services.get(directory) ?? []));
+        arrange(page.content, cards, [...Map.groupBy(shown, serviceOf)], ([service]) => service, () => new ServiceCard(),
+            (card, [service, files]) => card.draw(files, services.get(service) ?? []));
         if (services.size === 0 && app.session.current.value?.token) {
-            fill(page.summary, 'No service that this access token may read is announced.');
+            page.summary.show('No service that this access token may read is announced.');
             return;
         }
         if (services.size === 0) {
-            fill(page.summary, 'No service is announced. An application announces itself with ', h('code', {}, 'AnnounceDoozerEndpoint'), '.');
+            page.summary.show('No service is announced. An application announces itself with ', h('code', {}, 'AnnounceDoozerEndpoint'), '.');
             return;
         }
         const addresses = plural(found.files.length, 'address', 'addresses');
-        fill(page.summary, plural(services.size, 'service'), found.more ? `; only the first ${addresses} are read` : `, ${addresses}`);
+        page.summary.show(plural(services.size, 'service'), found.more ? `; only the first ${addresses} are read` : `, ${addresses}`);
     }
 }

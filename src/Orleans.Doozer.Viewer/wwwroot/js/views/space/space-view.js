@@ -7,6 +7,7 @@ import { bytes, integer, plural } from '../../lib/format.js';
 import { link, parentOf, ROOT } from '../../lib/paths.js';
 import { tableHead } from '../../lib/table.js';
 import { visible } from '../../lib/visible.js';
+import { Summary } from '../summary.js';
 import { drawBar } from './capacity.js';
 
 /**
@@ -19,17 +20,24 @@ class SpaceView {
     #request = new AbortController();
 
     title = 'Space';
-    summary = h('p', { 'data-testid': 'summary' });
+    head = h('div', { class: 'page-head' }, h('h1', {}, 'Space'));
     place = h('p', { class: 'code' });
     refresh = h('button', { type: 'button', class: 'button' }, 'Refresh');
-    content = h('div', { 'data-testid': 'space' });
-    element = h('div', { class: 'page' }, h('div', { class: 'page-head' }, h('h1', {}, 'Space'), this.summary),
+    content = h('div', { class: 'dated', 'data-testid': 'space' });
+    element = h('div', { class: 'page' }, this.head,
         h('section', { class: 'card part space' }, h('div', { class: 'part-head' }, this.place, this.refresh), this.content));
 
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
         this.refresh.addEventListener('click', () => void this.#load());
+        this.summary = new Summary(app.health, { 'data-testid': 'summary' });
+        this.head.append(this.summary.element);
+        app.health.outdated.follow((reason) => {
+            if (reason === '' && this.element.isConnected) {
+                void this.#load();
+            }
+        });
     }
 
     /** @param {import('../../shell/router.js').Route} route */
@@ -47,13 +55,13 @@ class SpaceView {
     async #load() {
         this.#request.abort();
         this.#request = new AbortController();
-        fill(this.summary, 'Measuring.');
+        this.summary.show('Measuring.');
         fill(this.content);
         try {
             this.#draw(await this.app.http.get('/api/space', { path: this.#path }, this.#request.signal));
         } catch (error) {
             if (error instanceof ApiError) {
-                fill(this.summary);
+                this.summary.show();
                 fill(this.content, h('p', { class: 'notice warning' }, visible(error.message)));
             } else if (!isAborted(error)) {
                 throw error;
@@ -63,7 +71,12 @@ class SpaceView {
 
     /** @param {Space} space */
     #draw(space) {
-        fill(this.summary, `${bytes(space.bytes)} of paths and values in ${plural(space.files, 'file')}.`,
+        if (space.files === 0) {
+            const files = space.partial ? 'no files that your access token may read' : 'no files';
+            this.summary.show(`There are ${files} at `, h('code', {}, visible(space.path)), '. Check the path.');
+            return;
+        }
+        this.summary.show(`${bytes(space.bytes)} of paths and values in ${plural(space.files, 'file')}.`,
             space.partial && ' Only the files that your access token may read are counted.');
         const rows = space.groups.map((group) => drawRow(drawName(group), group, space.bytes));
         const others = {
@@ -73,9 +86,7 @@ class SpaceView {
         if (others.files > 0) {
             rows.push(drawRow(h('td', {}, 'Others'), others, space.bytes));
         }
-        if (rows.length > 0) {
-            fill(this.content, h('table', { class: 'plain' }, tableHead('Name', 'Size', 'Files', 'Share'), h('tbody', {}, ...rows)));
-        }
+        fill(this.content, h('table', { class: 'plain' }, tableHead('Name', 'Size', 'Files', 'Share'), h('tbody', {}, ...rows)));
     }
 }
 
@@ -105,8 +116,9 @@ function drawName({ path, kind, grainType }) {
  */
 function drawRow(name, group, totalBytes) {
     const percent = 100 * group.bytes / totalBytes;
-    return h('tr', {}, name, h('td', {}, bytes(group.bytes)), h('td', {}, integer(group.files)),
-        h('td', { class: 'space-share' }, `${Math.round(percent)}%`, drawBar(percent)));
+    return h('tr', {}, name, h('td', { 'data-label': 'Size' }, bytes(group.bytes)),
+        h('td', { 'data-label': 'Files' }, integer(group.files)),
+        h('td', { class: 'space-share', 'data-label': 'Share' }, `${Math.round(percent)}%`, drawBar(percent)));
 }
 
 /**

@@ -77,15 +77,15 @@ function shareOf(used, quota) {
 export function create(app) {
     /** @type {Map<string, TokenCard>} */
     const cards = new Map();
-    const page = new PolledPage('Access tokens', async (signal) => {
+    const page = new PolledPage(app.health, 'Access tokens', async (signal) => {
         /** @type {{ tokens: Token[] }} */
         const { tokens } = await app.http.get('/api/tokens', {}, signal);
         arrange(page.content, cards, tokens, (token) => token.name, () => new TokenCard(), (card, token) => card.draw(token));
         if (tokens.length === 0) {
-            fill(page.summary, 'There are no access tokens. ', h('code', {}, 'doozer access add NAME --for NAME'), ' creates one.');
+            page.summary.show('There are no access tokens. ', h('code', {}, 'doozer access add NAME --for NAME'), ' creates one.');
             return;
         }
-        fill(page.summary, `${plural(tokens.length, 'token')}. `, h('code', {}, 'doozer access limit'), ' changes the limits.');
+        page.summary.show(`${plural(tokens.length, 'token')}. `, h('code', {}, 'doozer access limit'), ' changes the limits.');
     });
     return page;
 }

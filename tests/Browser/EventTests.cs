@@ -1,0 +1,125 @@
+using Microsoft.Playwright;
+
+namespace Orleans.Doozer.Viewer.BrowserTests;
+
+[Collection(OneBrowser.Name)]
+public sealed class EventTests(Browser browser, HostedCluster hosted)
+{
+    private const string Note = "events-note";
+
+    [SkippableFact]
+    public async Task Events_OpenedAfterTheSessionsRevisionHasLeftTheHistory_ListTheNewestChanges()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await user.OpenAsync("/tree");
+        await hosted.WriteManyAsync("/noise", HostedCluster.History + 1000);
+        await SetAsync("/events/newest");
+
+        await user.SwitchToAsync("Events");
+
+        await user.Expect("events").ToContainTextAsync("/events/newest");
+        await user.Expect(Note).ToContainTextAsync("200 changes since revision");
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Events_BegunAgainWhileLoading_ListEachChangeOnce()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await SetAsync("/once/a");
+        var reply = new TaskCompletionSource();
+        await user.Page.RouteAsync("**/api/events?*", async route =>
+        {
+            await reply.Task;
+            await route.ContinueAsync();
+        });
+        var page = await user.OpenAsync("/events?filter=/once/**");
+        await user.Expect("events").ToBeAttachedAsync();
+        await user.SwitchToAsync("Locks");
+        await user.Expect("locks-summary").ToBeVisibleAsync();
+        await page.GoBackAsync();
+        await user.Expect("events").ToBeAttachedAsync();
+
+        reply.SetResult();
+        await user.Expect("events").ToContainTextAsync("/once/a");
+        await SetAsync("/once/b");
+
+        await Assertions.Expect(page.Locator(".event-path")).ToHaveTextAsync(["/once/b", "/once/a"]);
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Filter_FileChangedLongAgo_FindsItsChange()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await SetAsync("/rare/a");
+        await hosted.WriteManyAsync("/noise", 1500);
+
+        await user.OpenAsync("/events?filter=/rare/**");
+
+        await user.Expect(Note).ToContainTextAsync("1 change of /rare/**");
+    }
+
+    [SkippableFact]
+    public async Task Start_AtAnOldRevision_ListsEveryChangeInPagesAndSurvivesAnotherFilter()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        var first = await SetAsync("/paged/first");
+        await hosted.WriteManyAsync("/paged", 5200);
+        await SetAsync("/paged/last");
+        var page = await user.OpenAsync("/events?filter=/paged/**");
+        var from = page.GetByLabel("Start at revision");
+
+        await from.FillAsync($"{first}");
+        await from.PressAsync("Enter");
+        await user.Expect(Note).ToContainTextAsync("4,999 changes of /paged/** from revision");
+        await page.SaveScreenshotAsync("events-paged");
+        await page.GetByText("Show later changes").ClickAsync();
+        await user.Expect(Note).ToContainTextAsync("232 changes of /paged/** since revision");
+        await page.GetByTestId("events-filter").FillAsync("/paged/first");
+        await user.Expect(Note).ToContainTextAsync("No changes of /paged/first since revision");
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableTheory]
+    [InlineData(5300, 2, 0)]
+    [InlineData(HostedCluster.History + 1000, 1, 1)]
+    public async Task Events_AfterALongDisconnection_ListWhatTheHistoryStillHas(int missed, int changes, int gaps)
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        var page = await user.OpenAsync($"/events?filter=/gap{missed}/**");
+        await user.Expect(Note).ToContainTextAsync("No changes");
+
+        hosted.Viewer.Pause(ViewerNode.Restarting, "the test pauses it");
+        try
+        {
+            await page.WaitForPhaseAsync("waiting");
+            await SetAsync($"/gap{missed}/early");
+            await hosted.WriteManyAsync("/noise", missed);
+            await SetAsync($"/gap{missed}/late");
+        }
+        finally
+        {
+            hosted.Viewer.Serve(hosted.Cluster.Node(0).Services);
+        }
+
+        await user.Expect("events").ToContainTextAsync("/late");
+        await Assertions.Expect(page.Locator(".event-path")).ToHaveCountAsync(changes);
+        await Assertions.Expect(page.Locator(".event-gap")).ToHaveCountAsync(gaps);
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Events_FirstRequestFails_AreLoadedLater()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await SetAsync("/retried/a");
+        await user.Page.RouteAsync("**/api/events?*", route => route.AbortAsync(), new() { Times = 1 });
+
+        await user.OpenAsync("/events?filter=/retried/**");
+
+        await user.Expect("events").ToContainTextAsync("/retried/a");
+    }
+
+    private Task<Revision> SetAsync(string path) => hosted.Client.SetAsync(path, "x", Revision.Clobber);
+}
