@@ -43,10 +43,7 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         }
     }
 
-    /// <summary>
-    /// Determines whether a revision seems to divide a transaction's changes to the directory. Versions record no transaction
-    /// boundaries, but the changes of one transaction have the same time and author.
-    /// </summary>
+    /// <summary>Determines whether a revision seems to divide a transaction's changes to the directory.</summary>
     internal async Task<bool> MaySplitTransactionAsync(long revision, long now, CancellationToken cancellationToken)
     {
         var request = new Request
@@ -66,7 +63,8 @@ internal sealed class RollbackReader(Session session, string path, SavedRollback
         IList<HistoryChange> newestFirst = HistoryAnswer.Parser.ParseFrom(response.Value).Changes;
         HistoryChange? kept = newestFirst.FirstOrDefault(change => change.Rev <= revision);
         HistoryChange? undone = newestFirst.LastOrDefault(change => change.Rev > revision);
-        return kept is { TimeMs: > 0 } && kept.TimeMs == undone?.TimeMs && kept.Author == undone.Author;
+        return kept is not null && undone is not null
+            && new ChangeStamp(kept.TimeMs, kept.Author).SharesTransactionWith(new(undone.TimeMs, undone.Author));
     }
 
     /// <summary>Returns the readable patterns, the target's revision, and the denial of another pattern.</summary>
