@@ -48,10 +48,10 @@ export class FileModel {
         });
         // A path's own watch reports no changes below it, which create, fill and delete a directory.
         live.status.follow(({ revision }) => {
-            const mayBeDirectory = this.content.kind !== 'file' && this.content.kind !== 'loading';
+            const mayBeDirectory = this.content.kind === 'directory' || this.content.kind === 'missing';
             if (mayBeDirectory && this.path !== '' && this.revision === null && revision !== this.#checked) {
                 this.#checked = revision;
-                this.#reloadSoon();
+                void this.#checkDirectory();
             }
         });
     }
@@ -104,17 +104,32 @@ export class FileModel {
     /** @param {StoreEvent} event */
     #take(event) {
         // An event has neither a long value, nor the file's lease, nor the permission to write it.
-        if (this.content.kind !== 'file' || this.content.file.revision < event.revision) {
-            this.#reloadSoon();
+        if (this.content.kind === 'file' && this.content.file.revision >= event.revision) {
+            return;
         }
-    }
-
-    #reloadSoon() {
         this.#reload ??= setTimeout(() => {
             this.#reload = undefined;
             this.#loadedAt = performance.now();
             void this.refresh();
         }, this.#loadedAt + RELOAD_MS - performance.now());
+    }
+
+    async #checkDirectory() {
+        const load = ++this.#loads;
+        try {
+            const { count } = await this.http.get('/api/tree', { path: this.path, limit: 1 }, this.#abort.signal);
+            this.#set({ kind: 'directory', count }, load);
+        } catch (error) {
+            if (!(error instanceof ApiError || isAborted(error))) {
+                throw error;
+            }
+            if (!(error instanceof ApiError && error.status === 404)) {
+                // The next heartbeat repeats the check, and the header reports a node that sends none.
+                this.#checked = undefined;
+            } else if (this.content.kind === 'directory') {
+                await this.refresh();
+            }
+        }
     }
 
     /** @param {AbortSignal} signal @returns {Promise<number | null>} the revision of the store that was read; null: not known */
@@ -161,7 +176,7 @@ export class FileModel {
             return;
         }
         this.#shownLoad = load;
-        if (content.kind !== 'file' && content.kind !== 'loading' && JSON.stringify(content) === JSON.stringify(this.content)) {
+        if (content.kind === 'directory' && this.content.kind === 'directory' && content.count === this.content.count) {
             return;
         }
         this.content = content;

@@ -172,6 +172,9 @@ export class DirectoryView {
     #confirm(found) {
         confirmRollback(this.app, found, {
             restored: (revision) => {
+                if (found.path !== this.#path) {
+                    return;
+                }
                 this.log.reset(this.#path);
                 fill(this.result, h('p', { class: 'notice', 'data-testid': 'since-summary' },
                     `Restored in revision ${integer(revision)}${found.blocked ? ', except where an ephemeral file is in the way' : ''}.`));

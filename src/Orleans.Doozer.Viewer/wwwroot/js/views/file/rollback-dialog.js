@@ -51,6 +51,11 @@ export function confirmRollback(app, { path, from, at, count, warnings }, action
 
     /** @param {ApiError} error */
     function showFailure(error) {
+        if (!dialog.isConnected) {
+            // Closing the dialog does not cancel the request.
+            document.body.append(dialog);
+            dialog.showModal();
+        }
         const isUnknown = error.status === 0 || error.status === 504;
         fill(note, h('p', { class: 'notice warning' },
             isUnknown ? 'The files may or may not have been restored: ' : 'The restore failed: ', visible(error.message), '.'));
