@@ -17,10 +17,11 @@ public sealed class FilterTests(Browser browser, SharedNode node)
         var page = await site.OpenLiveAsync("/tree");
         var names = page.GetByTestId("tree").Locator(".name:visible");
 
-        foreach (var (text, count) in new[] { ("/filtered/shop", 2), ("/filtered/shop/", 1), ("/filtered/*", 1), ("unitprice", 1) })
+        foreach (var text in new[] { "/filtered/shop", "/filtered/shop/", "/filtered/*", "unitprice" })
         {
             await page.GetByTestId("filter").FillAsync(text);
-            await Expect(page.Locator(".tree-note")).ToHaveTextAsync($"{count} {(count == 1 ? "file matches" : "files match")} {text}");
+            var found = text == "/filtered/shop" ? "2 files match" : "1 file matches";
+            await Expect(page.Locator(".tree-note")).ToHaveTextAsync($"{found} {text}");
         }
 
         await site.Client.SetAsync("/filtered/unrelated", "1");
@@ -33,6 +34,7 @@ public sealed class FilterTests(Browser browser, SharedNode node)
     }
 
     private static async Task RequireWholeAsync(ILocator name) => Assert.True(
-        await name.EvaluateAsync<bool>("name => name.scrollWidth <= name.clientWidth && name.scrollHeight <= name.clientHeight + 1"),
+        await name.EvaluateAsync<bool>(
+            "name => name.scrollWidth <= name.clientWidth && name.scrollHeight <= name.clientHeight + 1"),
         "the path is truncated");
 }

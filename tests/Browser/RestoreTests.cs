@@ -12,7 +12,7 @@ public sealed class RestoreTests(Browser browser, SharedWritableNode node)
     [SkippableFact]
     public async Task TwoOperators_OnDifferentNodes_SeeEachOthersChangesAsConflicts()
     {
-        await using var site = await Site.StartAsync(browser, nodes: 3, readWrite: Site.ReadWrite);
+        await using var site = await Site.StartAsync(browser, nodes: 3, Site.ReadWrite, Site.ReadOnly);
         var lines = Enumerable.Range(0, 5000).Select(line => $"  \"setting-{line:0000}\": 1000,");
         var json = $"{{\n{string.Join('\n', lines)}\n  \"last\": 1\n}}";
         await site.Client.SetAsync("/app/json", json);

@@ -11,7 +11,8 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 [Collection(OneBrowser.Name)]
 public sealed class SaveTests(Browser browser, SharedWritableNode node)
 {
-    private static readonly string[] Words = ["a", "key=1", " ", "\t", "é", "€", "\U0001F600", "\uFEFF", "\u2028", "\u0085", "<b>"];
+    private static readonly string[] Words =
+        ["a", "key=1", " ", "\t", "é", "€", "\U0001F600", "\uFEFF", "\u2028", "\u0085", "<b>"];
 
     private enum Kind
     {
@@ -192,13 +193,14 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
             return stored.ToByteArray();
         }
 
-        using var gzip = new GZipStream(new MemoryStream(stored.Span["doozer:gzip:".Length..].ToArray()), CompressionMode.Decompress);
+        using var compressed = new MemoryStream(stored.Span["doozer:gzip:".Length..].ToArray());
+        using var gzip = new GZipStream(compressed, CompressionMode.Decompress);
         using var content = new MemoryStream();
         gzip.CopyTo(content);
         return content.ToArray();
     }
 
-    /// <summary>Saves a value without typing, and then with one more character. Anything but text must offer no way to type.</summary>
+    /// <summary>Saves a value without typing, and then with one more character. Only text may be editable.</summary>
     private static async Task RequireRoundTripAsync(Site site, IPage page, byte[] content, bool isCompressed, bool isText)
     {
         var path = $"/round-trip/{Guid.NewGuid():N}";

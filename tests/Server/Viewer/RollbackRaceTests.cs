@@ -22,7 +22,8 @@ public sealed class RollbackRaceTests : TenantSiteTest
             return Task.FromResult<WriteReply?>(null);
         };
 
-        using var response = await Site.SendAsync(HttpMethod.Post, "/api/rollback", new { path = "/own", revision }, Bearer(Token));
+        using var response = await Site.SendAsync(
+            HttpMethod.Post, "/api/rollback", new { path = "/own", revision }, Bearer(Token));
 
         Assert.Equal((status, value), (response.StatusCode, Store.Current.GetEntry("/own/a")!.Text));
     }
