@@ -154,6 +154,9 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 
     public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
 
+    public async Task<WatchReply> ScanAsync(WatchRequest request, CancellationToken cancellationToken) =>
+        await watches.Polls.ReadAsync(default, request, cancellationToken);
+
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);
 

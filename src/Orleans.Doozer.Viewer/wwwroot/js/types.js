@@ -10,6 +10,7 @@
  * @property {boolean} canSignIn
  * @property {string} [csrf]
  * @property {'starting' | 'serving' | 'restarting' | 'stopped'} state
+ * @property {string} [identity] changes with the user and the permissions; absent while the node does not know them
  * @property {string} [token] the name of the session's access token
  * @property {string[]} [feeds] the feeds that the access token may receive
  * @property {string} [reason]
@@ -33,16 +34,18 @@
  * @property {number} [changedAt]
  * @property {'text' | 'base64'} [encoding]
  * @property {string} [value]
+ * @property {string} [preview]
  * @property {boolean} [truncated]
  *
  * @typedef {object} Value
  * @property {number} length
  * @property {'text' | 'base64'} encoding
- * @property {string} value
+ * @property {string} [value] absent if it is truncated
+ * @property {string} [preview] the start of a truncated value
  * @property {boolean} truncated
  *
  * @typedef {{ time?: number, author?: string }} Stamp when something was changed, and by whom
- * @typedef {Value & Stamp & { at: number, path: string, revision: number }} FileAnswer
+ * @typedef {Value & Stamp & { at: number, path: string, revision: number, ephemeral?: boolean, writable?: boolean }} FileAnswer
  *
  * @typedef {{ revision: number, kind: 'set' | 'delete', beforeHistory?: boolean } & Stamp & Partial<Value>} Version
  * @typedef {{ at: number, path: string, oldest: number, more: boolean, versions: Version[], versioned?: boolean }} HistoryAnswer

@@ -1,7 +1,8 @@
 // @ts-check
 // A value as text, as JSON or as hex.
 
-import { hexRow, toBytes, toText } from '../../lib/bytes.js';
+import { ApiError } from '../../api/http.js';
+import { contentOf, hexRow, toBytes, toText } from '../../lib/bytes.js';
 import { fill, h, set } from '../../lib/dom.js';
 import { bytes as size, plural } from '../../lib/format.js';
 import { jsonParts, prettyJson } from '../../lib/json.js';
@@ -49,7 +50,7 @@ export class ValueView {
     /** @param {Value} value */
     show(value) {
         this.#value = value;
-        this.#json = value.encoding === 'text' && !value.truncated ? prettyJson(value.value) : null;
+        this.#json = value.encoding === 'text' && !value.truncated ? prettyJson(contentOf(value)) : null;
         this.#draw();
     }
 
@@ -86,7 +87,7 @@ export class ValueView {
 
     /** @param {Value} value @param {Mode} mode */
     #drawNotes(value, mode) {
-        const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(value.value) : 0;
+        const hidden = value.encoding === 'text' && mode !== 'hex' ? countHidden(contentOf(value)) : 0;
         fill(this.notes,
             value.truncated && h('p', { class: 'notice' }, `Showing only the beginning of ${size(value.length)}. `,
                 h('button', { type: 'button', class: 'button small', on: { click: () => void this.#all() } }, 'Load all')),
@@ -96,12 +97,23 @@ export class ValueView {
 
     async #all() {
         const before = this.#value;
-        const all = await this.loadAll();
+        let all;
+        try {
+            all = await this.loadAll();
+        } catch (error) {
+            if (!(error instanceof ApiError)) {
+                throw error;
+            }
+            if (before && before === this.#value) {
+                this.#drawNotes(before, this.#mode);
+                this.notes.append(h('p', { class: 'notice danger', role: 'alert' }, 'Cannot load the whole value: ', visible(error.message), '.'));
+            }
+            return;
+        }
         if (before !== this.#value || !before) {
             return;
         }
         const text = toText(all);
-        // The server calls a value text by its beginning; the whole may be otherwise.
         this.show(text !== null && before.encoding === 'text'
             ? { length: all.length, encoding: 'text', value: text, truncated: false }
             : { length: all.length, encoding: 'base64', value: '', truncated: false, ...{ bytes: all } });
@@ -112,7 +124,7 @@ export class ValueView {
         if (mode === 'hex') {
             return hexView(value.bytes ?? toBytes(value));
         }
-        const lines = toLines(mode === 'json' ? this.#json ?? '' : value.value);
+        const lines = toLines(mode === 'json' ? this.#json ?? '' : contentOf(value));
         return createLinesView(lines, mode === 'json' ? renderJson : renderText, { label: mode === 'json' ? 'Value as JSON' : 'Value as text', class: 'code' });
     }
 }
