@@ -35,7 +35,8 @@ public sealed class ApplicationTests(Browser browser, HostedCluster hosted)
     [SkippableFact]
     public async Task Job_ItsOnlyProcessHasStopped_StaysLateThroughAPauseUntilOneStarts()
     {
-        static void AddJob(IServiceCollection services) => services.AddScheduledJob("orphan", Yearly, (_, _) => Task.CompletedTask);
+        static void AddJob(IServiceCollection services) =>
+            services.AddScheduledJob("orphan", Yearly, (_, _) => Task.CompletedTask);
         await using var user = await hosted.VisitAsync(browser);
         using (var first = await StartAsync(AddJob))
         {
@@ -134,12 +135,14 @@ public sealed class ApplicationTests(Browser browser, HostedCluster hosted)
         await service.ToHaveCountAsync(0);
     }
 
-    private static ILocator Button(ILocator job, string name) => job.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+    private static ILocator Button(ILocator job, string name) =>
+        job.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     private static async Task<ILocator> OpenJobAsync(Visitor user, string name)
     {
         var page = await user.OpenAsync("/jobs");
-        return page.GetByTestId("job").Filter(new() { Has = page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }) });
+        var toggle = page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+        return page.GetByTestId("job").Filter(new() { Has = toggle });
     }
 
     private Task<Revision> CreateJobAsync(string name) => hosted.Client.SetAsync(

@@ -21,7 +21,8 @@ public sealed class LayoutTests(Browser browser, SharedCluster cluster)
         await using var site = await cluster.VisitAsync(browser);
         await site.Client.SetAsync("/lock/layout-nightly-report/0000000000000001", "2026-12-17T21:00:00Z web-1 ./report.sh");
         await site.Client.SetAsync("/lock/layout-nightly-report/0000000000000002", "2026-12-17T21:00:01Z web-2 ./report.sh");
-        await site.Client.SetAsync("/job/layout/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2020-01-01T02:00:00Z"}""");
+        await site.Client.SetAsync(
+            "/job/layout/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2020-01-01T02:00:00Z"}""");
         await site.Client.SetAsync("/service/layout/1", "https://shop-1.internal.example.com:8443/", "shop@web-1");
         await site.Client.SetAsync("/layout/config/shop/ConnectionTimeout", "00:00:30", "deploy@build-agent-12");
         var page = await site.OpenLiveAsync(
@@ -38,12 +39,13 @@ public sealed class LayoutTests(Browser browser, SharedCluster cluster)
             ("space", "/space", ".space td"),
         ];
 
+        var unnamed = page.Locator(".slots tbody th").Filter(new() { HasNotText = "127.0.0.1" });
         foreach (var (name, path, cells) in views)
         {
             await site.GoLiveAsync(page, path);
             await Assertions.Expect(page.Locator(cells).First).ToBeVisibleAsync();
             await Assertions.Expect(page.Locator("main")).Not.ToContainTextAsync("Loading");
-            await Assertions.Expect(page.Locator(".slots tbody th").Filter(new() { HasNotText = "127.0.0.1" })).ToHaveCountAsync(0);
+            await Assertions.Expect(unnamed).ToHaveCountAsync(0);
             await page.SaveScreenshotAsync($"layout-{name}-{width}");
             Assert.Empty(await page.EvaluateAsync<string[]>(FindTruncated, cells));
         }

@@ -109,7 +109,8 @@ internal sealed class ReadBarrier(TimeProvider time)
         }
     }
 
-    private async Task<bool> TryReadAsync(ServingNode serving, DoozerRead read, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task<bool> TryReadAsync(
+        ServingNode serving, DoozerRead read, TimeSpan limit, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(limit, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);

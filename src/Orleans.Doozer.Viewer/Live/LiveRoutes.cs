@@ -95,7 +95,7 @@ internal sealed partial class LiveRoutes(
         await FinishAsync(confirming);
     }
 
-    /// <summary>Tracks whether a quorum confirms a connection's data. Returns when it does not and the client needs that.</summary>
+    /// <summary>Checks the quorum periodically. Returns when it is lost, unless the client accepts stale data.</summary>
     private async Task ConfirmAsync(
         LiveConnection connection, ServingNode serving, bool acceptsStale, CancellationToken cancellationToken)
     {

@@ -175,7 +175,8 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         LoseQuorum();
         var revision = _store.Current.Revision.Value;
         Assert.Equal((HttpStatusCode.OK, false, false), await GetAsync($"/api/file?path=/app/x&revision={revision}"));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync($"/api/file?path=/app/x&revision={revision + 1}")).Status);
+        Assert.Equal(
+            HttpStatusCode.ServiceUnavailable, (await GetAsync($"/api/file?path=/app/x&revision={revision + 1}")).Status);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync("/api/file?path=/app/missing")).Status);
         Assert.Equal((HttpStatusCode.NotFound, true, false), await GetAsync("/api/file?path=/app/missing&fresh=false"));
         Assert.Equal(HttpStatusCode.BadRequest, (await GetAsync("/api/file?path=/app/x&fresh=yes")).Status);

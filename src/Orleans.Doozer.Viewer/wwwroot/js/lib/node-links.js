@@ -16,5 +16,6 @@ export function linkToNode({ self, web }, text) {
     if (self || web === undefined || !ORIGIN.test(web)) {
         return null;
     }
-    return h('a', { href: web + location.pathname + location.search, rel: 'noreferrer', 'data-testid': 'node-link' }, visible(text));
+    const href = web + location.pathname + location.search;
+    return h('a', { href, rel: 'noreferrer', 'data-testid': 'node-link' }, visible(text));
 }

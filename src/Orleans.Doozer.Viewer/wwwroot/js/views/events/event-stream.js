@@ -1,5 +1,5 @@
 // @ts-check
-// Delivers each change of a glob once and in order: first from the history, then live. It reports every gap, and continues after it.
+// Delivers each change of a glob once and in order, from the history and then live. It reports every gap, and continues.
 
 import { ApiError } from '../../api/http.js';
 import { integer, plural } from '../../lib/format.js';
@@ -15,7 +15,7 @@ const PAGE = 1000;
 const RETRY_MS = 2000;
 
 export class EventStream {
-    /** @type {'loading' | 'live' | 'full'} A full stream has stopped, because further changes would displace the requested ones. */
+    /** @type {'loading' | 'live' | 'full'} A full stream has stopped, so that no change displaces the requested ones. */
     phase = 'loading';
     /** Why the last request failed, or an empty string. */
     problem = '';
@@ -170,5 +170,6 @@ function describeGap(missing, { from, oldest }) {
     if (from <= oldest) {
         return `Changes before revision ${integer(oldest)} are no longer in the history`;
     }
-    return `${plural(from - missing, 'revision')} skipped because the stream fell behind: ${integer(missing)} to ${integer(from - 1)}`;
+    const range = `${integer(missing)} to ${integer(from - 1)}`;
+    return `${plural(from - missing, 'revision')} skipped because the stream fell behind: ${range}`;
 }
