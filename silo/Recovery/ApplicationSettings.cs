@@ -93,7 +93,8 @@ internal sealed class ApplicationSettings(
             && SiloConfiguration.ReadFile(workingDirectory).GetSection(SectionName).Exists())
         {
             var file = Path.Combine(workingDirectory, SiloConfiguration.FileName);
-            report($"warning: the section {SectionName} of {file} is not used; to act on that silo, add --settings '{file}'");
+            report($"warning: the section {SectionName} of {file} is not used; "
+                + $"to act on that silo, add --settings {ShellWord.Quote(file)}");
         }
     }
 

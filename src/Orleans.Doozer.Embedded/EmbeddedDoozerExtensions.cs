@@ -16,7 +16,8 @@ public static class EmbeddedDoozerExtensions
     /// silo's endpoints. A grain storage or reminder provider that the silo already has stays in use.
     /// </summary>
     /// <remarks>
-    /// Without settings, the silo runs alone on loopback and keeps its data in <c>doozer-data</c>. With <c>Peers</c>, it is a
+    /// In the Development environment or with <c>Temporary</c>, the silo can run alone on loopback and keep its data in
+    /// <c>doozer-data</c>. Otherwise, it needs a persistent <c>DataDirectory</c> or <c>Peers</c>. With <c>Peers</c>, it is a
     /// storage silo if it has a <c>DataDirectory</c>, and a routing silo otherwise. All ports follow from <c>Address</c>.
     /// <c>Secret</c> or <c>DOOZER_SECRET</c> protects them, and is required off loopback. A cluster whose Doozer grain types have
     /// no prefix sets <c>GrainPrefix</c> to false. <c>CompressState</c> and <c>EncryptState</c> set the defaults of all the
@@ -24,7 +25,7 @@ public static class EmbeddedDoozerExtensions
     /// </remarks>
     /// <param name="builder">The silo.</param>
     /// <param name="sectionName">The configuration section with the settings, which are read during this call. The startup
-    /// fails if <c>Peers</c>, <c>Address</c> or <c>DataDirectory</c> has changed since.</param>
+    /// fails if a setting for the store, the secret or encryption has changed since.</param>
     /// <exception cref="OrleansConfigurationException">A setting is invalid, or the silo already has membership.</exception>
     public static ISiloBuilder UseEmbeddedDoozer(this ISiloBuilder builder, string sectionName = "Orleans:Doozer")
     {

@@ -42,7 +42,7 @@ public sealed class FallbackTests
         { IsOld = false };
         await using var old = ScriptedPeer.Answering(_ => new Response { Rev = ++requests });
 
-        CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={old.Address}", "set", "/x", "-1", "v");
+        CommandResult result = await CommandRun.OfAsync("-a", $"{first.Uri}&ca={old.Address}", "add", "/x", "v");
 
         Assert.Equal((2, 0), (result.ExitCode, requests));
         Assert.StartsWith("Error: outcome unknown: ", result.Error, StringComparison.Ordinal);

@@ -233,10 +233,9 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         var before = await shared.Client.RevisionAsync();
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton<ILoggerFactory>(_log).AddSingleton(shared.Client);
-        builder.Services.AddScheduledJob(_name, "0 6 1 * 2", (_, _) => Task.CompletedTask);
+        builder.Services.AddScheduledJob(_name, "0 6 1 * *", (_, _) => Task.CompletedTask);
         using var host = builder.Build();
         await host.Services.GetRequiredService<JobService>().StartAsync(default);
-        await _log.UntilAsync(line => line.StartsWith($"Check the schedule of the job '{_name}'", StringComparison.Ordinal));
 
         await StartAsync((_, _) => Task.CompletedTask);
         await RunAsync();

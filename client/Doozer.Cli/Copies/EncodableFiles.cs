@@ -9,8 +9,8 @@ internal static class EncodableFiles
     internal const string Refusal = "cannot be compressed or encrypted, because Doozer itself must read it";
 
     internal const string NotDecrypted =
-        $"is not within {Settings}, {OrleansFiles.States} or {DataProtectionKeys}, and programs that read a file through IDoozer "
-        + "get its ciphertext";
+        $"is not within {Settings}, {OrleansFiles.States}, {OrleansFiles.Streams} or {DataProtectionKeys}, and programs that "
+        + "read a file through IDoozer get its ciphertext";
 
     private const string Settings = SettingSpellings.Root;
     private const string DataProtectionKeys = "/keys";
@@ -18,13 +18,16 @@ internal static class EncodableFiles
     private static readonly string[] DoozersDirectories =
         [ControlPaths.Root, OrleansFiles.Reminders, .. Coordination.Directories];
 
+    private static readonly string[] DecryptedDirectories =
+        [Settings, OrleansFiles.States, OrleansFiles.Streams, DataProtectionKeys];
+
     /// <summary>Determines whether a file is outside the directories that Doozer itself reads without decoding.</summary>
     internal static bool Contains(string path) =>
         !Array.Exists(DoozersDirectories, directory => DoozerPath.IsAtOrBelow(path, directory));
 
     /// <summary>Determines whether a path or glob is within the directories whose usual readers decrypt.</summary>
     internal static bool IsDecrypted(string path) =>
-        IsSetting(path) || DoozerPath.IsAtOrBelow(path, OrleansFiles.States) || DoozerPath.IsAtOrBelow(path, DataProtectionKeys);
+        Array.Exists(DecryptedDirectories, directory => DoozerPath.IsAtOrBelow(path, directory));
 
     /// <summary>Determines whether a path or glob is within the directory of the settings.</summary>
     internal static bool IsSetting(string path) => DoozerPath.IsAtOrBelow(path, Settings);

@@ -115,7 +115,7 @@ internal sealed class CommandJob(
     {
         try
         {
-            await doozer.WaitAsync(JobFiles.AllOf(name), seen.Next, stop);
+            await locks.WaitForChangeAsync(JobFiles.AllOf(name), seen.Next, stop);
         }
         catch (DoozerTooLateException)
         {

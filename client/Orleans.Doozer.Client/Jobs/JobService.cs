@@ -94,13 +94,6 @@ internal sealed partial class JobService(
         // A stopping application starts no new run.
         using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(
             stoppingToken, application?.ApplicationStopping ?? default);
-        foreach (var job in _jobs.Values)
-        {
-            if (CronDialects.FindWarning(job.Plan, _clock.GetUtcNow()) is { } warning)
-            {
-                LogAmbiguous(job.Name, warning);
-            }
-        }
 
         // A process that is still migrating its database, or that fails to start, must not use up a run or change a schedule.
         if (!await ApplicationStart.WaitAsync(application, _startup, "no job can start", shutdown.Token).ConfigureAwait(false))
@@ -356,9 +349,6 @@ internal sealed partial class JobService(
         "The cluster's clock was set back, so the job '{Job}' is next due at {Next} instead of {Old}. "
         + "Due times that ran early run again.")]
     private partial void LogRewound(string job, DateTimeOffset? next, DateTimeOffset old);
-
-    [LoggerMessage(8, LogLevel.Warning, "Check the schedule of the job '{Job}': {Warning}")]
-    private partial void LogAmbiguous(string job, string warning);
 
     [LoggerMessage(9, LogLevel.Warning,
         "No job runs in this process, because the application has not finished starting after {Seconds} s. Check for a hosted "

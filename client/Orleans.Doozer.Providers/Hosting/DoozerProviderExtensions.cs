@@ -129,7 +129,6 @@ public static class DoozerProviderExtensions
             provider => provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>().Get(name).Store);
         builder.Services.AddSingleton(new RegisteredStorage(name, store))
             .TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, UnfinishedCopyCheck>());
-        builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IConfigurationValidator, UnencryptedFeatureCheck>());
         builder.Services.AddSingleton<IConfigurationValidator>(provider => new StorageKeyValidator(
             name,
             provider.GetRequiredService<IOptionsMonitor<DoozerGrainStorageOptions>>(),

@@ -34,6 +34,7 @@ internal sealed record WebUi(ViewerHost? Host, string Notice) : IAsyncDisposable
             });
             starting = false;
             var scheme = options.Identity is null ? "http" : "https";
+            node.WebUrl = $"{scheme}://{web.Name}";
             return new(host, $"the web UI is at {scheme}://{web.Name}/{DescribeAccess(settings)}");
         }
         catch (IOException exception) when (exception.InnerException is AddressInUseException)

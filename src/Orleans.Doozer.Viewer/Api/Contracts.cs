@@ -145,6 +145,10 @@ internal sealed record JobInfo(string Name, string Path, long Revision, string S
 {
     public string? Problem { get; init; }
 
+    public bool Late { get; init; }
+
+    public string? Warning { get; init; }
+
     public long? Next { get; init; }
 
     public long? RetryAt { get; init; }

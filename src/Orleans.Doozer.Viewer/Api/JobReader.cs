@@ -90,6 +90,8 @@ internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset
         new(report.Name, job.File.Path, job.File.Revision.Value, report.Status, report.Cron, report.Zone, report.Paused)
         {
             Problem = report.Problem,
+            Late = JobProblems.FindLateSince(report.State, job.Owner is not null, now) is not null,
+            Warning = JobProblems.DescribeUnstarted(report.State, now),
             Next = report.Next?.ToUnixTimeMilliseconds(),
             RetryAt = report.RetryAt?.ToUnixTimeMilliseconds(),
             HasRetry = JobRules.FindPlannedRetry(report.State) is not null,

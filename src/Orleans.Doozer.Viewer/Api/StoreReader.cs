@@ -86,7 +86,8 @@ internal static class StoreReader
     public static Glob RequireGlob(string? glob) => Glob.TryParse(glob, out var parsed) ? parsed : throw new ViewerException(
         StatusCodes.Status400BadRequest,
         "badPath",
-        "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
+        Glob.DescribeNames(glob ?? "")
+            ?? "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
 
     /// <exception cref="ViewerException">The limit is out of range.</exception>
     public static int RequireLimit(int? limit, int defaultLimit, int max) => limit switch

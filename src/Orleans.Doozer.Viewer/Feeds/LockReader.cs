@@ -108,7 +108,7 @@ internal sealed class LockReader(StoreView view)
     }
 
     /// <summary>Returns the value attached to the current leader's lease. A value from an earlier leader is ignored.</summary>
-    private PublishedValue? FindPublished(string election, LeaseId lease)
+    private ValueInfo? FindPublished(string election, LeaseId lease)
     {
         var path = DoozerPath.Combine(LockFile.Leaders, election);
         if (view.GetEntry(path) is not { } file || view.LeaseOf(path) != lease)
@@ -116,8 +116,7 @@ internal sealed class LockReader(StoreView view)
             return null;
         }
 
-        var value = ValuePreview.Of(file.Value.Span, TextMax);
-        return new(value.Length, value.Encoding, value.Value, value.Truncated);
+        return ValueInfo.Of(ValuePreview.Of(file.Value.Span, TextMax));
     }
 
     private static string Shorten(string text) => text.Length <= TextMax ? text : text[..TextMax];

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Viewer.Api;
+
 namespace Orleans.Doozer.Viewer.Feeds;
 
 internal sealed record LocksFrame(
@@ -6,10 +8,7 @@ internal sealed record LocksFrame(
 
 /// <summary>A lock, an election or a semaphore, with the first entries of its queue.</summary>
 internal sealed record LockInfo(
-    string Name, string Kind, string Path, int Count, int? Waiting, PublishedValue? Published, IReadOnlyList<LockPlace> Queue);
-
-/// <summary>The value that the leader of an election has published.</summary>
-internal sealed record PublishedValue(int Length, string Encoding, string Value, bool Truncated);
+    string Name, string Kind, string Path, int Count, int? Waiting, ValueInfo? Published, IReadOnlyList<LockPlace> Queue);
 
 /// <summary>A holder or a waiter in a lock's queue.</summary>
 internal sealed record LockPlace(string State, string Path, long Revision, long? Since, string Owner, LeaseInfo? Lease);

@@ -118,7 +118,8 @@ internal sealed class Subscriptions(ServingNode serving, Principal? token, TimeP
             return Error(
                 id,
                 "badPath",
-                "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
+                Glob.DescribeNames(message.Glob ?? "")
+                ?? "invalid glob; use a path in which ? matches one character, * any characters except /, and ** any characters");
         }
 
         lock (_lock)

@@ -17,7 +17,7 @@ public sealed class SerializationTests(OverOrleans shared) : IClassFixture<OverO
     [
         typeof(Backlog), typeof(Barrier), typeof(Counter), typeof(DirectorySubscriber), typeof(DoozerConfigurationSource),
         typeof(DoozerLockProvider), typeof(DoubleBarrier), typeof(GlobMap<>), typeof(GrainDoozer), typeof(ScheduledRun),
-        typeof(TransactionBuilder), typeof(TransactionCondition), typeof(EncryptionKeys), typeof(UnencryptedFeature),
+        typeof(TransactionBuilder), typeof(TransactionCondition), typeof(EncryptionKeys),
     ];
 
     private static readonly DoozerEntry Entry = new("/a", new byte[] { 1 }, new(3));

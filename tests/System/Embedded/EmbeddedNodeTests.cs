@@ -52,7 +52,7 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
     }
 
     [Theory]
-    [InlineData("plain", "doozerd: restored")]
+    [InlineData("default", "doozerd: restored")]
     [InlineData("prices", "doozerd: store prices: restored")]
     [InlineData("all", "; store prices: restored")]
     [InlineData("library", "; store prices: restored")]
@@ -66,13 +66,13 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
         }
         else
         {
-            string[] options = kind switch { "all" => ["--all"], "prices" => ["--store", "prices"], _ => [] };
+            string[] options = kind == "all" ? [] : ["--store", kind];
             var backup = await DoozerAsync(["backup", file, .. options]);
             Assert.Equal(kind != "all", backup.Error.Contains("omits other stores", StringComparison.Ordinal));
         }
 
         var restore = await Programs.RunAsync(
-            Programs.Doozerd, ["restore", file, "-d", file + "-data", "--external-membership", "--all-stopped"]);
+            Programs.Doozerd, ["restore", file, "-d", file + "-data", "--external-membership", "--all-stopped", "--temporary"]);
 
         Assert.Equal(0, restore.ExitCode);
         Assert.Contains(restored, restore.Error, StringComparison.Ordinal);

@@ -130,7 +130,7 @@
  * @property {Value} [published]
  * @property {LockPlace[]} queue
  *
- * @typedef {{ at: number, revision: number, leases: number, count: number, unexamined: number, waiting: number, matching: number, problem?: string, locks: LockInfo[] }} LocksFrame
+ * @typedef {{ at: number, revision: number, leases: number, count: number, unexamined: number, waiting: number, contended: number, matching: number, problem?: string, locks: LockInfo[] }} LocksFrame
  *
  * @typedef {object} PaxosEvent
  * @property {number} n

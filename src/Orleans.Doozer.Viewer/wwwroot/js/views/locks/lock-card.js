@@ -2,6 +2,7 @@
 // One lock: who holds it, and the first of those who wait, in their order. Made once, changed in place every second.
 
 import { arrange } from '../../lib/arrange.js';
+import { contentOf } from '../../lib/bytes.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { bytes, duration, integer, plural } from '../../lib/format.js';
 import { link } from '../../lib/paths.js';
@@ -42,9 +43,9 @@ export class LockCard {
         setText(this.waiting, lock.waiting ? `${integer(lock.waiting)} waiting` : '');
         set(this.published, 'hidden', lock.published === undefined);
         if (lock.published) {
-            const { encoding, value, length, truncated } = lock.published;
+            const { encoding, length, truncated } = lock.published;
             const label = formatLabel(lock.published);
-            fill(this.published, 'Published ', label ?? h('code', {}, encoding === 'text' ? visible(value) : `binary, ${bytes(length)}`, truncated && encoding === 'text' ? '...' : ''));
+            fill(this.published, 'Published ', label ?? h('code', {}, encoding === 'text' ? visible(contentOf(lock.published)) : `binary, ${bytes(length)}`, truncated && encoding === 'text' ? '...' : ''));
         }
         arrange(this.places, this.#places, lock.queue, (place) => String(place.revision), () => new Place(), (part, place) => part.draw(place, now, lock.kind === 'election', canWrite ? () => this.free(lock, place) : null));
         const more = lock.count - lock.queue.length;

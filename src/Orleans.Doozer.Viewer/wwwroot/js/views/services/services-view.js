@@ -3,6 +3,7 @@
 
 import { findAll } from '../../api/find-all.js';
 import { arrange } from '../../lib/arrange.js';
+import { contentOf } from '../../lib/bytes.js';
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { about, moment, plural } from '../../lib/format.js';
 import { ListFilter } from '../../lib/list-filter.js';
@@ -28,7 +29,7 @@ class AddressRow {
 
     /** @param {FoundFile} file */
     draw(file) {
-        const text = file.encoding === 'text' ? visibleText(file.value ?? '') : '(not text)';
+        const text = file.encoding === 'text' ? visibleText(contentOf(file)) : '(not text)';
         set(this.address, 'href', link('tree', file.path));
         setText(this.address, formatLabel(file) ?? (file.truncated ? `${text}...` : text));
         const problem = findProblem(file);
@@ -88,7 +89,7 @@ const serviceOf = (file) => nameOf(directoryOf(file)).toUpperCase();
  * @returns {string}
  */
 function findProblem(file) {
-    const text = file.value ?? '';
+    const text = contentOf(file);
     const address = file.encoding === 'text' && URL.canParse(text) ? new URL(text) : null;
     if (!address?.hostname) {
         return 'Clients ignore this entry, because it is not a URL with a host.';
@@ -136,7 +137,7 @@ export function create(app) {
         filter.isPartial = found.more;
         const shown = filter.select(
             found.files,
-            (file) => [nameOf(directoryOf(file)), file.value, file.author].join('\n'),
+            (file) => [nameOf(directoryOf(file)), contentOf(file), file.author].join('\n'),
             (file) => findProblem(file) !== '');
         arrange(page.content, cards, [...Map.groupBy(shown, serviceOf)], ([service]) => service, () => new ServiceCard(),
             (card, [service, files]) => card.draw(files, services.get(service) ?? []));
