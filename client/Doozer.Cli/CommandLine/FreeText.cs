@@ -29,7 +29,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
                     return arg == Dashes ? args : [.. args[..index], .. rest, Dashes, arg];
                 }
 
-                index += TakesNextArgument(arg) ? 1 : 0;
+                index += TakesNextArgument(verb, arg) ? 1 : 0;
             }
             else if (arg == Dashes)
             {
@@ -41,7 +41,7 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
             }
             else if (IsOption(arg))
             {
-                index += TakesNextArgument(arg) ? 1 : 0;
+                index += TakesNextArgument(verb, arg) ? 1 : 0;
             }
             else if (verb is not null)
             {
@@ -73,12 +73,12 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
             return false;
         }
 
-        if (TakesNextArgument(arg))
+        if (TakesNextArgument(verb, arg))
         {
             return rest.Length > 0 && !IsOption(rest[0]);
         }
 
-        if (HasText(rest))
+        if (HasText(verb, rest))
         {
             return true;
         }
@@ -89,9 +89,9 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
             verb.Name);
     }
 
-    private bool HasText(string[] rest)
+    private bool HasText(Verb verb, string[] rest)
     {
-        for (int index = 0; index < rest.Length; index += TakesNextArgument(rest[index]) ? 2 : 1)
+        for (int index = 0; index < rest.Length; index += TakesNextArgument(verb, rest[index]) ? 2 : 1)
         {
             if (rest[index] == Dashes || !IsOption(rest[index]))
             {
@@ -103,7 +103,8 @@ internal sealed class FreeText(IEnumerable<Option> common, IReadOnlyList<Verb> v
     }
 
     /// <summary>Determines whether an argument names an option whose value is the next argument.</summary>
-    private bool TakesNextArgument(string arg) => withValue.Contains(arg);
+    private bool TakesNextArgument(Verb? verb, string arg) =>
+        withValue.Contains(arg) || verb?.FindOption(arg)?.CreateSymbol().Arity.MaximumNumberOfValues > 0;
 
     private static HashSet<string> NamesOf(IEnumerable<Option> options) =>
         [.. options.SelectMany(option => option.Aliases.Append(option.Name))];

@@ -21,7 +21,7 @@ internal sealed class AddCommand : Verb
         {SetCommand.TextHelp}
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+    internal override IEnumerable<VerbOption> OwnOptions => SetCommand.WriteOptions;
 
     internal override int ArgumentsMax => 2;
 

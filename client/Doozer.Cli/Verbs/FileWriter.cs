@@ -17,6 +17,22 @@ internal sealed class FileWriter(Session session)
     internal Task<long> SetAsync(string path, ByteString value, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value }, expected, cancellationToken);
 
+    /// <summary>Writes a file like <see cref="SetAsync"/>. The store deletes it after a time.</summary>
+    internal async Task<long> SetExpiringAsync(
+        string path, ByteString value, long expected, TimeSpan ttl, CancellationToken cancellationToken)
+    {
+        long lease = LeaseId.ExpiringAfter(ttl).Value;
+        var write = new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value, Lease = lease };
+        try
+        {
+            return await WriteAsync(write, expected, cancellationToken);
+        }
+        catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.LeaseEnded)
+        {
+            throw new CommandException(Expiry.Unsupported);
+        }
+    }
+
     /// <summary>Deletes a file.</summary>
     internal Task DeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
         WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }, expected, cancellationToken);
@@ -56,6 +72,11 @@ internal sealed class FileWriter(Session session)
     /// <summary>Writes without a transaction. doozerd 0.9 checks only that the file is not newer than expected.</summary>
     private async Task<long> WriteToOldNodeAsync(TransactionWrite write, long expected, CancellationToken cancellationToken)
     {
+        if (write.HasLease)
+        {
+            throw Session.TooOld("expiring files");
+        }
+
         var request = new Request
         {
             Verb = write.Kind == (int)WriteKind.Set ? DoozerVerb.Set : DoozerVerb.Delete,

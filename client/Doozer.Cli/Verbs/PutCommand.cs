@@ -26,7 +26,7 @@ internal sealed class PutCommand : Verb
         {SetCommand.TextHelp}
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+    internal override IEnumerable<VerbOption> OwnOptions => SetCommand.WriteOptions;
 
     internal override int ArgumentsMax => 2;
 

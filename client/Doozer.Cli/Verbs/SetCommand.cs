@@ -3,6 +3,7 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -14,8 +15,19 @@ internal sealed class SetCommand : Verb
         A value may look like an option. In scripts, write -- before the value: without it,
         a value such as "-a=x" is ambiguous and is rejected.
 
+        With --ttl <time>, such as 30s or 7d, the store deletes the file after that time. A
+        later write replaces the time, or removes it if it has no --ttl.
+
         {EncodingOptions.Help}
         """;
+
+    private static readonly VerbOption<TimeSpan?> Ttl = VerbOption.Parsed<TimeSpan>(
+        "--ttl",
+        $"a duration {Expiry.Range} with a unit, such as 30s or 7d",
+        text => GoDuration.TryParse(text, out TimeSpan ttl) && Expiry.IsValid(ttl) ? ttl : null);
+
+    /// <summary>Gets the options of every command that calls <see cref="WriteAsync"/>.</summary>
+    internal static IEnumerable<VerbOption> WriteOptions => [Ttl, .. EncodingOptions.All];
 
     internal override string Name => "set";
 
@@ -35,7 +47,7 @@ internal sealed class SetCommand : Verb
         {TextHelp}
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => EncodingOptions.All;
+    internal override IEnumerable<VerbOption> OwnOptions => WriteOptions;
 
     internal override int ArgumentsMax => 3;
 
@@ -74,7 +86,9 @@ internal sealed class SetCommand : Verb
             mistakes.Enforce(context);
         }
 
-        long written = await writer.SetAsync(context.Path, body, revision, cancellationToken);
+        long written = context.Get(Ttl) is { } ttl
+            ? await writer.SetExpiringAsync(context.Path, body, revision, ttl, cancellationToken)
+            : await writer.SetAsync(context.Path, body, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");
         return ExitCode.Success;
     }

@@ -92,11 +92,11 @@ internal sealed record ChangesReply(long At, long Oldest, IReadOnlyList<EventInf
 
 internal sealed record WriteBody(
     [property: JsonRequired] long Revision, [property: JsonRequired] string Encoding, [property: JsonRequired] string Value,
-    string? Lease = null, bool? Edit = null);
+    string? Lease = null, bool? Edit = null, double? Ttl = null);
 
 internal sealed record ChangeBody(
     string? Path, [property: JsonRequired] long Revision, string? Value = null, string? Encoding = null, bool? Delete = null,
-    string? Lease = null);
+    string? Lease = null, double? Ttl = null);
 
 internal sealed record SeenFile(string? Path, [property: JsonRequired] long Revision);
 

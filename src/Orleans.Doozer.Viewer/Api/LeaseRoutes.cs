@@ -18,8 +18,30 @@ internal sealed class LeaseRoutes(ViewerNode node)
         routes.MapDelete("/api/lease", RevokeAsync).WithMetadata(AccessRequirement.WriteFiles);
     }
 
+    /// <summary>Returns what a written file is bound to: a lease, a TTL in seconds, or nothing.</summary>
+    /// <exception cref="ViewerException">The parameters are invalid, or both are set.</exception>
+    public static LeaseId Choose(string? lease, double? ttl)
+    {
+        if (ttl is not { } seconds)
+        {
+            return lease is null ? LeaseId.None : Parse(lease);
+        }
+
+        if (lease is not null)
+        {
+            throw ViewerException.BadRequest("a file cannot have both a lease and a ttl; leave one out");
+        }
+
+        if (seconds is not (> 0 and < int.MaxValue) || !Expiry.IsValid(TimeSpan.FromSeconds(seconds)))
+        {
+            throw ViewerException.BadRequest($"ttl must be a number of seconds, {Expiry.Range}");
+        }
+
+        return LeaseId.ExpiringAfter(TimeSpan.FromSeconds(seconds));
+    }
+
     /// <exception cref="ViewerException">The text is not a lease ID.</exception>
-    public static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease)
+    private static LeaseId Parse(string? text) => LeaseId.TryParse(text, out var lease)
         ? lease
         : throw ViewerException.BadRequest("invalid lease ID; use the ID that POST /api/lease returned");
 

@@ -47,6 +47,8 @@ internal static class StoreWriter
         return reply.Error switch
         {
             DoozerErrorCode.None => reply.Revision.Value,
+            DoozerErrorCode.LeaseEnded when !transaction.Then.Any(HasLeaseFile) =>
+                throw ViewerException.BadRequest(Expiry.Unsupported),
             var error when RollbackPlan.IsConflict(error) => null,
             var error => throw ViewerException.From(error, reply.Detail),
         };
@@ -67,4 +69,6 @@ internal static class StoreWriter
     public static string AuthorOf(HttpContext context) => TokenAuthorization.CallerOf(context).Token?.Token is { } token
         ? AuthorName.OfToken(token)
         : AuthorName.OfWebUi($"{context.Connection.RemoteIpAddress}");
+
+    private static bool HasLeaseFile(DoozerWrite write) => !write.Lease.IsNone && !Expiry.Contains(write.Lease);
 }

@@ -34,13 +34,13 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
 
         var value = ValuePreview.Parse(body.Encoding, body.Value);
-        var change = new FileChange(file, body.Revision, value, ParseLease(body.Lease));
+        var change = new FileChange(file, body.Revision, value, LeaseRoutes.Choose(body.Lease, body.Ttl));
         if (body.Edit == true)
         {
             context.RequireRead(file);
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
             WriteChecks.Require(context, view, [change]);
-            if (body.Lease is null && view.Stat(file).Revision.Value == body.Revision)
+            if (change.Lease.IsNone && view.Stat(file).Revision.Value == body.Revision)
             {
                 // A file's lease changes only with its revision, which the write compares.
                 change = change with { Lease = view.LeaseOf(file) };
@@ -50,7 +50,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         await WriteAsync(context, serving, change);
     }
 
-    private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease)
+    private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease, double? ttl)
     {
         var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
@@ -60,7 +60,7 @@ internal sealed class WriteRoutes(ViewerNode node)
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
         var content = value.GetBuffer().AsMemory(0, (int)value.Length);
-        await WriteAsync(context, serving, new(file, expected, content, ParseLease(lease)));
+        await WriteAsync(context, serving, new(file, expected, content, LeaseRoutes.Choose(lease, ttl)));
     }
 
     private async Task DeleteAsync(HttpContext context, string? path, long? revision)
@@ -122,11 +122,16 @@ internal sealed class WriteRoutes(ViewerNode node)
                 $"the change of {path} must have a value, or \"delete\":true and the revision that it deletes");
         }
 
+        if (change is { Delete: true, Ttl: not null })
+        {
+            throw ViewerException.BadRequest($"the deletion of {path} cannot have a ttl; give the file a value instead");
+        }
+
         // The cast is required: a null array would convert to an empty value, and the file would be set instead of deleted.
         var value = change.Value is null
             ? (ReadOnlyMemory<byte>?)null
             : ValuePreview.Parse(change.Encoding ?? "text", change.Value);
-        return new(path, change.Revision, value, ParseLease(change.Lease));
+        return new(path, change.Revision, value, LeaseRoutes.Choose(change.Lease, change.Ttl));
     }
 
     /// <summary>Restores files to their values at a revision, and deletes those that did not exist then.</summary>
@@ -239,6 +244,4 @@ internal sealed class WriteRoutes(ViewerNode node)
             throw ViewerException.BadRequest("the revision must be the file's current revision, or 0 to create the file");
         }
     }
-
-    private static LeaseId ParseLease(string? text) => text is null ? LeaseId.None : LeaseRoutes.Parse(text);
 }

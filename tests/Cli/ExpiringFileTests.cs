@@ -1,0 +1,48 @@
+using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Tests the option <c>--ttl</c>.</summary>
+public sealed class ExpiringFileTests : GatewayTest
+{
+    [Theory]
+    [InlineData("put /x v --ttl 2d", "")]
+    [InlineData("put --ttl 2d /x v", "")]
+    [InlineData("put /x --ttl 48h v", "")]
+    [InlineData("put /x --ttl 2d", "v")]
+    [InlineData("add --ttl=2d /x -- v", "")]
+    [InlineData("set --ttl 2d /x 0 v", "")]
+    public async Task Write_WithATtlAnywhere_StoresTheValueAndItsDeadline(string command, string input)
+    {
+        CommandResult result = await CommandRun.WithInputAsync(input, ["-a", Uri, .. command.Split(' ')]);
+
+        DoozerEntry file = Store.Current.GetEntry("/x")!;
+        Assert.Equal((0, "", "v"), (result.ExitCode, result.Error, file.Text));
+        Assert.Equal(file.Time!.Value.AddDays(2).ToUnixTimeMilliseconds(), Expiry.TimeOf(Store.Current.LeaseOf("/x")));
+    }
+
+    [Theory]
+    [InlineData("30")]
+    [InlineData("0")]
+    [InlineData("-1s")]
+    [InlineData("3651d")]
+    public async Task Write_WithAnInvalidTtl_NamesTheRangeAndWritesNothing(string ttl)
+    {
+        CommandResult result = await CommandRun.OfAsync("-a", Uri, "put", $"--ttl={ttl}", "/x", "v");
+
+        Assert.Contains(Expiry.Range, result.Error, StringComparison.Ordinal);
+        Assert.False(Store.Current.Stat("/x").Exists);
+    }
+
+    [Fact]
+    public async Task Write_WhileAMemberIsOlder_AsksForTheUpgradeAndWritesNothing()
+    {
+        Store.Set(ControlPaths.NodeFile("older", NodeFileNames.Address), "127.0.0.1:1");
+
+        CommandResult result = await CommandRun.OfAsync("-a", Uri, "put", "--ttl", "1h", "/x", "v");
+
+        Assert.Contains("upgrade all nodes", result.Error, StringComparison.Ordinal);
+        Assert.False(Store.Current.Stat("/x").Exists);
+    }
+}
