@@ -34,6 +34,5 @@ internal static class EncodableFiles
 
     /// <summary>Describes where the plaintext remains after the files in a directory were encrypted.</summary>
     internal static string DescribeEarlierPlaintext(string program, string quotedDirectory) =>
-        "the earlier plaintext remains in the history, the journals and backups; "
-        + $"if 'doozer versions' lists the directory, erase its versions: {program} versions purge {quotedDirectory} --force";
+        $"the earlier plaintext is still readable; erase it from the history: {program} versions purge {quotedDirectory} --force";
 }

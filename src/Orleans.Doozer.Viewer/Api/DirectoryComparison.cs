@@ -49,7 +49,7 @@ internal sealed class DirectoryComparison
         var (changes, isShort) = await OpenChangesAsync(serving, view, path, revision, since, cancellationToken);
         var token = TokenAuthorization.CallerOf(context).Token;
         var (first, changed) = await CollectAsync(
-            serving, changes.Where(change => token.Shows(change.Path)), revision, since, cancellationToken);
+            serving, path, changes.Where(change => token.Shows(change.Path)), revision, since, cancellationToken);
         var from = first ?? view.Revision;
 
         // Only the history knows which files were ephemeral. The versions contain no such files.
@@ -138,7 +138,7 @@ internal sealed class DirectoryComparison
     private static async Task<(IAsyncEnumerable<DoozerEvent> Changes, bool IsShort)> OpenChangesAsync(
         ServingNode serving, StoreView view, string path, long? revision, long? since, CancellationToken cancellationToken)
     {
-        var oldest = serving.Store.Status.OldestRevision;
+        var oldest = ChangeLog.CompleteFrom(serving.Store, path);
 
         // The start time of the history is known only from its first change, to any file.
         var isShort = since is null
@@ -159,13 +159,17 @@ internal sealed class DirectoryComparison
         if (isShort && since is null)
         {
             throw StoreReader.TooLate(
-                serving, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
+                serving, path, $"revision {revision} is no longer in the history, which starts at revision {oldest}");
         }
 
         var start = revision is { } last ? new Revision(last).Next : oldest;
-        var recent = ChangeLog.ReadRangeAsync(
-            serving.Store, $"{path}**", start, view.Revision, skipCompacted: false, cancellationToken);
-        return (recent.Where(change => change.Kind != DoozerEventKind.Nop && DoozerPath.IsAtOrBelow(change.Path, path)), isShort);
+
+        // One pattern for the file and the directory would also match siblings, whose history may have been purged.
+        var recent = Read(path).Concat(Read(FilesBelow(path).Pattern)).Where(change => change.Kind != DoozerEventKind.Nop);
+        return (recent.OrderBy(static change => change.Revision), isShort);
+
+        IAsyncEnumerable<DoozerEvent> Read(string glob) =>
+            ChangeLog.ReadRangeAsync(serving.Store, glob, start, view.Revision, skipCompacted: false, cancellationToken);
     }
 
     private static void RequireKnown(ServingNode serving, StoreVersions versions, string path, long revision)
@@ -176,14 +180,14 @@ internal sealed class DirectoryComparison
         }
         catch (DoozerTooLateException exception)
         {
-            throw StoreReader.TooLate(serving, exception.Message);
+            throw StoreReader.TooLate(serving, path, exception.Message);
         }
     }
 
     /// <summary>Collects each changed file's first and last change.</summary>
     /// <returns>The baseline revision, which is null if nothing changed after the time, and the files.</returns>
     private static async Task<(Revision? From, Dictionary<string, ChangedFile> Files)> CollectAsync(
-        ServingNode serving, IAsyncEnumerable<DoozerEvent> changes, long? revision, long? since,
+        ServingNode serving, string path, IAsyncEnumerable<DoozerEvent> changes, long? revision, long? since,
         CancellationToken cancellationToken)
     {
         var changed = new Dictionary<string, ChangedFile>(StringComparer.Ordinal);
@@ -203,7 +207,7 @@ internal sealed class DirectoryComparison
         }
         catch (DoozerTooLateException)
         {
-            throw StoreReader.TooLate(serving, "the history was compacted during the request; retry");
+            throw StoreReader.TooLate(serving, path, "the history was compacted during the request; retry");
         }
 
         return (from, changed);

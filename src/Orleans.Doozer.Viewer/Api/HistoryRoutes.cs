@@ -46,7 +46,7 @@ internal sealed class HistoryRoutes(
     private static async Task<HistoryReply> ScanAsync(
         ServingNode serving, StoreView view, string path, long before, int limit, CancellationToken cancellationToken)
     {
-        var oldest = serving.Store.Status.OldestRevision;
+        var oldest = ChangeLog.CompleteFrom(serving.Store, path);
         var end = new Revision(Math.Min(before, view.Revision.Next.Value));
         var (changes, more) = await ChangeLog.ReadAsync(serving.Store, path, end, limit, cancellationToken);
         DoozerEntry? first = null;
@@ -134,7 +134,7 @@ internal sealed class HistoryRoutes(
         }
 
         var at = (await barrier.ReadLatestAsync(context, serving)).Revision;
-        var oldest = serving.Store.Status.OldestRevision;
+        var oldest = ChangeLog.CompleteFrom(serving.Store, pattern.Scope);
         var defaultFrom = wait is null ? oldest : at.Next;
         var first = from is { } wanted ? new Revision(Math.Max(wanted, 1)) : defaultFrom;
         WatchReply reply;
@@ -200,8 +200,8 @@ internal sealed class HistoryRoutes(
         return reply.Status.Error switch
         {
             DoozerErrorCode.None => reply,
-            DoozerErrorCode.TooLate =>
-                throw StoreReader.TooLate(serving, reply.Status.Detail ?? "the revision is no longer in the history"),
+            DoozerErrorCode.TooLate => throw StoreReader.TooLate(
+                serving, Glob.Parse(request.Glob).Scope, reply.Status.Detail ?? "the revision is no longer in the history"),
             var error => throw ViewerException.From(error, reply.Status.Detail),
         };
     }

@@ -29,7 +29,7 @@ internal static class StoreReader
         }
         catch (DoozerTooLateException exception)
         {
-            throw TooLate(serving, exception.Message);
+            throw TooLate(serving, scope, exception.Message);
         }
     }
 
@@ -46,7 +46,7 @@ internal static class StoreReader
         }
         catch (ViewerException refusal) when (refusal.Status == StatusCodes.Status410Gone)
         {
-            var oldest = serving.Store.Status.OldestRevision;
+            var oldest = ChangeLog.CompleteFrom(serving.Store, path);
             var current = serving.Store.Current;
             var first = await ChangeLog
                 .ReadRangeAsync(serving.Store, path, oldest, current.Revision, skipCompacted: false, cancellationToken)
@@ -61,15 +61,13 @@ internal static class StoreReader
         }
     }
 
-    public static ViewerException TooLate(ServingNode serving, string message)
-    {
-        var status = serving.Store.Status;
-        return new(StatusCodes.Status410Gone, "tooLate", message)
+    /// <summary>Creates the error that names the revision from which the history of a path is complete.</summary>
+    public static ViewerException TooLate(ServingNode serving, string scope, string message) =>
+        new(StatusCodes.Status410Gone, "tooLate", message)
         {
-            Oldest = status.OldestRevision.Value,
-            Revision = status.Revision.Value,
+            Oldest = ChangeLog.CompleteFrom(serving.Store, scope).Value,
+            Revision = serving.Store.Status.Revision.Value,
         };
-    }
 
     /// <exception cref="ViewerException">The path is invalid.</exception>
     public static string RequirePath(ServingNode serving, string? path)

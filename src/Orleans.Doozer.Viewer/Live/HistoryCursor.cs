@@ -1,5 +1,6 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Viewer.Access;
 using Orleans.Doozer.Viewer.Api;
 
@@ -16,6 +17,9 @@ internal sealed class HistoryCursor(ServingNode serving, PathSearch search, Prin
 
     /// <summary>Gets the first revision that has not been sent to the page.</summary>
     public Revision Next { get; private set; } = next;
+
+    /// <summary>Gets the first revision from which the cursor can read.</summary>
+    public Revision Oldest => ChangeLog.CompleteFrom(serving.Store, search.Candidates.Scope);
 
     /// <summary>Gets the number of revisions by which the page lags.</summary>
     public long Behind => Math.Max(0, serving.Store.Current.Revision.Value - Next.Value + 1);

@@ -124,8 +124,7 @@ internal sealed class LiveConnection(
         catch (DoozerTooLateException)
         {
             _subscriptions.Remove(source);
-            var status = serving.Store.Status;
-            var frame = new TooLateFrame("tooLate", source.Id, status.OldestRevision.Value, status.Revision.Value);
+            var frame = new TooLateFrame("tooLate", source.Id, source.Cursor.Oldest.Value, serving.Store.Status.Revision.Value);
             await SendFrameAsync(JsonSerializer.SerializeToUtf8Bytes(frame, ViewerJson.Shapes.TooLateFrame));
         }
         catch (DoozerException exception)
