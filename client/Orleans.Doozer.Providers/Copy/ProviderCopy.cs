@@ -10,6 +10,8 @@ namespace Orleans.Doozer;
 /// </remarks>
 public sealed class ProviderCopy
 {
+    private readonly bool? _requireFinishedSource;
+
     /// <summary>Creates a copy. It makes no call before its first pass.</summary>
     /// <param name="serviceId">The application's <c>ServiceId</c>, which is the same on both sides.</param>
     /// <param name="source">The providers that have the data.</param>
@@ -28,9 +30,13 @@ public sealed class ProviderCopy
     /// back needs this. No pass writes to a target on which a silo runs.</summary>
     public bool Overwrite { get; init; }
 
-    /// <summary>Gets whether the pass stops unless a last pass has filled the source. By default, an unfinished copy is a
-    /// warning. Set it for the way back, where incomplete data would replace the real data.</summary>
-    public bool RequireFinishedSource { get; init; }
+    /// <summary>Gets whether the pass stops unless a last pass has filled the source. The default is <see cref="Overwrite"/>,
+    /// because incomplete data would then replace the real data.</summary>
+    public bool RequireFinishedSource
+    {
+        get => _requireFinishedSource ?? Overwrite;
+        init => _requireFinishedSource = value;
+    }
 
     /// <summary>Gets the names of the grain storages that are not copied, such as one that stays in its database.</summary>
     public ISet<string> SkippedStorages { get; } = new HashSet<string>(StringComparer.Ordinal);
