@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Storage;
 
 namespace Orleans.Doozer.Streaming;
 
@@ -12,19 +11,13 @@ internal sealed record StreamKeys(bool Encrypts, ValueCodec Codec)
     public static StreamKeys Of(IServiceProvider services, string provider)
     {
         var options = services.GetOptionsByName<DoozerStreamOptions>(provider);
-        var codec = ValueCodec.Create(options.EncryptionKeys);
         if (services.GetService<ILocalSiloDetails>() is null)
         {
-            return new(Encrypts: false, codec);
+            return new(Encrypts: false, ValueCodec.Create(options.EncryptionKeys));
         }
 
-        var storages = services.GetKeyedServices<IGrainStorage>(KeyedService.AnyKey).OfType<IDoozerGrainStorage>();
-        if (storages.FirstOrDefault(static storage => storage.Encrypt) is not { } encrypting)
-        {
-            return new(options.Encrypt ?? false, codec);
-        }
-
-        return new(options.Encrypt ?? true, options.EncryptionKeys is null ? encrypting.Codec : codec);
+        var encrypting = services.GetServices<StorageEncryption>().FirstOrDefault(static storage => storage.IsOn);
+        return new(options.Encrypt ?? encrypting is not null, ValueCodec.Create(options.EncryptionKeys ?? encrypting?.Keys));
     }
 
     /// <exception cref="OrleansConfigurationException">This silo must encrypt, and has no key.</exception>

@@ -3,7 +3,8 @@ using Orleans.Storage;
 namespace Orleans.Doozer.Migration;
 
 /// <summary>A Doozer storage in place of one of the application's. It serves only a finished copy.</summary>
-internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate) : IGrainStorage, ILifecycleParticipant<ISiloLifecycle>
+internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
+    : IGrainStorage, IDoozerGrainStorage, ILifecycleParticipant<ISiloLifecycle>
 {
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
@@ -22,6 +23,9 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate) : IGrain
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken token) =>
         gate.RunAsync(() => doozer.ClearStateAsync(stateName, grainId, grainState, token), token);
+
+    public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
+        ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);
 
     public void Participate(ISiloLifecycle lifecycle)
     {
