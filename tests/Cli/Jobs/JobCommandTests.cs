@@ -176,20 +176,22 @@ public sealed class JobCommandTests : IAsyncLifetime
     }
 
     [SkippableFact]
-    public async Task Job_Idle_ChecksThatItsNodeHasAQuorum()
+    public async Task WaitForChange_NothingChanges_ChecksThatTheNodeHasAQuorum()
     {
-        var run = new CommandRun();
-        var read = new TaskCompletionSource();
-        _host.Store.Set("/job/x/state", """{"plan":{"cron":"0 0 1 1 *","zone":"UTC"},"next":"2027-01-01T00:00:00Z"}""");
-        Task<CommandResult> job = run.RunAsync(["-a", Uri, "job", "x", Never, "--", "true"], [], _stop.Token);
+        var time = new VirtualTime();
+        var console = new CliConsole(Stream.Null, Stream.Null, Stream.Null) { Time = time };
+        using var session = new Calls.Session(Orleans.Doozer.Protocol.Wire.DoozerUri.Parse(Uri), console);
+        await using var client = await Cli.Locks.LockClient.OpenAsync(session, console, new(), "jobs", _stop.Token);
+        Task waiting = client.WaitForChangeAsync("/job/x/*", _host.Store.Current.Revision.Next, _stop.Token);
         await _host.Store.Watching.UntilAsync(1);
+        var read = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _host.Store.OnRead = (_, _) => Task.FromResult(read.TrySetResult());
 
-        await run.Time.PassAsync(Calls.QuorumCheck.Interval);
+        time.Advance(Calls.QuorumCheck.Interval);
 
         await read.Task.WaitAsync(TestTimes.Hang);
-        await _stop.CancelAsync();
-        Assert.Equal(0, (await job).ExitCode);
+        _host.Store.Set("/job/x/state", "changed");
+        await waiting.WaitAsync(TestTimes.Hang);
     }
 
     [SkippableFact]
