@@ -161,7 +161,7 @@ public sealed partial class NewcomerTests : IDisposable
     /// <summary>Starts a server as in another terminal, runs commands once it is ready, and stops it.</summary>
     private static async Task ServeAsync(Shell shell, string server, string ready, string commands = "true")
     {
-        await PasteAsync(shell, $": > /tmp/server.log\n({server}) >> /tmp/server.log 2>&1 &");
+        await PasteAsync(shell, $": > /tmp/server.log\n( {server} ) >> /tmp/server.log 2>&1 &");
         await WaitForLogAsync(shell, "/tmp/server.log", ready);
         await PasteAsync(shell, commands);
         await StopJobsAsync(shell);
