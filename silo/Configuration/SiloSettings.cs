@@ -194,7 +194,7 @@ internal sealed record SiloSettings(
         if (IsDeployed && !IsTemporary && !Recover
             && VolatileDirectory.FindRefusal(DataDirectory, "add --temporary") is { } refusal)
         {
-            throw new SettingsException($"not started, because {refusal}");
+            throw new SettingsException($"not started: {refusal}");
         }
     }
 }

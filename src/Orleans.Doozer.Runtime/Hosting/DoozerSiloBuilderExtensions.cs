@@ -170,7 +170,7 @@ public static class DoozerSiloBuilderExtensions
         if (isDeployed && !options.IsTemporary
             && VolatileDirectory.FindRefusal(options.DataDirectory, $"set {options.TemporarySetting} to true") is { } refusal)
         {
-            throw new OrleansConfigurationException($"The silo cannot start, because {refusal}.");
+            throw new OrleansConfigurationException($"The silo cannot start: {refusal}.");
         }
 
         var open = silo.GetService<NodeIdentity.Opener>() ?? NodeIdentity.Open;
