@@ -27,24 +27,28 @@ public sealed class EventTests(Browser browser, HostedCluster hosted)
     {
         await using var user = await hosted.VisitAsync(browser);
         await SetAsync("/once/a");
-        var reply = new TaskCompletionSource();
+        var held = new TaskCompletionSource<IRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
         await user.Page.RouteAsync("**/api/events?*", async route =>
         {
-            await reply.Task;
-            await route.ContinueAsync();
+            if (!held.TrySetResult(route))
+            {
+                await route.ContinueAsync();
+            }
         });
         var page = await user.OpenAsync("/events?filter=/once/**");
-        await user.Expect("events").ToBeAttachedAsync();
+        var first = await held.Task.WaitAsync(TestTimes.Hang);
         await user.SwitchToAsync("Locks");
         await user.Expect("locks-summary").ToBeVisibleAsync();
         await page.GoBackAsync();
-        await user.Expect("events").ToBeAttachedAsync();
-
-        reply.SetResult();
         await user.Expect("events").ToContainTextAsync("/once/a");
-        await SetAsync("/once/b");
 
-        await Assertions.Expect(page.Locator(".event-path")).ToHaveTextAsync(["/once/b", "/once/a"]);
+        await first.ContinueAsync();
+        await first.Request.ResponseAsync();
+        await SetAsync("/once/b");
+        await user.Expect("events").ToContainTextAsync("/once/b");
+        await SetAsync("/once/c");
+
+        await Assertions.Expect(page.Locator(".event-path")).ToHaveTextAsync(["/once/c", "/once/b", "/once/a"]);
         Assert.Empty(user.Faults);
     }
 
@@ -82,21 +86,22 @@ public sealed class EventTests(Browser browser, HostedCluster hosted)
     }
 
     [SkippableTheory]
-    [InlineData(5300, 2, 0)]
-    [InlineData(HostedCluster.History + 1000, 1, 1)]
-    public async Task Events_AfterALongDisconnection_ListWhatTheHistoryStillHas(int missed, int changes, int gaps)
+    [InlineData("/flood", "/flood", 5700, "1,500 changes")]
+    [InlineData("/lost", "/noise", HostedCluster.History + 1000, "1 change")]
+    public async Task Events_AfterALongDisconnection_ContinueWithTheNewestChanges(
+        string watched, string busy, int missed, string listed)
     {
         await using var user = await hosted.VisitAsync(browser);
-        var page = await user.OpenAsync($"/events?filter=/gap{missed}/**");
+        var page = await user.OpenAsync($"/events?filter={watched}/**");
         await user.Expect(Note).ToContainTextAsync("No changes");
 
         hosted.Viewer.Pause(ViewerNode.Restarting, "the test pauses it");
         try
         {
             await page.WaitForPhaseAsync("waiting");
-            await SetAsync($"/gap{missed}/early");
-            await hosted.WriteManyAsync("/noise", missed);
-            await SetAsync($"/gap{missed}/late");
+            await SetAsync($"{watched}/early");
+            await hosted.WriteManyAsync(busy, missed);
+            await SetAsync($"{watched}/late");
         }
         finally
         {
@@ -104,8 +109,11 @@ public sealed class EventTests(Browser browser, HostedCluster hosted)
         }
 
         await user.Expect("events").ToContainTextAsync("/late");
-        await Assertions.Expect(page.Locator(".event-path")).ToHaveCountAsync(changes);
-        await Assertions.Expect(page.Locator(".event-gap")).ToHaveCountAsync(gaps);
+        await user.Expect(Note).ToContainTextAsync($"{listed} of");
+
+        // The gap is below the newest 1,000 changes, whose rows are 32 px high.
+        await page.GetByTestId("events").EvaluateAsync("list => list.scrollTo(0, 1000 * 32 - 100)");
+        await Assertions.Expect(page.Locator(".event-gap")).ToHaveCountAsync(1);
         Assert.Empty(user.Faults);
     }
 
