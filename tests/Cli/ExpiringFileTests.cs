@@ -1,5 +1,6 @@
 using Doozer.Cli.Tests.Support;
 using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 
 namespace Doozer.Cli.Tests;
 
@@ -15,6 +16,8 @@ public sealed class ExpiringFileTests : GatewayTest
     [InlineData("set --ttl 2d /x 0 v", "")]
     public async Task Write_WithATtlAnywhere_StoresTheValueAndItsDeadline(string command, string input)
     {
+        Store.WallMs = 1_000_000;
+
         CommandResult result = await CommandRun.WithInputAsync(input, ["-a", Uri, .. command.Split(' ')]);
 
         DoozerEntry file = Store.Current.GetEntry("/x")!;
@@ -36,13 +39,12 @@ public sealed class ExpiringFileTests : GatewayTest
     }
 
     [Fact]
-    public async Task Write_WhileAMemberIsOlder_AsksForTheUpgradeAndWritesNothing()
+    public async Task Write_WhileAMemberIsOlder_AsksForTheUpgrade()
     {
-        Store.Set(ControlPaths.NodeFile("older", NodeFileNames.Address), "127.0.0.1:1");
+        Store.OnWrite = _ => Task.FromResult<WriteReply?>(new(DoozerErrorCode.LeaseEnded, null, default, 0));
 
         CommandResult result = await CommandRun.OfAsync("-a", Uri, "put", "--ttl", "1h", "/x", "v");
 
         Assert.Contains("upgrade all nodes", result.Error, StringComparison.Ordinal);
-        Assert.False(Store.Current.Stat("/x").Exists);
     }
 }

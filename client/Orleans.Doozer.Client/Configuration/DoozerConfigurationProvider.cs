@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// <summary>Keeps an application's settings in sync with the files of a directory.</summary>
 internal sealed class DoozerConfigurationProvider(
     DoozerConfigurationSource source, Func<IDoozer> connect, StrongBox<bool> hasDecrypted)
-    : ConfigurationProvider, IClusterWorker, IDisposable
+    : ConfigurationProvider, IClusterWorker, ISettingsSource, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HostStartTimeout = TimeSpan.FromMilliseconds(500);
@@ -38,7 +38,6 @@ internal sealed class DoozerConfigurationProvider(
     /// <summary>Gets a task that completes when changes no longer arrive, because the provider or its host has stopped.</summary>
     public Task Following { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Gets whether the application was allowed to start first only because its own host carries the calls.</summary>
     public bool LoadsAfterHostStart { get; private set; }
 
     /// <summary>Returns the providers in a configuration, including those of chained configurations.</summary>
@@ -62,7 +61,6 @@ internal sealed class DoozerConfigurationProvider(
         return SettingDecoder.DescribeWithoutValues(failure, providers.SelectMany(provider => provider.Data.Keys));
     }
 
-    /// <summary>Describes why no settings have arrived yet, from the cluster or a last copy. Returns null if some have.</summary>
     public string? DescribeUnloaded() =>
         _client is null || _hasSettings ? null : $"the settings below {source.Directory} are missing: {_problem}";
 

@@ -20,7 +20,7 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> getClient, TimeSpan timeou
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var result = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
-        var settings = new SettingsHealthCheck(workers.OfType<DoozerConfigurationProvider>());
+        var settings = new SettingsHealthCheck(workers.OfType<ISettingsSource>());
 
         // The lowest status is the worst.
         if (settings.FindFailure(context.Registration.FailureStatus) is { } unloaded && unloaded.Status < result.Status)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Orleans.Doozer;
 
 /// <summary>Fails until each configuration source has loaded once, because the application would answer with defaults.</summary>
-internal sealed class SettingsHealthCheck(IEnumerable<DoozerConfigurationProvider> providers) : IHealthCheck
+internal sealed class SettingsHealthCheck(IEnumerable<ISettingsSource> providers) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(FindFailure(context.Registration.FailureStatus) ?? HealthCheckResult.Healthy());

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text.Json.Nodes;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Viewer.Tests.Support;
 
 namespace Orleans.Doozer.Viewer.Tests;
@@ -9,12 +11,14 @@ public sealed class TtlRouteTests : TenantSiteTest
     private const string File = "/own/seen";
 
     [Theory]
-    [InlineData("PUT", $"/api/raw?path={File}&revision=0&ttl=1.5", "v")]
+    [InlineData("PUT", $"/api/raw?path={File}&revision=0&ttl=1.5", "1")]
     [InlineData("PUT", $"/api/file?path={File}", """{"revision":0,"encoding":"text","value":"v","ttl":1.5}""")]
     [InlineData("POST", "/api/transaction", $$"""{"changes":[{"path":"{{File}}","revision":0,"value":"v","ttl":1.5}]}""")]
     public async Task Write_WithATtl_StoresTheDeadline(string method, string address, string body)
     {
-        using var response = await Site.SendTextAsync(new(method), address, body, Bearer(Token));
+        Store.WallMs = 1_000_000;
+
+        using var response = await Site.SendAsync(new(method), address, JsonNode.Parse(body), Bearer(Token));
 
         var written = Store.Current.GetEntry(File)!.Time!.Value.ToUnixTimeMilliseconds();
         Assert.Equal(written + 1500, Expiry.TimeOf(Store.Current.LeaseOf(File)));
@@ -38,7 +42,7 @@ public sealed class TtlRouteTests : TenantSiteTest
     [Fact]
     public async Task Write_WhileAMemberIsOlder_AsksForTheUpgrade()
     {
-        Store.Set(ControlPaths.NodeFile("older", NodeFileNames.Address), "127.0.0.1:1");
+        Store.OnWrite = _ => Task.FromResult<WriteReply?>(new(DoozerErrorCode.LeaseEnded, null, default, 0));
 
         using var response = await PutAsync("5");
 

@@ -55,7 +55,7 @@ public sealed class DoozerResourceTests
     {
         var (command, _) = await ReadAsync(_host.AddDoozer("coordination", port: 9000).Resource);
 
-        Assert.Contains(" -- -l 127.0.0.1:9000 -w 127.0.0.1:14000 -d ", command, StringComparison.Ordinal);
+        Assert.Contains(" -- -l 127.0.0.1:9000 -w 127.0.0.1:14000 --temporary -d ", command, StringComparison.Ordinal);
     }
 
     /// <summary>Processes that unpack the tool concurrently interfere with each other.</summary>
