@@ -11,6 +11,9 @@ internal interface IDoozerGrainStorage
 
     ValueCodec Codec { get; }
 
-    /// <summary>Reads the states of the grains whose ID has a prefix, page by page, so they may change meanwhile.</summary>
+    /// <summary>Returns false only if a linearizable read finds no state of a grain whose ID has a prefix.</summary>
+    Task<bool> MayHaveStatesAsync(string grainPrefix);
+
+    /// <summary>Reads at least the states of the grains whose ID has a prefix. They may change meanwhile.</summary>
     IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken);
 }

@@ -35,18 +35,30 @@ internal sealed class DoozerGrainStorage(
     public IAsyncEnumerable<StoredState> ListAsync(CancellationToken cancellationToken) =>
         files.ListAsync(doozer, Codec, cancellationToken);
 
+    public async Task<bool> MayHaveStatesAsync(string grainPrefix)
+    {
+        var read = DoozerRead.Linearizable;
+        foreach (var glob in files.GlobsOf(grainPrefix))
+        {
+            var page = await doozer.ReadPageAsync(glob, after: null, limit: 1, read).ConfigureAwait(false);
+            if (page.Entries.Length > 0 || page.HasMore)
+            {
+                return true;
+            }
+
+            read = DoozerRead.AtLeast(page.Revision);
+        }
+
+        return false;
+    }
+
     public async IAsyncEnumerable<T> ScanAsync<T>(
         string grainPrefix, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var glob = $"{files.Root}/{DoozerPath.Escape(grainPrefix)}*/*";
-        string? after = null;
-        DoozerPage page;
-        do
+        foreach (var glob in files.GlobsOf(grainPrefix))
         {
-            page = await doozer.ReadPageAsync(glob, after, ScanPageFiles, default, cancellationToken).ConfigureAwait(false);
-            foreach (var file in page.Entries)
+            await foreach (var file in ReadPagesAsync(glob, cancellationToken).ConfigureAwait(false))
             {
-                after = file.Path;
                 if (!OrleansFiles.IsLeftByClear(file.Path, file.Value.Span)
                     && serializer.Deserialize<T>(Codec.Decode(file.Path, file.Value)) is { } state)
                 {
@@ -54,7 +66,6 @@ internal sealed class DoozerGrainStorage(
                 }
             }
         }
-        while (page.HasMore);
     }
 
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
@@ -147,6 +158,24 @@ internal sealed class DoozerGrainStorage(
             // The state may fit only without the record, or an access token may cover only its path. A listing reports the gap.
             return await commit(null).ConfigureAwait(false);
         }
+    }
+
+    // A walk needs the history of its first revision, which a long scan outlasts.
+    private async IAsyncEnumerable<DoozerEntry> ReadPagesAsync(
+        string glob, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        string? after = null;
+        DoozerPage page;
+        do
+        {
+            page = await doozer.ReadPageAsync(glob, after, ScanPageFiles, default, cancellationToken).ConfigureAwait(false);
+            foreach (var file in page.Entries)
+            {
+                after = file.Path;
+                yield return file;
+            }
+        }
+        while (page.HasMore);
     }
 
     private Task<TransactionResult> SetAsync(

@@ -9,6 +9,26 @@ internal sealed class StateFiles(string serviceId, string storage)
 
     public string Of(GrainId grain, string state) => OrleansFiles.StateFile(Root, grain.ToString(), state);
 
+    /// <summary>
+    /// Returns globs that cover the states of all grains whose ID has a prefix. A shortened name keeps only the beginning of its
+    /// ID, so they can cover other grains too.
+    /// </summary>
+    public IEnumerable<string> GlobsOf(string grainPrefix)
+    {
+        var whole = $"{Root}/{DoozerPath.Escape(grainPrefix)}";
+        var example = OrleansFiles.StateFile(Root, grainPrefix + new string('x', DoozerPath.DefaultMaxLength), "state");
+        var kept = example[..example.LastIndexOf(DoozerPath.HashMarker, StringComparison.Ordinal)];
+        if (whole.Length < DoozerPath.DefaultMaxLength - "*/*".Length)
+        {
+            yield return whole + "*/*";
+        }
+
+        if (!kept.StartsWith(whole, StringComparison.Ordinal))
+        {
+            yield return $"{kept}{DoozerPath.HashMarker}*/*";
+        }
+    }
+
     /// <summary>Lists the states as of one revision, without those that are cleared.</summary>
     public async IAsyncEnumerable<StoredState> ListAsync(
         IDoozer doozer, ValueCodec codec, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -11,6 +11,9 @@ namespace Orleans.Doozer.Streaming;
 internal sealed class QueueWorker(IServiceProvider services, StreamStore store, int queue, BatchDecoder decoder, ReaderLog log)
 {
     private readonly SubscriptionFinder _finder = services.GetRequiredKeyedService<SubscriptionFinder>(store.Provider);
+    private readonly SubscribedNamespaces _namespaces =
+        new(OrleansInternals.FindRecordStorage(services, store.Provider), store.Provider, store.Time);
+
     private readonly SubscriberCaller _caller = new(services, store.Provider);
     private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys);
     private readonly BacklogMeter _meter = services.GetRequiredService<BacklogMeter>();
@@ -24,7 +27,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         using var scope = UnsampledScope.Start();
         try
         {
-            var subscriptions = await _finder.FindAsync(lookup.Stream);
+            var subscriptions = await _finder.FindAsync(lookup.Stream, _namespaces);
             log.Found(lookup.Stream, subscriptions);
             return subscriptions;
         }

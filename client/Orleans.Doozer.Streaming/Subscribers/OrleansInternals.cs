@@ -2,7 +2,9 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
+using Orleans.Providers;
 using Orleans.Providers.Streams.Common;
+using Orleans.Storage;
 using Orleans.Streams;
 
 #pragma warning disable CA2007 // A reader's calls must continue on its agent's scheduler.
@@ -83,6 +85,14 @@ internal sealed class OrleansInternals
 
     /// <summary>Determines whether a silo has Orleans' streams at all. A <c>doozerd</c> node does not.</summary>
     public static bool HasStreams(GrainManifest silo) => silo.Grains.ContainsKey(GrainType.Create(RendezvousGrain));
+
+    /// <summary>Returns the storage that Orleans chooses for a provider's subscriptions, if it is a Doozer storage.</summary>
+    public static IDoozerGrainStorage? FindRecordStorage(IServiceProvider services, string provider)
+    {
+        var storage = services.GetKeyedService<IGrainStorage>(provider)
+            ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
+        return storage as IDoozerGrainStorage;
+    }
 
     public IStreamPubSub GetPubSub(IServiceProvider services, StreamPubSubType type) =>
         (IStreamPubSub)_pubSub.Invoke(services.GetRequiredService(_runtime), type)!;

@@ -33,12 +33,12 @@ internal sealed class SubscriptionFinder
     /// <summary>Records the implicit subscribers of the active silos, unless that was done a moment ago.</summary>
     public Task RecordImplicitSubscribersAsync() => _implicit?.GetAsync() ?? Task.CompletedTask;
 
-    public async Task<List<Subscription>> FindAsync(StreamId id)
+    public async Task<List<Subscription>> FindAsync(StreamId id, SubscribedNamespaces namespaces)
     {
         var stream = new QualifiedStreamId(_store.Provider, id);
         var startedAt = _store.Time.GetTimestamp();
         var found = new List<Subscription>();
-        if (_hasExplicit)
+        if (_hasExplicit && await namespaces.MayHaveSubscriptionsAsync(id))
         {
             foreach (var each in await _orleans.GetConsumersAsync(_grains, stream))
             {

@@ -1,6 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Providers;
-using Orleans.Storage;
 using Orleans.Streams;
 
 namespace Orleans.Doozer.Streaming;
@@ -15,10 +13,8 @@ internal static class ProducerCleanup
 
     public static async Task RunAsync(IServiceProvider services, string provider, SiloSurvey survey, CancellationToken token)
     {
-        // Orleans chooses the storage in this order. Other kinds of storage cannot be listed.
-        var storage = services.GetKeyedService<IGrainStorage>(provider)
-            ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
-        if (storage is not IDoozerGrainStorage records)
+        // Other kinds of storage cannot be listed.
+        if (OrleansInternals.FindRecordStorage(services, provider) is not { } records)
         {
             return;
         }
@@ -27,7 +23,8 @@ internal static class ProducerCleanup
         var orleans = services.GetRequiredService<OrleansInternals>();
         var pubSub = orleans.GetPubSub(services, StreamPubSubType.ExplicitGrainBasedOnly);
         await Parallel.ForEachAsync(
-            orleans.ListProducersAsync(records, provider, token).Where(each => HasDeparted(each.Producer)),
+            orleans.ListProducersAsync(records, provider, token)
+                .Where(each => each.Stream.ProviderName == provider && HasDeparted(each.Producer)),
             new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = token },
             (each, stopping) => new(pubSub.UnregisterProducer(each.Stream, each.Producer, stopping))).ConfigureAwait(false);
 

@@ -31,6 +31,31 @@ public sealed class StreamDeliveryTests
         await application.ExpectAsync([.. racing, .. others], [0]);
     }
 
+    [Theory]
+    [InlineData("a/b *", 1, false)]
+    [InlineData("\u00e9", 300, false)]
+    [InlineData("n", 20, false)]
+    [InlineData("n", 300, false)]
+    [InlineData("", 0, false)]
+    [InlineData("n", 1, true)]
+    public async Task FirstSubscription_OfANamespaceThatWasJustRead_GetsTheNextEvent(string part, int repeats, bool isInMemory)
+    {
+        await using var application = new StreamApplication
+        {
+            AddToSilo = silo => (isInMemory ? silo.AddMemoryGrainStorage(Provider) : silo).AddDoozerStreams(Provider),
+        };
+        await application.StartAsync();
+        var stream = application.StreamOf(new('k', 300), string.Concat(Enumerable.Repeat(part, repeats)));
+        await stream.OnNextAsync(new(0));
+        await application.UntilFilesAsync(queued: 0);
+
+        await stream.SubscribeAsync(application.Inbox.ObserverOf("first"));
+        await stream.OnNextAsync(new(1));
+
+        await application.UntilFilesAsync(queued: 0);
+        Assert.Equal(1, Assert.Single(application.Inbox.Deliveries).Number);
+    }
+
     [Fact]
     public async Task Subscriber_UnsubscribesWhileItFails_ReleasesItsEventsAndTheOtherGetsAll()
     {
