@@ -5,6 +5,9 @@ namespace Orleans.Doozer;
 /// <summary>Locates the files of one grain storage.</summary>
 internal sealed class StateFiles(string serviceId, string storage)
 {
+    // This makes any ID too long for a name.
+    private static readonly string Padding = new('x', 256);
+
     public string Root { get; } = OrleansFiles.StorageDirectory(serviceId, storage);
 
     public string Of(GrainId grain, string state) => OrleansFiles.StateFile(Root, grain.ToString(), state);
@@ -16,7 +19,7 @@ internal sealed class StateFiles(string serviceId, string storage)
     public IEnumerable<string> GlobsOf(string grainPrefix)
     {
         var whole = $"{Root}/{DoozerPath.Escape(grainPrefix)}";
-        var example = OrleansFiles.StateFile(Root, grainPrefix + new string('x', DoozerPath.DefaultMaxLength), "state");
+        var example = OrleansFiles.StateFile(Root, grainPrefix + Padding, "state");
         var kept = example[..example.LastIndexOf(DoozerPath.HashMarker, StringComparison.Ordinal)];
         if (whole.Length < DoozerPath.DefaultMaxLength - "*/*".Length)
         {

@@ -24,7 +24,6 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
     /// <summary>Returns the subscriptions of a stream, or null if they are unknown.</summary>
     public async Task<List<Subscription>?> TryFindAsync(Lookup lookup, CancellationToken stopping)
     {
-        using var scope = UnsampledScope.Start();
         try
         {
             var subscriptions = await _finder.FindAsync(lookup.Stream, _namespaces);

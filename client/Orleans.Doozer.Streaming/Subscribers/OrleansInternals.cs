@@ -102,11 +102,14 @@ internal sealed class OrleansInternals
         (Task<PubSubSubscriptionState[]>)_getConsumers.Invoke(
             grains.GetGrain(_rendezvous, stream.ToString()), stream, NoCancellation)!;
 
+    /// <summary>Returns the interface that a reference to a subscriber needs. Resolving it is too slow for each call.</summary>
+    public GrainInterfaceType GetConsumerInterface(IServiceProvider services) =>
+        services.GetRequiredService<GrainInterfaceTypeResolver>().GetGrainInterfaceType(_consumer);
+
     /// <summary>Calls a subscriber with a batch and its publisher's request context.</summary>
     public async Task DeliverAsync(
-        IGrainFactory grains, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
+        IAddressable consumer, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
     {
-        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
         var id = GuidId.GetGuidId(subscription.Id);
         batch.ImportRequestContext();
 
@@ -127,11 +130,8 @@ internal sealed class OrleansInternals
     }
 
     /// <summary>Calls a subscriber's <c>OnErrorAsync</c>.</summary>
-    public Task SendErrorAsync(IGrainFactory grains, Subscription subscription, Exception error)
-    {
-        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
-        return (Task)_errorInStream.Invoke(consumer, GuidId.GetGuidId(subscription.Id), error, NoCancellation)!;
-    }
+    public Task SendErrorAsync(IAddressable consumer, Subscription subscription, Exception error) =>
+        (Task)_errorInStream.Invoke(consumer, GuidId.GetGuidId(subscription.Id), error, NoCancellation)!;
 
     /// <summary>Sends a command to the provider of one silo. The public method fails if any silo lacks the provider.</summary>
     public Task<object?> SendCommandAsync(IGrainFactory grains, SiloAddress silo, string provider, int command, object argument)

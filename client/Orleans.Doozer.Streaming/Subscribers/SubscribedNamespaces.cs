@@ -48,6 +48,7 @@ internal sealed class SubscribedNamespaces(IDoozerGrainStorage? records, string 
         // The other lookups of this turn share the read.
         await Task.Yield();
         _dueChecks.Remove(space);
+        using var scope = UnsampledScope.Start();
         if (!await storage.MayHaveStatesAsync($"{OrleansInternals.RendezvousGrain}/{provider}/{space}/"))
         {
             return false;

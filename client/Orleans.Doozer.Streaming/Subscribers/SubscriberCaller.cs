@@ -11,6 +11,9 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
 {
     private readonly OrleansInternals _orleans = services.GetRequiredService<OrleansInternals>();
     private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
+    private readonly GrainInterfaceType _consumer =
+        services.GetRequiredService<OrleansInternals>().GetConsumerInterface(services);
+
     private readonly IStreamFilter? _filter = services.GetKeyedService<IStreamFilter>(provider);
 
     /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
@@ -21,7 +24,7 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         {
             if (PassesFilter(subscription, batch, log))
             {
-                await _orleans.DeliverAsync(_grains, subscription, stream, batch);
+                await _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch);
             }
 
             return Answer.Handled;
@@ -45,10 +48,12 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
 
     /// <summary>Calls the subscriber's <c>OnErrorAsync</c>, as Orleans does after each attempt.</summary>
     public Task NotifyAsync(FailedAttempt attempt) => _orleans.SendErrorAsync(
-        _grains,
+        ReferenceTo(attempt.Subscription),
         attempt.Subscription,
         new StreamEventDeliveryFailureException(
             $"Events of the stream {provider}/{attempt.Stream} were not delivered in this attempt: {attempt.Answer.Reason}"));
+
+    private IAddressable ReferenceTo(Subscription subscription) => _grains.GetGrain(subscription.Subscriber, _consumer);
 
     // As in Orleans, a subscriber gets the whole batch if one event passes, or if the filter fails.
     private bool PassesFilter(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)

@@ -40,6 +40,7 @@ internal sealed class SubscriptionFinder
         var found = new List<Subscription>();
         if (_hasExplicit && await namespaces.MayHaveSubscriptionsAsync(id))
         {
+            using var scope = UnsampledScope.Start();
             foreach (var each in await _orleans.GetConsumersAsync(_grains, stream))
             {
                 found.Add(new(each.SubscriptionId.Guid, each.Consumer, IsImplicit: false) { FilterData = each.FilterData });
