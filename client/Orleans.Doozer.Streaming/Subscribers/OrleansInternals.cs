@@ -2,7 +2,9 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
+using Orleans.Providers;
 using Orleans.Providers.Streams.Common;
+using Orleans.Storage;
 using Orleans.Streams;
 
 #pragma warning disable CA2007 // A reader's calls must continue on its agent's scheduler.
@@ -84,6 +86,14 @@ internal sealed class OrleansInternals
     /// <summary>Determines whether a silo has Orleans' streams at all. A <c>doozerd</c> node does not.</summary>
     public static bool HasStreams(GrainManifest silo) => silo.Grains.ContainsKey(GrainType.Create(RendezvousGrain));
 
+    /// <summary>Returns the storage that Orleans chooses for a provider's subscriptions, if it is a Doozer storage.</summary>
+    public static IDoozerGrainStorage? FindRecordStorage(IServiceProvider services, string provider)
+    {
+        var storage = services.GetKeyedService<IGrainStorage>(provider)
+            ?? services.GetKeyedService<IGrainStorage>(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
+        return storage as IDoozerGrainStorage;
+    }
+
     public IStreamPubSub GetPubSub(IServiceProvider services, StreamPubSubType type) =>
         (IStreamPubSub)_pubSub.Invoke(services.GetRequiredService(_runtime), type)!;
 
@@ -92,11 +102,14 @@ internal sealed class OrleansInternals
         (Task<PubSubSubscriptionState[]>)_getConsumers.Invoke(
             grains.GetGrain(_rendezvous, stream.ToString()), stream, NoCancellation)!;
 
+    /// <summary>Returns the interface that a reference to a subscriber needs. Resolving it is too slow for each call.</summary>
+    public GrainInterfaceType GetConsumerInterface(IServiceProvider services) =>
+        services.GetRequiredService<GrainInterfaceTypeResolver>().GetGrainInterfaceType(_consumer);
+
     /// <summary>Calls a subscriber with a batch and its publisher's request context.</summary>
     public async Task DeliverAsync(
-        IGrainFactory grains, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
+        IAddressable consumer, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
     {
-        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
         var id = GuidId.GetGuidId(subscription.Id);
         batch.ImportRequestContext();
 
@@ -117,11 +130,8 @@ internal sealed class OrleansInternals
     }
 
     /// <summary>Calls a subscriber's <c>OnErrorAsync</c>.</summary>
-    public Task SendErrorAsync(IGrainFactory grains, Subscription subscription, Exception error)
-    {
-        var consumer = grains.GetGrain(subscription.Subscriber).AsReference(_consumer);
-        return (Task)_errorInStream.Invoke(consumer, GuidId.GetGuidId(subscription.Id), error, NoCancellation)!;
-    }
+    public Task SendErrorAsync(IAddressable consumer, Subscription subscription, Exception error) =>
+        (Task)_errorInStream.Invoke(consumer, GuidId.GetGuidId(subscription.Id), error, NoCancellation)!;
 
     /// <summary>Sends a command to the provider of one silo. The public method fails if any silo lacks the provider.</summary>
     public Task<object?> SendCommandAsync(IGrainFactory grains, SiloAddress silo, string provider, int command, object argument)

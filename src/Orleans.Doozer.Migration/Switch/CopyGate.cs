@@ -16,6 +16,8 @@ internal sealed class CopyGate(IServiceProvider silo, IReadOnlyList<string> stor
 
     private volatile bool _isOpen = isOpen;
 
+    public bool IsOpen => _isOpen;
+
     public Task RunAsync(Func<Task> call, CancellationToken cancellationToken) =>
         _isOpen ? call() : CheckAndRunAsync(call, cancellationToken);
 

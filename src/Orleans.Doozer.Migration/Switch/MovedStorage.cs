@@ -24,6 +24,10 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken token) =>
         gate.RunAsync(() => doozer.ClearStateAsync(stateName, grainId, grainState, token), token);
 
+    // An unfinished copy may lack a state. The caller then asks its grain, which the gate fails.
+    public Task<bool> MayHaveStatesAsync(string grainPrefix) =>
+        gate.IsOpen ? ((IDoozerGrainStorage)doozer).MayHaveStatesAsync(grainPrefix) : Task.FromResult(true);
+
     public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
         ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);
 
