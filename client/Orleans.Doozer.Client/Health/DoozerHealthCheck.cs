@@ -23,7 +23,7 @@ internal sealed class DoozerHealthCheck(Func<IDoozer> getClient, TimeSpan timeou
         var settings = new SettingsHealthCheck(workers.OfType<ISettingsSource>());
 
         // The lowest status is the worst.
-        if (settings.FindFailure(context.Registration.FailureStatus) is { } unloaded && unloaded.Status < result.Status)
+        if (settings.FindFailure(context) is { } unloaded && unloaded.Status < result.Status)
         {
             return unloaded;
         }
