@@ -79,6 +79,24 @@ public sealed class SingleCallTests(RedisFixture servers) : RedisTest(servers)
     }
 
     [Fact]
+    public async Task Silo_OnlyRemindersMove_ServesThemOnlyAfterTheCopy()
+    {
+        await Redis.RunAsync(shop => shop.Listener("first").StartAsync());
+        var app = Move(Redis);
+        app.Configure = move => move.SkippedStorages.UnionWith(Shop.Storages);
+        await app.RunOnDoozerAsync(async shop =>
+        {
+            var reminders = shop.Services.GetRequiredService<IReminderTable>();
+            await Assert.ThrowsAsync<OrleansException>(() => reminders.ReadRows(GrainId.Parse("listener/first")));
+            Assert.Equal(HealthStatus.Unhealthy, await CheckAsync(shop));
+        });
+
+        await app.SucceedsAsync("in finish overwrite");
+
+        await app.RunOnDoozerAsync(async shop => Assert.Equal(HealthStatus.Healthy, await CheckAsync(shop)));
+    }
+
+    [Fact]
     public async Task Silo_AspireSettingsAndRedisIsOff_StartsAndKeepsItsSerializer()
     {
         var isOff = false;

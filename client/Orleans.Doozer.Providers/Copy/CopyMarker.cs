@@ -54,10 +54,10 @@ internal sealed class CopyMarker
         return marker.Bytes is null ? 0 : 1;
     }
 
-    /// <summary>Reports a source that no last pass has filled.</summary>
-    public static async Task CheckSourceAsync(CopyScope scope, PassLog log, CancellationToken cancellationToken)
+    /// <summary>Stops the pass if its source is a copy that no last pass has filled.</summary>
+    public static async Task CheckSourceAsync(CopyScope scope, CancellationToken cancellationToken)
     {
-        if (scope.Storages.Count == 0)
+        if (scope.Storages.Count == 0 || scope.Copy.AcceptSource)
         {
             return;
         }
@@ -68,18 +68,12 @@ internal sealed class CopyMarker
             return;
         }
 
-        const string Doubt = "No last pass has filled the source, so the target may have newer data.";
-        if (scope.Copy.RequireFinishedSource)
+        if (record.Bytes is not null || scope.Copy.RequireFinishedSource)
         {
             throw new CopyException(
                 CopyProblemKind.UnfinishedSource,
-                $"{Doubt} To abandon the move, start the silos on the target without a pass. Only if the source has all the "
-                    + "data, set AcceptSource=true, or turn off RequireFinishedSource in your own ProviderCopy.");
-        }
-
-        if (record.Bytes is not null)
-        {
-            log.Warn(Doubt);
+                "No last pass has filled the source, so the target may have newer data. To abandon the move, start the silos on "
+                    + "the target without a pass. Only if the source has all the data, set AcceptSource=true.");
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class CopyPass(CopyScope scope, PassLog log, CancellationToken c
             log.Warn(warning);
         }
 
-        await CopyMarker.CheckSourceAsync(scope, log, cancellationToken).ConfigureAwait(false);
+        await CopyMarker.CheckSourceAsync(scope, cancellationToken).ConfigureAwait(false);
         var marker = await CopyMarker.ReadAsync(scope, targetSilos.ConvertAll(silo => silo.Address), cancellationToken)
             .ConfigureAwait(false);
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Providers;
 
 namespace Orleans.Doozer;
 
@@ -34,13 +35,11 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
     public static async Task<CopyStatus> ReadAsync(IServiceProvider silo, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(silo);
-        var storages = silo.GetServices<RegisteredStorage>().ToLookup(storage => storage.Name);
         try
         {
-            // A marker in a later storage is left over from a pass that skipped the earlier ones.
-            foreach (var name in CopyMarker.OrderStorages(storages.Select(storage => storage.Key)))
+            foreach (var storage in ListMarkerStorages(silo))
             {
-                if (await ReadAsync(silo, storages[name].Last(), cancellationToken).ConfigureAwait(false) is { } status)
+                if (await ReadAsync(silo, storage, cancellationToken).ConfigureAwait(false) is { } status)
                 {
                     return status;
                 }
@@ -56,6 +55,23 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
             CopyStage.NoMarker,
             "The silo's Doozer storages have no marker of a copy, so they may lack the application's earlier state. If it should "
                 + "have moved, stop the silos, and check the ServiceId and the data directory or the cluster's URI.");
+    }
+
+    private static IEnumerable<RegisteredStorage> ListMarkerStorages(IServiceProvider silo)
+    {
+        // A marker in a later storage is left over from a pass that skipped the earlier ones.
+        var storages = silo.GetServices<RegisteredStorage>().ToLookup(storage => storage.Name);
+        foreach (var name in CopyMarker.OrderStorages(storages.Select(storage => storage.Key)))
+        {
+            yield return storages[name].Last();
+        }
+
+        // A copy of only reminders has its marker in the default storage, which the silo may keep elsewhere.
+        const string Default = ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
+        if (!storages.Contains(Default) && silo.GetService<RegisteredReminders>() is { } reminders)
+        {
+            yield return new(Default, reminders.Store);
+        }
     }
 
     private static async Task<CopyStatus?> ReadAsync(IServiceProvider silo, RegisteredStorage storage, CancellationToken token)
@@ -88,3 +104,6 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
 
 /// <summary>A Doozer grain storage of the silo.</summary>
 internal sealed record RegisteredStorage(string Name, ProviderStore Store);
+
+/// <summary>The store of the silo's Doozer reminders.</summary>
+internal sealed record RegisteredReminders(ProviderStore Store);

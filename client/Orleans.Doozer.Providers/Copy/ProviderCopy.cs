@@ -10,8 +10,6 @@ namespace Orleans.Doozer;
 /// </remarks>
 public sealed class ProviderCopy
 {
-    private readonly bool? _requireFinishedSource;
-
     /// <summary>Creates a copy. It makes no call before its first pass.</summary>
     /// <param name="serviceId">The application's <c>ServiceId</c>, which is the same on both sides.</param>
     /// <param name="source">The providers that have the data.</param>
@@ -30,13 +28,12 @@ public sealed class ProviderCopy
     /// back needs this. No pass writes to a target on which a silo runs.</summary>
     public bool Overwrite { get; init; }
 
-    /// <summary>Gets whether the pass stops unless a last pass has filled the source. The default is <see cref="Overwrite"/>,
-    /// because incomplete data would then replace the real data.</summary>
-    public bool RequireFinishedSource
-    {
-        get => _requireFinishedSource ?? Overwrite;
-        init => _requireFinishedSource = value;
-    }
+    /// <summary>Gets whether the pass also stops if no pass has written to the source. Set it for the way back, where incomplete
+    /// data would replace the real data. A source with an unfinished copy stops the pass in either case.</summary>
+    public bool RequireFinishedSource { get; init; }
+
+    /// <summary>Gets whether the source has all the data, although no last pass has filled it.</summary>
+    public bool AcceptSource { get; init; }
 
     /// <summary>Gets the names of the grain storages that are not copied, such as one that stays in its database.</summary>
     public ISet<string> SkippedStorages { get; } = new HashSet<string>(StringComparer.Ordinal);

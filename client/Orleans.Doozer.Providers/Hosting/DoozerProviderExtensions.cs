@@ -104,6 +104,7 @@ public static class DoozerProviderExtensions
             builder.Services, provider => provider.GetRequiredService<IOptions<DoozerReminderOptions>>().Value.Store);
         GeneratedCode.AddTo(builder.Services, typeof(IReminderTable));
         builder.AddReminders().Services
+            .AddSingleton(new RegisteredReminders(store))
             .RemoveAll<IReminderTable>()
             .AddSingleton<IReminderTable>(provider => new DoozerReminderTable(
                 store.GetClient(provider),

@@ -54,7 +54,8 @@ internal sealed class CopyPlan : IAsyncDisposable
         var copy = new ProviderCopy(Ids.ServiceId, source, target)
         {
             Overwrite = overwrite,
-            RequireFinishedSource = !movesIn && !_application.ReadFlag("AcceptSource"),
+            RequireFinishedSource = !movesIn,
+            AcceptSource = _application.ReadFlag(nameof(ProviderCopy.AcceptSource)),
             SkipReminders = !_application.MovesReminders,
             EmptyReminders = _application.ReadFlag(nameof(ProviderCopy.EmptyReminders)),
             Identify = _options.Identify,

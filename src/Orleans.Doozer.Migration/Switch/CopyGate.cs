@@ -1,16 +1,15 @@
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Orleans.Doozer.Migration;
 
 /// <summary>
-/// Fails the calls of moved storages, and the silo's readiness, until it has read the marker of a finished copy. Once it has
-/// opened, it reads nothing more.
+/// Fails the calls of moved storages and reminders, and the silo's readiness, until it has read the marker of a finished copy.
+/// Once it has opened, it reads nothing more.
 /// </summary>
 /// <param name="silo">The silo's services.</param>
-/// <param name="storages">The names of the storages that are not skipped.</param>
+/// <param name="movesData">Determines whether the silo has any storage or reminders that need a copy.</param>
 /// <param name="isOpen">Whether the silo may serve without a finished copy.</param>
-internal sealed class CopyGate(IServiceProvider silo, IReadOnlyList<string> storages, bool isOpen) : IHealthCheck
+internal sealed class CopyGate(IServiceProvider silo, Func<bool> movesData, bool isOpen) : IHealthCheck
 {
     public const string Setting = "StartWithoutCopy";
 
@@ -21,10 +20,13 @@ internal sealed class CopyGate(IServiceProvider silo, IReadOnlyList<string> stor
     public Task RunAsync(Func<Task> call, CancellationToken cancellationToken) =>
         _isOpen ? call() : CheckAndRunAsync(call, cancellationToken);
 
+    /// <exception cref="OrleansException">The copy has not finished.</exception>
+    public Task PassAsync() => RunAsync(() => Task.CompletedTask, CancellationToken.None);
+
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (_isOpen || storages.All(silo.GetRequiredService<OldStorages>().IsInMemory))
+        if (_isOpen || !movesData())
         {
             return HealthCheckResult.Healthy();
         }

@@ -35,13 +35,20 @@ internal static class ProviderSwitch
         }
 
         storages.ForEach(name => AdoptStorage(silo.Services, name));
+        if (silo.MovesReminders)
+        {
+            AdoptReminders(silo.Services);
+        }
     }
 
     private static void AddGate(Application silo, List<string> storages)
     {
         var isOpen = silo.ReadFlag(CopyGate.Setting);
-        silo.Services.AddSingleton(services => new CopyGate(services, storages, isOpen));
+        silo.Services.AddSingleton(services => new CopyGate(services, () => MovesData(services), isOpen));
         silo.Services.AddHealthChecks().AddCheck<CopyGate>("doozer-copy", failureStatus: null, ["ready"], MarkerTimeout);
+
+        bool MovesData(IServiceProvider services) =>
+            silo.MovesReminders || !storages.TrueForAll(services.GetRequiredService<OldStorages>().IsInMemory);
     }
 
     private static void UseSeparateCluster(Application silo, List<string> storages)
@@ -70,6 +77,13 @@ internal static class ProviderSwitch
         {
             silo.Services.RemoveAllKeyed<IGrainStorage>(name);
         }
+    }
+
+    private static void AdoptReminders(IServiceCollection services)
+    {
+        var createDoozer = services.Last(service => service.ServiceType == typeof(IReminderTable)).ImplementationFactory!;
+        services.RemoveAll<IReminderTable>().AddSingleton<IReminderTable>(
+            silo => new MovedReminders((IReminderTable)createDoozer(silo), silo.GetRequiredService<CopyGate>()));
     }
 
     // The serializer must come from the silo's own container, because it binds the grain references in a state to that silo.

@@ -139,11 +139,11 @@ public sealed class GuardTests : PassTest
     }
 
     [Theory]
-    [InlineData(null, false, 0)]
-    [InlineData("{", false, 1)]
-    [InlineData("""{"isSealed":false,"clusterId":"blue","silos":[]}""", false, 1)]
-    [InlineData("""{"isSealed":true,"clusterId":"blue","silos":[]}""", true, 0)]
-    public async Task WayBack_SourcesMarker_DecidesWhetherItsDataIsTrusted(string? marker, bool isFinished, int warnings)
+    [InlineData(null, true, false)]
+    [InlineData("{", false, false)]
+    [InlineData("""{"isSealed":false,"clusterId":"blue","silos":[]}""", false, false)]
+    [InlineData("""{"isSealed":true,"clusterId":"blue","silos":[]}""", true, true)]
+    public async Task Pass_SourcesMarker_DecidesWhetherItsDataIsTrusted(string? marker, bool isWayBack, bool isFinished)
     {
         Use(KeyFormat.Ids);
         Source.Storages["named"] = new(KeyFormat.Ids);
@@ -152,12 +152,12 @@ public sealed class GuardTests : PassTest
             Source.Put(Marker, marker);
         }
 
-        RequireFinishedSource = true;
+        RequireFinishedSource = isWayBack;
         var strict = await RehearseAsync();
-        RequireFinishedSource = false;
+        AcceptSource = true;
 
         Assert.Equal(isFinished ? [] : [UnfinishedSource], strict.Problems.Select(problem => problem.Kind));
-        Assert.Equal(warnings, (await AssertMovesAsync()).Warnings.Count);
+        await AssertMovesAsync();
     }
 
     [Theory]

@@ -13,6 +13,8 @@ public abstract class PassTest
 
     protected bool RequireFinishedSource { get; set; }
 
+    protected bool AcceptSource { get; set; }
+
     protected bool SkipReminders { get; set; }
 
     protected bool EmptyReminders { get; set; }
@@ -79,6 +81,7 @@ public abstract class PassTest
     {
         var copy = new ProviderCopy(serviceId, source ?? Source.CreateSide(), target ?? Target.CreateSide())
         {
+            AcceptSource = AcceptSource,
             EmptyReminders = EmptyReminders,
             EmptyStorages = { "named", "PubSubStore" },
             Identify = Identify,
