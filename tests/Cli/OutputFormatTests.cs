@@ -118,12 +118,15 @@ public sealed class OutputFormatTests
     [Fact]
     public async Task Wait_TimesOut_ReportsIt()
     {
-        await using var peer = new ScriptedPeer(async connection => await connection.WaitForClientToLeaveAsync());
-
         var run = new CommandRun();
-        Task<CommandResult> command = run.RunAsync(["-a", peer.Uri, "-r", "1", "wait", "-t", "1ms", "/x"], []);
-        await run.Time.PassAsync(TimeSpan.FromMilliseconds(1));
-        CommandResult result = await command;
+        await using var peer = new ScriptedPeer(async connection =>
+        {
+            await connection.ExpectAsync(DoozerVerb.Wait);
+            run.Time.Advance(TimeSpan.FromMilliseconds(1));
+            await connection.WaitForClientToLeaveAsync();
+        });
+
+        CommandResult result = await run.RunAsync(["-a", peer.Uri, "-r", "1", "wait", "-t", "1ms", "/*"], []);
 
         Assert.Equal((2, "", "Error: no change within the timeout (-t)\n"), (result.ExitCode, result.Output, result.Error));
     }

@@ -31,7 +31,8 @@ public sealed class PartitionedWaitTests
             await stop.CancelAsync();
         });
 
-        CommandResult result = await _run.RunAsync(["-a", $"{partitioned.Uri}&ca={healthy.Address}", .. line.Split(' ')], [], stop.Token);
+        string uri = $"{partitioned.Uri}&ca={healthy.Address}";
+        CommandResult result = await _run.RunAsync(["-a", uri, .. line.Split(' ')], [], stop.Token);
 
         Assert.Equal((0, expected), (result.ExitCode, result.Output));
     }
@@ -39,6 +40,9 @@ public sealed class PartitionedWaitTests
     [Theory]
     [InlineData("-r 5 wait /leader/*")]
     [InlineData("-r 5 -t 8s wait /leader/*")]
+    [InlineData("-r 5 -t 4s wait /leader/*")]
+    [InlineData("-r 5 -t 4s watch /leader/*")]
+    [InlineData("-t 85s leader --watch x")]
     [InlineData("-r 5 watch /leader/*")]
     [InlineData("leader --watch x")]
     public async Task Command_NoOtherAddress_Fails(string line)
@@ -69,6 +73,30 @@ public sealed class PartitionedWaitTests
         { IsOld = false };
 
         CommandResult result = await _run.RunAsync(["-a", peer.Uri, "-r", "5", "wait", "/*"], []);
+
+        Assert.Equal((0, "/x 6 del 0\n\n"), (result.ExitCode, result.Output));
+    }
+
+    [Theory]
+    [InlineData("wait")]
+    [InlineData("watch")]
+    public async Task Timeout_NodeWasBehind_PrintsTheMissedChange(string verb)
+    {
+        bool hasCaughtUp = false;
+        var change = new FileChange { File = new() { Path = "/x", Rev = 6 }, Kind = (int)DoozerEventKind.Delete };
+        await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(request =>
+        {
+            hasCaughtUp |= request.Verb == DoozerVerb.Read;
+            if (request.Verb != DoozerVerb.Follow)
+            {
+                return new();
+            }
+
+            return hasCaughtUp ? new() { Value = new FollowAnswer { Changes = { change } }.ToByteString() } : PollInVain();
+        }))
+        { IsOld = false };
+
+        CommandResult result = await _run.RunAsync(["-a", peer.Uri, "-r", "5", "-t", "1s", verb, "/*"], []);
 
         Assert.Equal((0, "/x 6 del 0\n\n"), (result.ExitCode, result.Output));
     }

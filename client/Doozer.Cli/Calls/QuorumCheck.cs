@@ -16,9 +16,6 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
 
     private volatile Outage? _outage;
 
-    /// <summary>Gets whether the latest check found no quorum.</summary>
-    internal bool IsFailing => _outage is not null;
-
     /// <summary>Gets or sets the callback for the first failed check of an outage.</summary>
     internal Action Lost { get; set; } = static () => { };
 
@@ -30,14 +27,20 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
     /// <summary>Marks the end of an outage.</summary>
     internal void Reset() => _outage = null;
 
-    /// <summary>Sends one linearizable read.</summary>
+    /// <summary>Sends one linearizable read. If it succeeds, the node has every acknowledged write.</summary>
+    internal async Task<bool> HasQuorumAsync(CancellationToken cancellationToken)
+    {
+        var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
+        Response response = await caller.CallAsync(read, cancellationToken);
+        return TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable;
+    }
+
+    /// <summary>Checks the quorum once, and tracks the length of an outage.</summary>
     /// <exception cref="CommandException">The checks have failed for the outage timeout.</exception>
     internal async Task CheckAsync(CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
-        var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
-        Response response = await caller.CallAsync(read, cancellationToken);
-        if (TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable)
+        if (await HasQuorumAsync(cancellationToken))
         {
             Reset();
         }

@@ -148,6 +148,7 @@ internal sealed class CommandTree
         {
             OwnValues = verb.OwnOptions.ToDictionary(option => option.Name, option => option.Read(parsed, verb.Name)),
             Command = given[^commandLength..],
+            HasTimedOut = () => deadline.IsCancellationRequested,
             StopTimeout = () => deadline.CancelAfter(Timeout.InfiniteTimeSpan),
             StartTimeout = () => deadline.CancelAfter(
                 values.Timeout > TimeSpan.Zero && !verb.HandlesTimeout ? values.Timeout : Timeout.InfiniteTimeSpan),

@@ -28,6 +28,9 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     /// <summary>Starts the command's timeout, which excludes the time spent waiting for input.</summary>
     internal Action StartTimeout { get; init; } = () => { };
 
+    /// <summary>Determines whether the timeout, rather than an interrupt, has canceled the command.</summary>
+    internal Func<bool> HasTimedOut { get; init; } = () => false;
+
     internal Action StopTimeout { private get; init; } = () => { };
 
     /// <summary>The validated values of <see cref="Verb.OwnOptions"/>, by name.</summary>

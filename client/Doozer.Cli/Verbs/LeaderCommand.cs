@@ -66,6 +66,7 @@ internal sealed class LeaderCommand : Verb
         VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
         (long, ByteString) last = (-1, ByteString.Empty);
+        ChangeFeed? feed = null;
         try
         {
             while (true)
@@ -81,14 +82,10 @@ internal sealed class LeaderCommand : Verb
 
                 try
                 {
-                    var feed = new ChangeFeed(session, path, revision + 1);
+                    feed = new(session, path, revision + 1);
                     while (true)
                     {
-                        foreach (FileChange change in await feed.ReadAsync(cancellationToken))
-                        {
-                            bool leads = change.Kind != (int)DoozerEventKind.Delete;
-                            await PrintAsync(change.File.Rev, leads ? change.File.Value : null);
-                        }
+                        await PrintChangesAsync(await feed.ReadAsync(cancellationToken));
                     }
                 }
                 catch (ServerErrorException exception) when (exception.Code == ServerError.TooLate)
@@ -97,10 +94,24 @@ internal sealed class LeaderCommand : Verb
                 }
             }
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.HasTimedOut() && feed is not null)
+        {
+            await PrintChangesAsync(await feed.CatchUpAsync(context.Console.Time));
+            return ExitCode.Success;
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && !context.HasTimedOut())
         {
             // An interrupt is the normal way to stop a watch.
             return ExitCode.Success;
+        }
+
+        async Task PrintChangesAsync(IReadOnlyList<FileChange> changes)
+        {
+            foreach (FileChange change in changes)
+            {
+                bool leads = change.Kind != (int)DoozerEventKind.Delete;
+                await PrintAsync(change.File.Rev, leads ? change.File.Value : null);
+            }
         }
 
         Task PrintAsync(long revision, ByteString? value)
@@ -108,7 +119,7 @@ internal sealed class LeaderCommand : Verb
             last = value is null ? (DoozerRevision.Missing, ByteString.Empty) : (revision, value);
             string state = value is null ? "nobody" : $"leads {ServerError.Printable(value.ToStringUtf8())}";
             context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{revision} {state}\n"));
-            return context.Output.FlushAsync(cancellationToken);
+            return context.Output.FlushAsync(context.HasTimedOut() ? CancellationToken.None : cancellationToken);
         }
     }
 }

@@ -42,7 +42,8 @@ internal sealed class WaitCommand : Verb
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : Timeout.InfiniteTimeSpan;
         using var deadline = new CancellationTokenSource(timeout, context.Console.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-
+        var feed = new ChangeFeed(session, context.Path, revision);
+        IReadOnlyList<FileChange> changes;
         try
         {
             if (await context.GetDirectoryHintAsync(session, limit.Token) is { } hint)
@@ -50,19 +51,19 @@ internal sealed class WaitCommand : Verb
                 context.Console.WriteError(hint);
             }
 
-            var feed = new ChangeFeed(session, context.Path, revision);
-            IReadOnlyList<FileChange> changes = await feed.ReadAsync(limit.Token, limit: 1);
-            ChangeRecord.From(changes[0]).WriteTo(context.Output, context.Get(Long));
-            return ExitCode.Success;
+            changes = await feed.ReadAsync(limit.Token, limit: 1);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            if (session.Quorum.IsFailing)
-            {
-                throw QuorumCheck.CreateError();
-            }
+            changes = await feed.CatchUpAsync(context.Console.Time, limit: 1);
+        }
 
+        if (changes.Count == 0)
+        {
             throw new CommandException("no change within the timeout (-t)");
         }
+
+        ChangeRecord.From(changes[0]).WriteTo(context.Output, context.Get(Long));
+        return ExitCode.Success;
     }
 }

@@ -34,21 +34,26 @@ internal sealed class WatchCommand : Verb
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
         session.ReportOutages();
+        ChangeFeed? feed = null;
         try
         {
-            long revision = await context.GetRevisionAsync(session, cancellationToken);
+            feed = new(session, context.Path, await context.GetRevisionAsync(session, cancellationToken));
             if (await context.GetDirectoryHintAsync(session, cancellationToken) is { } hint)
             {
                 context.Console.WriteError(hint);
             }
 
-            var feed = new ChangeFeed(session, context.Path, revision);
             while (true)
             {
                 await PrintAsync(context, await feed.ReadAsync(cancellationToken), cancellationToken);
             }
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.HasTimedOut() && feed is not null)
+        {
+            await PrintAsync(context, await feed.CatchUpAsync(context.Console.Time), CancellationToken.None);
+            return ExitCode.Success;
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && !context.HasTimedOut())
         {
             // An interrupt is the normal way to stop a watch.
             return ExitCode.Success;
