@@ -186,6 +186,20 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Encrypt_ExpiringFile_KeepsItsDeadline()
+    {
+        const string Token = "/config/shop/Token";
+        await RunAsync("put", "--ttl", "1h", Token, "secret");
+        var deadline = Store.Current.LeaseOf(Token);
+        Store.WallMs += 1000;
+
+        await WithKeysAsync("encrypt", Token);
+
+        Assert.False(deadline.IsNone);
+        Assert.Equal((FirstKeyId, deadline), (KeyIdAt(Token), Store.Current.LeaseOf(Token)));
+    }
+
+    [Fact]
     public async Task Encrypt_DataProtectionKeys_NeedsNoForce()
     {
         Store.Set("/keys/shop/1", "<key/>");

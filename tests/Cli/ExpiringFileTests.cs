@@ -39,6 +39,18 @@ public sealed class ExpiringFileTests : GatewayTest
     }
 
     [Fact]
+    public async Task DelAll_ExpiringFiles_DeletesAllButTheTombstones()
+    {
+        const string Cleared = "/grain/shop/Default/cart%2F1/state";
+        await RunAsync("put", "--ttl", "1h", "/grain/shop/seen", "v");
+        await RunAsync("put", "--ttl", "1h", Cleared, "(cleared)");
+
+        await RunAsync("delall", "/grain/shop/**");
+
+        Assert.Equal((false, true), (Store.Current.Stat("/grain/shop/seen").Exists, Store.Current.Stat(Cleared).Exists));
+    }
+
+    [Fact]
     public async Task Write_WhileAMemberIsOlder_AsksForTheUpgrade()
     {
         Store.OnWrite = _ => Task.FromResult<WriteReply?>(new(DoozerErrorCode.LeaseEnded, null, default, 0));

@@ -11,7 +11,11 @@ namespace Doozer.Cli.Copies;
 /// <param name="Path">The file.</param>
 /// <param name="Value">The new value, or null to delete the file.</param>
 /// <param name="Revision">The revision that the file must have, or null for any.</param>
-internal sealed record TreeEdit(string Path, ByteString? Value, long? Revision);
+internal sealed record TreeEdit(string Path, ByteString? Value, long? Revision)
+{
+    /// <summary>Gets the deadline of an expiring file, which the write keeps, or 0.</summary>
+    internal long Deadline { get; init; }
+}
 
 /// <summary>
 /// Writes many files in as few transactions as the cluster's limits allow, and reports progress while that takes long.
@@ -93,7 +97,7 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
             TransactionCall call = NextBatch(files, next);
             List<TreeEdit> batch = files.GetRange(next, call.Then.Count);
             next += batch.Count;
-            if ((await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+            if (await TryRewriteAsync(call, cancellationToken))
             {
                 Rewritten += batch.Count;
             }
@@ -103,6 +107,19 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
                 await WriteUnchangedAsync(batch[..half], cancellationToken);
                 await WriteUnchangedAsync(batch[half..], cancellationToken);
             }
+        }
+    }
+
+    /// <summary>Returns false if a file has changed or expired since it was read.</summary>
+    private async Task<bool> TryRewriteAsync(TransactionCall call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await session.CommitAsync(call, null, cancellationToken)).Succeeded;
+        }
+        catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.LeaseEnded)
+        {
+            return false;
         }
     }
 
@@ -123,6 +140,11 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
 
             WriteKind kind = file.Value is null ? WriteKind.Delete : WriteKind.Set;
             call.Then.Add(new TransactionWrite { Kind = (int)kind, Path = file.Path, Value = file.Value ?? ByteString.Empty });
+            if (file.Deadline != 0)
+            {
+                call.Then[^1].Lease = file.Deadline;
+            }
+
             if (file.Revision is { } revision)
             {
                 call.Compares.Add(new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = revision });

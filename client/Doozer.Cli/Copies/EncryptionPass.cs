@@ -37,7 +37,7 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
     /// <summary>Returns the write that a file needs, or null.</summary>
     internal TreeEdit? Plan(SnapshotFile file)
     {
-        if (file.Lease != 0 || !EncodableFiles.Contains(file.Path) || OrleansFiles.IsCleared(file.Path, file.Value.Span))
+        if (TreeFile.HasOwner(file) || !EncodableFiles.Contains(file.Path) || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
             Skipped++;
             return null;
@@ -93,7 +93,7 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         GrowthBytes += value.Length - file.Value.Length;
         storage?.AddEdit();
         ReplacesPlaintext |= key is null && targetKey is not null;
-        return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision);
+        return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision) { Deadline = file.Lease };
     }
 
     private StorageCounts? FindStorage(string path)

@@ -34,6 +34,12 @@ internal sealed record TreeFile(string Path, ByteString Value)
     /// <summary>Determines whether a file is meaningful only in its own cluster: a control file or an ephemeral file.</summary>
     internal static bool IsClusterLocal(SnapshotFile file) => file.Lease != 0 || IsControl(file.Path);
 
+    /// <summary>
+    /// Determines whether a file belongs to the holder of a lease, or is a tombstone. Bulk commands leave it alone.
+    /// </summary>
+    internal static bool HasOwner(SnapshotFile file) =>
+        file.Lease != 0 && (!Expiry.Contains(new(file.Lease)) || OrleansFiles.IsLeftByClear(file.Path, file.Value.Span));
+
     /// <summary>Determines whether a path is /ctl or below it.</summary>
     internal static bool IsControl(string path) => path == ControlPaths.Root || ControlPaths.Contains(path);
 }

@@ -17,6 +17,7 @@ internal sealed class LockedCommand : IDisposable
 
     // Shells and the runtime report a death by signal N as 128 + N.
     private const int SignalExitCodeBase = 128;
+    private const int MaxSignal = 64;
 
     // A process of another user, or one that waits for a disk, can survive SIGKILL.
     private const int MaxKillRounds = 20;
@@ -206,7 +207,7 @@ internal sealed class LockedCommand : IDisposable
         }
 
         // A shell exits with the code of a program that was killed, so the code counts even if the command itself was not.
-        if (await _exited > SignalExitCodeBase)
+        if (await _exited is > SignalExitCodeBase and <= SignalExitCodeBase + MaxSignal)
         {
             return true;
         }

@@ -37,9 +37,10 @@ internal sealed class DelAllCommand : Verb
         If their revision is still in the history, it also prints a command that restores
         them, which works for as long as it stays there.
 
-        Files below /ctl and ephemeral files, such as locks, are kept. If a file is modified
-        concurrently, it is kept, the command stops, and the exit code is 1. A grain state with
-        a shortened path is deleted together with the record of its full name.
+        Files below /ctl and files with a lease, such as locks, are kept. Expiring files are
+        deleted, and cannot be restored. If a file is modified concurrently, it is kept, the
+        command stops, and the exit code is 1. A grain state with a shortened path is deleted
+        together with the record of its full name.
 
         --older-than removes abandoned data. The age is that of the last write, not of the
         last use: a file that is only read grows old too. It is measured against this
@@ -198,7 +199,7 @@ internal sealed class DelAllCommand : Verb
         var snapshot = new SnapshotReader(session, glob, DoozerRevision.Current);
         await foreach (SnapshotFile file in snapshot.ReadFilesAsync(cancellationToken))
         {
-            if (TreeFile.IsClusterLocal(file))
+            if (TreeFile.HasOwner(file) || TreeFile.IsControl(file.Path))
             {
                 ephemeral += file.Lease != 0 ? 1 : 0;
                 continue;

@@ -41,7 +41,7 @@ internal sealed class EncryptCommand : Verb
 
         Each write is a compare-and-set, and the command can be repeated. Active grains do not
         notice it if their silos run this version, except after a migration to another silo.
-        Ephemeral files are skipped, and so are the files that Doozer itself must read: /ctl,
+        Files with a lease are skipped, and so are those that Doozer itself must read: /ctl,
         locks, jobs, services, reminders and membership.
 
         Name one storage at a time, as in '/grain/shop/Default/**', because a storage without the

@@ -21,7 +21,7 @@ internal abstract class LockingVerb : Verb
         command through the console.
 
         Signals that doozer receives are forwarded to the command. If a signal stops it, or
-        its exit code is above 128, as when a shell's program was killed, its descendants
+        its exit code is 129 to 192, as when a shell's program was killed, its descendants
         receive SIGTERM, and the lock is held until they exit. If doozer is killed with
         'kill -9', Linux kills the command too, but not its descendants.
 

@@ -120,6 +120,7 @@ public sealed class CommandStopTests : GatewayTest
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(128)]
+    [InlineData(255)]
     public async Task Command_ExitsWithoutASignal_LeavesItsDaemonRunning(int exitCode)
     {
         using ChildProcess doozer = await StartAsync("lock", $"(read line <&3; echo cleaned) & echo up; exit {exitCode}");
