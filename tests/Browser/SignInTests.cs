@@ -89,6 +89,6 @@ public sealed class SignInTests(Browser browser, SharedNode open, SharedWritable
         await Assertions.Expect(page.Value()).ToContainTextAsync("open");
         await Assertions.Expect(page.GetByTestId("new-file")).ToBeHiddenAsync();
         await page.GetByText("page is read only").ClickAsync();
-        await Assertions.Expect(page.Locator("dialog")).ToContainTextAsync("DOOZER_RWSECRET");
+        await Assertions.Expect(page.Locator("dialog")).ToContainTextAsync("DOOZER_SECRET");
     }
 }

@@ -27,7 +27,7 @@ internal sealed class AccessGuard(
         {
             throw ViewerException.Forbidden(
                 "remote",
-                "remote access is disabled; start the node with DOOZER_RWSECRET or DOOZER_ROSECRET, or allow it "
+                "remote access is disabled; start the node with DOOZER_SECRET, or allow it "
                 + "(doozerd: --web-remote, embedded: WebRemote)");
         }
 

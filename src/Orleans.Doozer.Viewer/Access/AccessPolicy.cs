@@ -50,7 +50,7 @@ internal sealed class AccessPolicy(
                 + "it in a browser; a password (DOOZER_RWSECRET) on the node also works";
         }
 
-        return "start the node with DOOZER_SECRET or DOOZER_RWSECRET, then send the header 'Authorization: Bearer SECRET' with "
+        return "start the node with DOOZER_SECRET, then send the header 'Authorization: Bearer SECRET' with "
             + "that secret, or sign in with it in a browser";
     }
 

@@ -105,7 +105,7 @@ internal sealed class SessionRoutes(
         {
             var message = policy.SecretsFor(AccessLevel.Read) is { Length: > 0 } names
                 ? $"wrong secret or unknown access token; enter an access token, or this node's {names}"
-                : "this node has no secret; start it with DOOZER_RWSECRET or DOOZER_ROSECRET";
+                : "this node has no secret; start it with DOOZER_SECRET";
             throw new ViewerException(StatusCodes.Status401Unauthorized, "signIn", message);
         }
 

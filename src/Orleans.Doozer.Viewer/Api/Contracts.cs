@@ -92,7 +92,7 @@ internal sealed record ChangesReply(long At, long Oldest, IReadOnlyList<EventInf
 
 internal sealed record WriteBody(
     [property: JsonRequired] long Revision, [property: JsonRequired] string Encoding, [property: JsonRequired] string Value,
-    string? Lease = null, bool? Edit = null, double? Ttl = null);
+    string? Lease = null, bool? Edit = null, double? Ttl = null, bool? Force = null);
 
 internal sealed record ChangeBody(
     string? Path, [property: JsonRequired] long Revision, string? Value = null, string? Encoding = null, bool? Delete = null,
@@ -100,7 +100,7 @@ internal sealed record ChangeBody(
 
 internal sealed record SeenFile(string? Path, [property: JsonRequired] long Revision);
 
-internal sealed record TransactionBody(ChangeBody?[]? Changes, SeenFile?[]? Checks = null);
+internal sealed record TransactionBody(ChangeBody?[]? Changes, SeenFile?[]? Checks = null, bool? Force = null);
 
 internal sealed record RestoreBody([property: JsonRequired] long Revision, SeenFile?[]? Files, bool? Force = null);
 

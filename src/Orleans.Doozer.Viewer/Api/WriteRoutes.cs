@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Rollback;
+using Orleans.Doozer.Operations.Writes;
 using Orleans.Doozer.Viewer.Access;
 
 namespace Orleans.Doozer.Viewer.Api;
@@ -39,7 +40,6 @@ internal sealed class WriteRoutes(ViewerNode node)
         {
             context.RequireRead(file);
             var view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
-            WriteChecks.Require(context, view, [change]);
             if (change.Lease.IsNone && view.Stat(file).Revision.Value == body.Revision)
             {
                 // A file's lease changes only with its revision, which the write compares.
@@ -47,10 +47,11 @@ internal sealed class WriteRoutes(ViewerNode node)
             }
         }
 
+        await CheckAsync(context, serving, [change], body.Force);
         await WriteAsync(context, serving, change);
     }
 
-    private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease, double? ttl)
+    private async Task PutRawAsync(HttpContext context, string? path, long? revision, string? lease, double? ttl, bool? force)
     {
         var serving = node.Require(context);
         var file = StoreReader.RequirePath(serving, path);
@@ -60,7 +61,9 @@ internal sealed class WriteRoutes(ViewerNode node)
         using var value = new MemoryStream();
         await context.Request.Body.CopyToAsync(value, context.RequestAborted);
         var content = value.GetBuffer().AsMemory(0, (int)value.Length);
-        await WriteAsync(context, serving, new(file, expected, content, LeaseRoutes.Choose(lease, ttl)));
+        var change = new FileChange(file, expected, content, LeaseRoutes.Choose(lease, ttl));
+        await CheckAsync(context, serving, [change], force);
+        await WriteAsync(context, serving, change);
     }
 
     private async Task DeleteAsync(HttpContext context, string? path, long? revision)
@@ -109,7 +112,26 @@ internal sealed class WriteRoutes(ViewerNode node)
         }
 
         checks.ForEach(static check => RequireValidRevision(check.Revision));
+        await CheckAsync(context, serving, changes, body.Force);
         await WriteAllAsync(context, serving, StoreWriter.ToTransaction(changes, checks));
+    }
+
+    /// <summary>Applies the <see cref="WriteChecks"/>. A caller who may not write the files learns only that.</summary>
+    private static async Task CheckAsync(HttpContext context, ServingNode serving, List<FileChange> changes, bool? force)
+    {
+        if (force == true || !context.MayWrite(changes.Select(static change => change.Path)))
+        {
+            return;
+        }
+
+        // The local state is enough for a file whose expected revision it has, but not for the other spellings of a setting.
+        var view = serving.Store.Current;
+        if (changes.Exists(change => change.Revision > view.Revision.Value || SettingSpellings.FindGlob(change.Path) is not null))
+        {
+            view = await serving.Store.ReadAsync(DoozerRead.Linearizable, context.RequestAborted);
+        }
+
+        WriteChecks.Require(context, view, changes);
     }
 
     private static FileChange Parse(ServingNode serving, ChangeBody? change)

@@ -60,12 +60,12 @@ public sealed class AccessTests(OneNode one)
 
     /// <summary>The error tells a rejected user which secret to send and where it is configured.</summary>
     [Theory]
-    [InlineData(null, null, false, AccessLevel.Read, "start the node with DOOZER_SECRET or DOOZER_RWSECRET")]
+    [InlineData(null, null, false, AccessLevel.Read, "start the node with DOOZER_SECRET, then")]
     [InlineData(null, null, true, AccessLevel.Read, "with this node's DOOZER_SECRET, or")]
     [InlineData("w", null, false, AccessLevel.Read, "with this node's DOOZER_RWSECRET, or")]
     [InlineData("w", "r", true, AccessLevel.Read, "with this node's DOOZER_ROSECRET or DOOZER_RWSECRET, or")]
     [InlineData(null, "r", true, AccessLevel.Write, "with this node's DOOZER_SECRET, or")]
-    [InlineData(null, "r", false, AccessLevel.Write, "start the node with DOOZER_SECRET or DOOZER_RWSECRET")]
+    [InlineData(null, "r", false, AccessLevel.Write, "start the node with DOOZER_SECRET, then")]
     internal void Remedy_ByConfiguredSecrets_NamesTheOnesToSend(string? readWrite, string? readOnly, bool isPrivate, AccessLevel needed, string expected)
     {
         var options = new DoozerViewerOptions { ReadWriteSecret = readWrite, ReadOnlySecret = readOnly, Cluster = isPrivate ? ClusterIdentity.FromSecret(ClusterSecret.Create()) : null };

@@ -62,7 +62,7 @@ function explainReading() {
     const dialog = openDialog('This page is read-only',
         h('p', {}, 'The nodes have no secret, so signing in and editing are disabled here. The cluster still accepts writes from programs and from the command line:'),
         h('pre', { class: 'code' }, 'doozer set /PATH REVISION VALUE'),
-        h('p', {}, 'To edit on this page, start the nodes with a secret in ', h('code', {}, 'DOOZER_RWSECRET'), '.'),
+        h('p', {}, 'To edit on this page, start the nodes with a secret in ', h('code', {}, 'DOOZER_SECRET'), '.'),
         h('div', { class: 'editor-bar' }, h('button', { type: 'button', class: 'button', autofocus: true, on: { click: () => dialog.close() } }, 'Close')));
 }
 

@@ -49,7 +49,7 @@ export function create(app) {
         drawn = isForm;
         if (session && !session.canSignIn) {
             fill(form, h('h1', {}, 'No secret is set'), h('p', {}, 'Signing in is disabled on this node. To enable it, start the node with the environment variable ',
-                h('code', {}, 'DOOZER_RWSECRET'), ' (read and write) or ', h('code', {}, 'DOOZER_ROSECRET'), ' (read only).'));
+                h('code', {}, 'DOOZER_SECRET'), '.'));
             return;
         }
         fill(form, h('h1', {}, 'Sign in'), h('p', { class: 'quiet' }, 'Enter your access token, or a secret of this cluster. Changes made with a token carry its name.'),
