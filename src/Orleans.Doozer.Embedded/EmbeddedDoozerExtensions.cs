@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer;
 using Orleans.Doozer.Embedded;
@@ -34,7 +35,7 @@ public static class EmbeddedDoozerExtensions
         var hasStore = EmbeddedNode.AddTo(builder, sectionName);
         if (hasStore)
         {
-            builder.Services.AddHealthChecks().Add(new("doozer-settings", CheckSettings, failureStatus: null, ["ready"]));
+            builder.Services.AddHealthChecks().Add(new("doozer-settings", CheckSettings, HealthStatus.Degraded, ["ready"]));
         }
         else
         {

@@ -166,8 +166,7 @@ public static class DoozerSiloBuilderExtensions
             throw new OrleansConfigurationException(problem);
         }
 
-        var isDeployed = silo.GetService<IHostEnvironment>()?.IsDevelopment() != true;
-        if (isDeployed && !options.IsTemporary
+        if (Deployment.IsDeployed(silo.GetService<IHostEnvironment>()) && !options.IsTemporary
             && VolatileDirectory.FindRefusal(options.DataDirectory, $"set {options.TemporarySetting} to true") is { } refusal)
         {
             throw new OrleansConfigurationException($"The silo cannot start: {refusal}.");

@@ -33,7 +33,7 @@ public static class EmbeddedNode
         var host = builder.Services.Select(service => service.ImplementationInstance).OfType<IHostEnvironment>().LastOrDefault();
         var settings = new SiloSection(builder.Configuration, sectionName);
         var machine = Machine.Read(host?.ContentRootPath);
-        if (host?.IsDevelopment() != true)
+        if (Deployment.IsDeployed(host))
         {
             machine = machine with { DeployedEnvironment = host?.EnvironmentName ?? Environments.Production };
         }

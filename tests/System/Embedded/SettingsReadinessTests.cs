@@ -43,6 +43,22 @@ public sealed class SettingsReadinessTests
         await silo.StopAsync();
     }
 
+    [Fact]
+    public async Task Silo_OptionalSettingsOfAnotherClusterAreMissing_IsOnlyDegraded()
+    {
+        using var scratch = new ScratchDirectory();
+        using var silo = Build(scratch, out var configuration);
+        configuration.AddDoozer($"doozer:?ca=127.0.0.1:{TestPorts.Take()}", "/config/flags", source =>
+        {
+            source.Optional = true;
+            source.Timeout = TimeSpan.FromMilliseconds(1);
+        });
+        await silo.StartAsync();
+
+        Assert.Equal(HealthStatus.Degraded, (await CheckAsync(silo)).Min(check => check.Status));
+        await silo.StopAsync();
+    }
+
     private static async Task WriteUndecryptableAsync(IHost silo) =>
         await silo.Services.GetRequiredService<IDoozer>().SetAsync(Password, "doozer:jwe:damaged", Revision.Clobber);
 

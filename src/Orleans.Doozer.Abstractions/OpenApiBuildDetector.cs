@@ -1,7 +1,4 @@
 using System.Reflection;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 
 namespace Orleans.Doozer;
 
@@ -17,17 +14,4 @@ internal static class OpenApiBuildDetector
     /// <summary>Returns whether a program is Microsoft.Extensions.ApiDescription.Server, Swashbuckle or NSwag.</summary>
     public static bool IsGenerator(string? program) =>
         program is "GetDocument.Insider" or "dotnet-swagger" or "NSwag.AspNetCore.Launcher";
-
-    /// <summary>Adds a hosted service that uses the cluster, unless this process only generates an OpenAPI document.</summary>
-    public static IServiceCollection AddWorker(
-        this IServiceCollection services, Func<IServiceProvider, IHostedService> create, string? program = null)
-    {
-        if (IsGenerator(program ?? EntryAssemblyName))
-        {
-            return services;
-        }
-
-        services.TryAddSingleton(provider => new WorkerShutdown(provider));
-        return services.AddSingleton(provider => provider.GetRequiredService<WorkerShutdown>().Add(create(provider)));
-    }
 }
