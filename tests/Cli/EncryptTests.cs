@@ -200,6 +200,18 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Put_EncryptsOverPlaintext_NamesThePurgeOnce()
+    {
+        Store.Set("/config/shop/Db", "plain");
+
+        CommandResult first = await WithKeysAsync("put", "--encrypt", "/config/shop/Db", "one");
+        CommandResult second = await WithKeysAsync("put", "--encrypt", "/config/shop/Db", "two");
+
+        Assert.Contains("versions purge /config/shop/Db --force", first.Error, StringComparison.Ordinal);
+        Assert.Empty(second.Error);
+    }
+
+    [Fact]
     public async Task Encrypt_DataProtectionKeys_NeedsNoForce()
     {
         Store.Set("/keys/shop/1", "<key/>");

@@ -18,13 +18,22 @@ public sealed class CrontabTests(PrivateNode shared)
         var job = lines[last].Split(' ', 6)[5];
         Assert.DoesNotContain('%', job.Replace(@"\%", "", StringComparison.Ordinal));
         var earlier = Enumerable.Range(1, 30).Select(day => Path.Combine(root, $"doozer-202001{day:00}-020000.backup")).ToList();
-        earlier.ForEach(file => File.WriteAllText(file, ""));
+        await RunJobAsync();
+        File.Move(Directory.GetFiles(root).Single(), earlier[0]);
+        earlier[1..].ForEach(file => File.Copy(earlier[0], file));
 
-        var result = await Programs.RunAsync("env", ["-i", "PATH=/usr/bin:/bin", $"DOTNET_ROOT={DotnetRoot}", .. variables.Select(Here), "/bin/sh", "-c", Here(job.Replace(@"\%", "%", StringComparison.Ordinal))]);
+        var result = await RunJobAsync();
 
         Assert.Equal((0, "", ""), (result.ExitCode, result.Output, result.Error));
         Assert.Equal((false, true, 30), (File.Exists(earlier[0]), File.Exists(earlier[1]), Directory.GetFiles(root).Length));
         Directory.Delete(root, recursive: true);
+
+        Task<ProgramResult> RunJobAsync() => Programs.RunAsync(
+            "env",
+            [
+                "-i", "PATH=/usr/bin:/bin", $"DOTNET_ROOT={DotnetRoot}", .. variables.Select(Here),
+                "/bin/sh", "-c", Here(job.Replace(@"\%", "%", StringComparison.Ordinal)),
+            ]);
 
         string Here(string line) => line.Replace("doozer:?ca=db1&ca=db2&ca=db3", shared.Node.Uri, StringComparison.Ordinal).Replace("/etc/doozer.secret", shared.SecretFile, StringComparison.Ordinal)
             .Replace("/usr/local/bin/doozer", Programs.Doozer, StringComparison.Ordinal).Replace("/backups", root, StringComparison.Ordinal);

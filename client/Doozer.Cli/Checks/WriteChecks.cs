@@ -19,6 +19,9 @@ internal sealed record PlannedWrite(string Path, ByteString Value);
 /// </summary>
 internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mistakes)
 {
+    /// <summary>Gets whether a checked write encrypts a file whose plaintext then remains in the history.</summary>
+    internal bool ReplacesPlaintext { get; private set; }
+
     /// <summary>Checks a value before it is encrypted. It has no text after a failed command in a pipe.</summary>
     internal static void CheckSecret(Mistakes mistakes, string path, ReadOnlySpan<byte> plain)
     {
@@ -46,6 +49,7 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
             mistakes.Add($"{PlaintextRule.Describe(write.Path)}; write it with 'doozer put --encrypt'");
         }
 
+        ReplacesPlaintext |= !stored.IsEmpty && !ValueCodec.IsEncrypted(stored.Span) && ValueCodec.IsEncrypted(write.Value.Span);
         KeyCheck keys = CreateKeyCheck([write]);
         keys.Add(write.Path, stored.Span);
         mistakes.Add(keys.FindMistake());

@@ -86,9 +86,13 @@ internal sealed class CommandTree
     /// <remarks>The library also makes suggestions, but only when it prints the errors itself.</remarks>
     internal static UsageException UnknownCommand(string name, IReadOnlyList<Verb> verbs)
     {
-        string? suggestion = name == "version" ? "--version"
-            : verbs.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
-            ?? Spelling.FindNearest(name, verbs.Select(verb => verb.Name));
+        string? suggestion = name switch
+        {
+            "version" => "--version",
+            "restore" or "recover" or "verify" => $"doozerd {name}",
+            _ => verbs.FirstOrDefault(verb => verb.Synonyms.Contains(name, StringComparer.OrdinalIgnoreCase))?.Name
+                ?? Spelling.FindNearest(name, verbs.Select(verb => verb.Name)),
+        };
         return new($"unknown command: {name}{Suggest(suggestion)}");
     }
 

@@ -20,7 +20,7 @@ internal sealed class BackupCommand : Verb
 
     internal override string Summary => "save a snapshot of every store to a local file";
 
-    internal override IEnumerable<string> Synonyms => ["snapshot", "restore"];
+    internal override IEnumerable<string> Synonyms => ["snapshot"];
 
     internal override string Details => """
         Saves a consistent snapshot of each store to a local file, and prints its revision.
@@ -81,7 +81,7 @@ internal sealed class BackupCommand : Verb
 
         if (context.Path.Length == 0 || (context.Get(Keep) is not null && !Directory.Exists(context.Path)))
         {
-            throw new UsageException($"{Name}: give a file, or with --keep an existing directory", Name);
+            throw new UsageException($"{Name}: give a file, or with --keep an existing directory, not \"{context.Path}\"", Name);
         }
 
         var backup = new BackupWriter(context, await context.FindClusterAsync(cancellationToken), context.Get(AllStores));

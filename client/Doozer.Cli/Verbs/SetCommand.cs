@@ -2,6 +2,7 @@ using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
+using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
@@ -67,9 +68,9 @@ internal sealed class SetCommand : Verb
         ByteString body = await EncodingOptions.ReadValueAsync(context, value, mistakes, cancellationToken);
         using Session session = await context.OpenSessionAsync(cancellationToken);
         var writer = new FileWriter(session);
+        var checks = new WriteChecks(session, context.Codec, mistakes);
         if (!context.Get(Mistakes.Force))
         {
-            var checks = new WriteChecks(session, context.Codec, mistakes);
             PlannedWrite[] writes = [new(context.Path, body)];
             if (revision != DoozerRevision.Missing)
             {
@@ -90,6 +91,12 @@ internal sealed class SetCommand : Verb
             ? await writer.SetExpiringAsync(context.Path, body, revision, ttl, cancellationToken)
             : await writer.SetAsync(context.Path, body, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");
+        if (checks.ReplacesPlaintext)
+        {
+            context.Console.WriteWarning(
+                EncodableFiles.DescribeEarlierPlaintext(context.Options.Program, CommandHint.Quote(context.Path)));
+        }
+
         return ExitCode.Success;
     }
 }

@@ -117,7 +117,9 @@ internal sealed record VoterReserve(bool? MayFail, string Reason, IReadOnlyList<
 
         int reachable = state.Nodes.Count(node => node.IsReachable && acceptors.Contains(node.Entry?.EmbeddedAs));
         int majority = (acceptors.Count / 2) + 1;
-        return reachable > majority ? null : $"only {reachable} of the reachable silos store the membership register";
+        return reachable > majority
+            ? null
+            : $"only {reachable} of the reachable silos store the membership register; run at least three storage silos";
     }
 
     /// <summary>Returns why the quorum could not rely on a voter if another one failed now, or null if it could.</summary>

@@ -112,7 +112,7 @@ internal sealed partial class SoleCopyMonitor(
 
         return register.Peers.HasMemberAt(address)
             ? $"{name} has found the cluster, but its silo has not joined; see its log, and check the silo ports."
-            : $"{name} does not answer; start it with an empty data directory, or remove it from {register.Options.ListSetting}.";
+            : $"{name} does not answer; start it and read its log, or remove it from {register.Options.ListSetting}.";
     }
 
     [LoggerMessage(1, LogLevel.Warning, "{Notice}")]

@@ -100,6 +100,13 @@ public sealed class SiloPlanTests
     }
 
     [Theory]
+    [InlineData("moved", 1)]
+    [InlineData("app1", 0)]
+    [InlineData("app1,nat", 0)]
+    public void Peer_NameResolvesToThisMachineAndAnother_IsDoubtful(string peers, int doubts) =>
+        Assert.Equal(doubts, Plan($"DataDirectory=/data Peers={peers} Secret=s", App1).Doubts.Count);
+
+    [Theory]
     [InlineData("Doozer:Peers=a", true)]
     [InlineData("DOOZER_PEERS=a", true)]
     [InlineData("DOOZER_ATTACH=a", true)]

@@ -66,6 +66,13 @@ internal sealed record SiloPlan(
     {
         List<string> warnings = [];
         List<string> doubts = [.. machine.DescribeUnmounted(DataDirectory).Select(problem => $"{problem}.")];
+        if (DataDirectory is not null && settings.Peers.Find(peer => NamesSeveralReplicas(peer, machine)) is { } shared)
+        {
+            doubts.Add(
+                $"{settings.PathOf(nameof(settings.Peers))} has the name '{shared.Host}', which resolves to this machine and to "
+                + "another one, so each replica would create its own store. List a separate name for each storage silo.");
+        }
+
         if (data?.Warning is { } warning)
         {
             var list = data.IsDoubtful ? doubts : warnings;
@@ -84,6 +91,13 @@ internal sealed record SiloPlan(
         }
 
         return this with { Warnings = warnings, Doubts = doubts };
+    }
+
+    private bool NamesSeveralReplicas(SiloAddresses peer, Machine machine)
+    {
+        var addresses = AddressesOf(peer, machine).Where(address => address.AddressFamily == Advertised.AddressFamily).ToList();
+        return addresses.Contains(Advertised)
+            && addresses.Exists(address => !address.Equals(Advertised) && !machine.IsLocal(address));
     }
 
     private static SiloPlan ChooseRole(SiloSection settings, Machine machine, string? directory)
