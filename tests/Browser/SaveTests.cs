@@ -108,6 +108,78 @@ public sealed class SaveTests(Browser browser, SharedWritableNode node)
         await Expect(page.Value()).ToContainTextAsync("first and later");
     }
 
+    [SkippableTheory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public async Task Save_OriginalTextAfterALostReply_IsWritten(bool wasApplied, bool reloads)
+    {
+        await using var site = await node.VisitAsync(browser);
+        var path = $"/corrected/{Guid.NewGuid():N}";
+        var opened = await site.Client.SetAsync(path, "safe");
+        var page = await site.OpenAsAsync($"/tree{path}");
+        await page.TypeDraftAsync("risky");
+        await page.RouteAsync("**/api/file?*", route => route.AbortAsync(), new() { Times = 1 });
+        await page.GetByTestId("save").ClickAsync();
+        await Expect(page.GetByTestId("editor-note")).ToContainTextAsync("may or may not");
+        if (wasApplied)
+        {
+            await site.Client.SetAsync(path, "risky");
+        }
+
+        if (reloads)
+        {
+            await page.ReloadAsync();
+        }
+
+        await page.GetByTestId("editor").FillAsync("safe");
+        await page.GetByTestId("save").ClickAsync();
+        if (wasApplied)
+        {
+            await page.GetByTestId("use-mine").ClickAsync();
+        }
+
+        // The new revision makes the first save fail if it is still under way.
+        await page.GetByTestId("edit").WaitForAsync();
+        var file = await site.CallAsync(HttpMethod.Get, $"/api/file?path={path}");
+        Assert.Equal("safe", file.GetProperty("value").GetString());
+        Assert.NotEqual(opened, file.GetProperty("revision").GetInt64());
+    }
+
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Save_OriginalTextAfterAnotherClientsChange_ShowsTheConflict(bool isDeleted)
+    {
+        await using var site = await node.VisitAsync(browser);
+        var path = $"/overtaken/{Guid.NewGuid():N}";
+        await site.Client.SetAsync(path, "safe");
+        var page = await site.OpenAsAsync($"/tree{path}");
+        await page.TypeDraftAsync("safe");
+        await (isDeleted ? site.Client.DeleteAsync(path) : site.Client.SetAsync(path, "risky"));
+
+        await page.GetByTestId("save").ClickAsync();
+        await page.GetByTestId("use-mine").ClickAsync();
+
+        await Wait.UntilAsync(async () => await site.Client.GetAsync(path) == "safe", "the text is saved");
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Save_NothingHasChanged_WritesNothing()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var opened = await site.Client.SetAsync("/untouched/x", "same");
+        var page = await site.OpenAsAsync("/tree/untouched/x");
+        await page.TypeDraftAsync("same");
+
+        await page.GetByTestId("save").ClickAsync();
+
+        await page.GetByTestId("edit").WaitForAsync();
+        var file = await site.CallAsync(HttpMethod.Get, "/api/file?path=/untouched/x");
+        Assert.Equal(opened, file.GetProperty("revision").GetInt64());
+    }
+
     [SkippableFact]
     public async Task ReplaceOrCancel_TextWasTyped_AsksFirst()
     {

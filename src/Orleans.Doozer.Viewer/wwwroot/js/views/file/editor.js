@@ -2,6 +2,7 @@
 // Changing a file. What is saved goes through compare-and-set on the revision that was opened; if somebody else was faster, both
 // texts are shown and a person decides.
 
+import { ApiError } from '../../api/http.js';
 import { toBase64 } from '../../lib/bytes.js';
 import { MAX_DECODED_BYTES } from '../../lib/compression.js';
 import { fill, h, set } from '../../lib/dom.js';
@@ -32,8 +33,10 @@ export class Editor {
     #revision;
     #noted = '';
     #wasJson;
-    /** The stored value as the field shows it; null: the field cannot show it. @type {string | null} */
+    /** The opened value as the field shows it; null: the field cannot show it. @type {string | null} */
     #original = null;
+    /** Whether a save may have been sent. It can take effect at any time, so the original text then is a change too. */
+    #mayHaveSaved = false;
     #lineEnd = '\n';
     #saving = false;
     notes = h('div', { class: 'value-notes', role: 'status' });
@@ -75,7 +78,7 @@ export class Editor {
         if (draft) {
             // The file may have become anything since, but the draft is always shown.
             this.#fillIn({ lineEnd: '\n', ...draft });
-            this.#original = 'text' in editable && file.revision === draft.revision ? editable.text : null;
+            this.#mayHaveSaved = true;
             this.#note('This is your earlier draft. It is not saved yet.');
         } else if ('text' in editable && !isLarge(editable.text)) {
             this.#fillIn(editable);
@@ -119,12 +122,11 @@ export class Editor {
     }
 
     get #isChanged() {
-        return !this.field.hidden && this.field.value !== this.#original;
+        return !this.field.hidden && (this.#mayHaveSaved || this.field.value !== this.#original);
     }
 
     #typed() {
-        // During a save, the original text is a change too, because it undoes that save.
-        if (this.#isChanged || this.#saving) {
+        if (this.#isChanged) {
             this.app.drafts.set(this.path, { revision: this.#revision, text: this.field.value, lineEnd: this.#lineEnd });
         } else {
             this.app.drafts.remove(this.path);
@@ -162,13 +164,34 @@ export class Editor {
     }
 
     async #saveText() {
-        if (!this.#isChanged) {
+        // Text that is typed during the check becomes a draft.
+        if (!this.#isChanged && await this.#isStillStored() && !this.app.drafts.get(this.path)) {
             this.app.announcer.say('Nothing was changed');
             this.done();
             return;
         }
         const text = fromEditable({ text: this.field.value, lineEnd: this.#lineEnd });
         await this.#saveChecked({ encoding: 'text', value: text }, text);
+    }
+
+    /**
+     * Asks the node whether the file still has the opened revision, because the page's own view can lag.
+     * @returns {Promise<boolean>}
+     */
+    async #isStillStored() {
+        this.saveButton.disabled = this.file.disabled = true;
+        try {
+            const file = await this.app.http.get('/api/file', { path: this.path, fresh: 'true' });
+            return file.revision === this.#revision;
+        } catch (error) {
+            if (!(error instanceof ApiError)) {
+                throw error;
+            }
+            // The write that follows reports the deletion or the outage.
+            return false;
+        } finally {
+            this.saveButton.disabled = this.file.disabled = false;
+        }
     }
 
     async #saveFile() {
@@ -202,6 +225,7 @@ export class Editor {
     /** @param {{ encoding: 'text' | 'base64', value: string }} value @param {string | null} mine as text, for a comparison */
     async #save(value, mine) {
         const typed = this.field.value;
+        this.#mayHaveSaved = true;
         this.#saving = this.saveButton.disabled = this.file.disabled = true;
         const outcome = await this.writer.set(this.path, this.#revision, value);
         this.#saving = this.saveButton.disabled = this.file.disabled = false;
@@ -219,7 +243,6 @@ export class Editor {
     #continueAfter(revision, draft) {
         this.app.drafts.set(this.path, { ...draft, revision });
         this.#revision = revision;
-        this.#original = null;
         this.#drawBase();
         this.#note(`Saved as revision ${integer(revision)}. What you typed after that is not saved yet.`);
     }
