@@ -35,6 +35,9 @@ internal sealed class DirectoryComparison
     /// <summary>Gets the revision before the transaction that <see cref="From"/> seems to divide, or null.</summary>
     public required Revision? BeforeTransaction { get; init; }
 
+    /// <summary>Gets a description of each restored setting that has another spelling outside the path.</summary>
+    public required IReadOnlyList<string> OtherSpellings { get; init; }
+
     /// <summary>Compares the files that the caller may read with a revision, or with a time in Unix milliseconds.</summary>
     /// <exception cref="ViewerException">The earlier state is not known.</exception>
     public static async Task<DirectoryComparison> CreateAsync(
@@ -61,6 +64,11 @@ internal sealed class DirectoryComparison
             ToFiles(changed.Keys.Select(view.GetEntry), view),
             ToFiles(changed.Values.Select(static file => file.First.Previous), baseline));
         var oldest = changed.Values.Select(static file => file.First).MinBy(static change => change.Revision);
+
+        // The files within the path return to a state that they once had, so only the others can take a setting's place.
+        var restored = plan.Changes.Where(static change => change.Target is not null).Select(static change => change.Path);
+        var spellings = WriteChecks.DescribeOtherSpellings(
+            context, view, [.. restored], isIgnored: file => DoozerPath.IsAtOrBelow(file, path));
         return new()
         {
             Path = path,
@@ -72,6 +80,7 @@ internal sealed class DirectoryComparison
             Evicts = baseline is null
                 && new StoreVersions(view).WouldEvict(path, from, plan.Changes.Select(static change => change.Path)),
             BeforeTransaction = await FindBeforeTransactionAsync(serving, path, from, oldest, cancellationToken),
+            OtherSpellings = [.. spellings],
         };
     }
 
@@ -113,6 +122,16 @@ internal sealed class DirectoryComparison
         if (Plan.Changes.Where(change => change.RestoresPlaintext).Select(change => change.Path).ToList() is [_, ..] exposed)
         {
             yield return $"these encrypted files return to plaintext: {Name(exposed)}";
+        }
+
+        foreach (var spelling in OtherSpellings.Take(NamedFiles))
+        {
+            yield return spelling;
+        }
+
+        if (OtherSpellings.Count > NamedFiles)
+        {
+            yield return $"{OtherSpellings.Count} settings in total are stored under another spelling";
         }
     }
 

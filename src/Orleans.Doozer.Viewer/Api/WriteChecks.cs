@@ -22,20 +22,25 @@ internal static class WriteChecks
             }
         }
 
-        RequireStoredSpellings(context, view, changes);
-    }
-
-    private static void RequireStoredSpellings(HttpContext context, StoreView view, IReadOnlyList<FileChange> changes)
-    {
-        var token = TokenAuthorization.CallerOf(context).Token;
         var deleted = changes.Where(change => change.Value is null).Select(change => change.Path).ToList();
         var written = changes.Select(change => change.Path).Except(deleted).ToList();
+        if (DescribeOtherSpellings(context, view, written, deleted.Contains).FirstOrDefault() is { } cause)
+        {
+            throw Refusal("spelling", $"{cause}; edit that file instead, or delete it");
+        }
+    }
+
+    /// <summary>Describes each written setting that is stored under another spelling, in a file that is not ignored.</summary>
+    public static IEnumerable<string> DescribeOtherSpellings(
+        HttpContext context, StoreView view, IReadOnlyList<string> written, Func<string, bool> isIgnored)
+    {
+        var token = TokenAuthorization.CallerOf(context).Token;
         var spellings = new SettingSpellings();
         foreach (var glob in written.Select(SettingSpellings.FindGlob).OfType<string>().Distinct())
         {
             foreach (var file in view.Walk(Glob.Parse(glob)))
             {
-                if (token.Shows(file.Path) && !deleted.Contains(file.Path))
+                if (token.Shows(file.Path) && !isIgnored(file.Path))
                 {
                     spellings.Add(file.Path);
                 }
@@ -46,7 +51,7 @@ internal static class WriteChecks
         {
             if (spellings.FindOther(path) is { } other)
             {
-                throw Refusal("spelling", $"{SettingSpellings.Describe(path, other)}; edit that file instead, or delete it");
+                yield return SettingSpellings.Describe(path, other);
             }
         }
     }

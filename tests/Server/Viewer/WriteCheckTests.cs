@@ -53,4 +53,33 @@ public sealed class WriteCheckTests(OneNode one)
         await AccessTests.RequireRefusalAsync(alone, HttpStatusCode.Conflict, "spelling");
         Assert.Equal(HttpStatusCode.OK, both.StatusCode);
     }
+
+    [Theory]
+    [InlineData("/Prices", true)]
+    [InlineData("/Prices/Rate", true)]
+    [InlineData("", false)]
+    public async Task Rollback_SettingWasRespelled_NeedsForceUnlessItDeletesTheOtherFile(string below, bool needsForce)
+    {
+        await using var site = await Site.StartWithSecretsAsync(one.Node);
+        Assert.Equal(HttpStatusCode.OK, await site.SignInAsync(Site.WriteSecret));
+        var directory = $"/config{one.NewDirectory()}";
+        var path = directory + below;
+        var revision = await site.SetAsync($"{directory}/Prices/Rate", "old");
+        await site.DeleteAsync($"{directory}/Prices/Rate");
+        await site.SetAsync($"{directory}/prices/rate", "new");
+
+        var comparison = await site.GetJsonAsync($"/api/compare?path={path}&revision={revision}");
+        using var response = await site.SendAsync(HttpMethod.Post, "/api/rollback", new { path, revision });
+
+        var warnings = comparison.GetProperty("warnings").GetRawText();
+        Assert.Equal(needsForce, warnings.Contains($"setting as {directory}/prices/rate", StringComparison.Ordinal));
+        if (needsForce)
+        {
+            await AccessTests.RequireRefusalAsync(response, HttpStatusCode.Conflict, "force");
+            using var forced = await site.SendAsync(HttpMethod.Post, "/api/rollback", new { path, revision, force = true });
+        }
+
+        var file = await site.GetJsonAsync($"/api/file?path={directory}/Prices/Rate");
+        Assert.Equal("old", file.GetProperty("value").GetString());
+    }
 }
