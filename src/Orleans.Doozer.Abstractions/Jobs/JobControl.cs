@@ -34,7 +34,14 @@ internal static class JobControl
         }
 
         var lateSince = isClaimed ? null : JobProblems.FindLateSince(state, isClaimed, now);
-        return JobRules.Pause(state) with { UnattendedSince = lateSince };
+        var paused = JobRules.Pause(state) with { UnattendedSince = lateSince };
+        if (state.Next is null && state.UnattendedSince > now)
+        {
+            // No process has seen the job since it was last resumed, so this is the only record of its due time.
+            return paused with { Next = state.UnattendedSince };
+        }
+
+        return paused;
     }
 
     /// <summary>Resumes a paused job, and leaves any other job unchanged.</summary>
@@ -45,7 +52,9 @@ internal static class JobControl
             return state;
         }
 
-        return JobRules.Resume(Settle(state, isClaimed, now), isClaimed) with { UnattendedSince = state.UnattendedSince ?? now };
+        // A due time that passed during the pause is skipped, and only a process can compute the next one.
+        var due = state.Next > now ? state.Next : now;
+        return JobRules.Resume(Settle(state, isClaimed, now), isClaimed) with { UnattendedSince = state.UnattendedSince ?? due };
     }
 
     /// <summary>Determines whether a change completes the current run, whose claim must be deleted with it.</summary>

@@ -33,7 +33,7 @@ internal sealed record JobState
     public DateTimeOffset? Next { get; init; }
 
     /// <summary>
-    /// Since when a resumed job has waited for a process to compute <see cref="Next"/>. It is void while that has a value.
+    /// When a resumed job is due, until a process has computed <see cref="Next"/>. It is void while that has a value.
     /// </summary>
     public DateTimeOffset? UnattendedSince { get; init; }
 

@@ -7,6 +7,8 @@ namespace Doozer.Cli.Tests.Jobs;
 
 public sealed class JobReportTests
 {
+    private const int Day = 24 * 60 * 60;
+
     [Fact]
     public void Problem_ByDueTimeAndClaim_NamesTheLateJobs()
     {
@@ -25,7 +27,9 @@ public sealed class JobReportTests
     [InlineData(-60, 60, false)]
     [InlineData(3600, 60, false)]
     [InlineData(3600, 61, true)]
-    public void Problem_ResumedWithoutAProcess_IsLateIfItWasOrAfterAMinute(int dueAtPause, int sinceResume, bool isLate)
+    [InlineData(4 * Day, Day + 60, false)]
+    [InlineData(4 * Day, Day + 61, true)]
+    public void Problem_ResumedWithoutAProcess_IsLateIfItWasOrAMinuteAfterItIsDue(int dueAtPause, int sinceResume, bool isLate)
     {
         var paused = DateTimeOffset.Parse(JobDelayCase.Now, CultureInfo.InvariantCulture);
         DateTimeOffset resumed = paused.AddDays(3);
@@ -36,6 +40,10 @@ public sealed class JobReportTests
         Assert.Null(new JobReport("report", state, null, resumed).Problem);
         state = JobControl.Resume(state, isClaimed: false, resumed);
 
+        Assert.Equal(isLate, new JobReport("report", state, null, resumed.AddSeconds(sinceResume)).Problem is not null);
+
+        // A second pause changes nothing.
+        state = JobControl.Resume(JobControl.Pause(state, isClaimed: false, resumed), isClaimed: false, resumed);
         Assert.Equal(isLate, new JobReport("report", state, null, resumed.AddSeconds(sinceResume)).Problem is not null);
     }
 }
