@@ -64,6 +64,26 @@ public sealed class EventTests(Browser browser, HostedCluster hosted)
         await user.Expect(Note).ToContainTextAsync("1 change of /rare/**");
     }
 
+    [SkippableTheory]
+    [InlineData("/plain", "/plain/Shop", false)]
+    [InlineData("/slash", "/slash/Shop/", false)]
+    [InlineData("/cased", "/CASED/shop", true)]
+    [InlineData("/partial", "TIAL/shop", false)]
+    public async Task Filter_DirectoryOrPartOfAPathInAnyCase_ListsAndFollowsItsChanges(string root, string text, bool hasStart)
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        var first = await SetAsync($"{root}/Shop/old");
+        await SetAsync($"{root}/other");
+        var page = await user.OpenAsync(hasStart ? $"/events?filter={text}&from={first}" : $"/events?filter={text}");
+        await Assertions.Expect(page.Locator(".event-path")).ToHaveTextAsync([$"{root}/Shop/old"]);
+
+        await SetAsync($"{root}/other");
+        await SetAsync($"{root}/Shop/new");
+
+        await Assertions.Expect(page.Locator(".event-path")).ToHaveTextAsync([$"{root}/Shop/new", $"{root}/Shop/old"]);
+        Assert.Empty(user.Faults);
+    }
+
     [SkippableFact]
     public async Task Start_AtAnOldRevision_ListsEveryChangeInPagesAndSurvivesAnotherFilter()
     {

@@ -119,10 +119,12 @@ internal sealed class HistoryRoutes(
         return TypedResults.Json(reply, ViewerJson.Shapes.ChangesReply);
     }
 
-    private async Task<IResult> EventsAsync(HttpContext context, string? glob, long? from, int? limit, double? wait, bool? newest)
+    private async Task<IResult> EventsAsync(
+        HttpContext context, string? glob, long? from, int? limit, double? wait, bool? newest, bool? ignoreCase)
     {
         var serving = node.Require(context);
-        var pattern = StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern);
+        var search = new PathSearch(StoreReader.RequireGlob(glob ?? Glob.Everything.Pattern), ignoreCase == true);
+        var pattern = search.Candidates;
         var limitedTo = context.RequireSearch(pattern);
         var count = StoreReader.RequireLimit(limit, EventsPage, EventsMax);
         var timeout = wait is null or (>= 0 and <= WaitMax)
@@ -141,12 +143,12 @@ internal sealed class HistoryRoutes(
         if (newest == true)
         {
             (var found, first) = await RecentChanges.ReadNewestAsync(
-                serving, pattern.Pattern, limitedTo, count, Revision.Max(first, oldest), at, context.RequestAborted);
+                serving, search, limitedTo, count, Revision.Max(first, oldest), at, context.RequestAborted);
             reply = new(default, found, Revision.Max(first, at.Next));
         }
         else
         {
-            reply = await WaitAsync(context, serving, pattern.Pattern, first, timeout, count);
+            reply = await WaitAsync(context, serving, search, first, timeout, count);
         }
 
         if (TokenAuthorization.CallerOf(context) is { Token: not null, Secret: { } token } caller)
@@ -162,7 +164,7 @@ internal sealed class HistoryRoutes(
         await TransferLimiter.ReserveAsync(context, new(memory));
         var budget = BytesMax;
         var events = reply.Events
-            .Where(change => limitedTo.Shows(change.Path))
+            .Where(change => search.Selects(change.Path) && limitedTo.Shows(change.Path))
             .Select(change => EventWriter.Describe(change, ref budget))
             .ToList();
         var last = reply.Events.Length > 0 ? Revision.Max(at, reply.Events[^1].Revision) : at;
@@ -172,7 +174,7 @@ internal sealed class HistoryRoutes(
 
     /// <summary>Long-polls for the next changes. It returns as soon as there is one, or when the timeout expires.</summary>
     private async Task<WatchReply> WaitAsync(
-        HttpContext context, ServingNode serving, string glob, Revision from, TimeSpan timeout, int limit)
+        HttpContext context, ServingNode serving, PathSearch search, Revision from, TimeSpan timeout, int limit)
     {
         var owner = new WatchOwner(TokenAuthorization.CallerOf(context).Token?.Token);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, serving.Stopped);
@@ -181,8 +183,8 @@ internal sealed class HistoryRoutes(
         {
             var left = timeout - time.GetElapsedTime(started);
             var wait = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, ConfirmationInterval.Ticks));
-            var reply = await ReadAsync(serving, owner, new(glob, from, wait, limit), linked.Token);
-            if (reply.Events.Length > 0 || left <= TimeSpan.Zero)
+            var reply = await ReadAsync(serving, owner, new(search.Candidates.Pattern, from, wait, limit), linked.Token);
+            if (reply.Events.Any(change => search.Selects(change.Path)) || left <= TimeSpan.Zero)
             {
                 return reply;
             }

@@ -48,14 +48,16 @@ internal sealed class RecentChanges(TimeProvider time)
 
     /// <summary>Returns the newest changes in a range, oldest first, and the revision from which they are complete.</summary>
     public static async Task<(DoozerEvent[] Changes, Revision From)> ReadNewestAsync(
-        ServingNode serving, string glob, Principal? token, int limit, Revision first, Revision head,
+        ServingNode serving, PathSearch search, Principal? token, int limit, Revision first, Revision head,
         CancellationToken cancellationToken)
     {
         List<DoozerEvent> newest = [];
-        foreach (var window in ReadBackward(serving, glob, first, head, cancellationToken))
+        foreach (var window in ReadBackward(serving, search.Candidates.Pattern, first, head, cancellationToken))
         {
             // One extra change shows that there are more.
-            var found = window.Where(change => token.Shows(change.Path)).TakeLast(limit + 1 - newest.Count);
+            var found = window
+                .Where(change => search.Selects(change.Path) && token.Shows(change.Path))
+                .TakeLast(limit + 1 - newest.Count);
             newest.InsertRange(0, await found.ToListAsync(cancellationToken));
             if (newest.Count > limit)
             {

@@ -28,6 +28,22 @@ public sealed class NewestEventsTests(OneNode one)
         Assert.Equal(page.GetProperty("at").GetInt64() + 1, page.GetProperty("next").GetInt64());
     }
 
+    [Theory]
+    [InlineData("newest=true")]
+    [InlineData("wait=30")]
+    public async Task Events_InAnyCase_CountOnlyTheMatchingChanges(string mode)
+    {
+        await using var site = await Site.StartAsync(one.Node);
+        var directory = one.NewDirectory();
+        var first = await site.SetAsync($"{directory}/other", "1");
+        var wanted = await site.SetAsync($"{directory}/Price", "2");
+        await site.SetAsync($"{directory}/other", "3");
+
+        var page = await site.GetJsonAsync($"/api/events?glob={directory}/pRICE&ignoreCase=true&limit=1&from={first}&{mode}");
+
+        Assert.Equal(wanted, Assert.Single(page.GetProperty("events").EnumerateArray()).GetProperty("revision").GetInt64());
+    }
+
     [Fact]
     public async Task Newest_WithWait_IsRejected()
     {

@@ -54,13 +54,35 @@ export function compareWalk(left, right) {
 /** @param {string} path */
 export const isPath = (path) => path === ROOT || /^(\/[A-Za-z0-9.\-_:@+=,~%]+)+$/.test(path);
 
+/** @typedef {{ glob: string, ignoreCase: boolean }} Search */
+
 /**
- * What a person types into a filter as a glob: a text that does not begin with "/" is looked for anywhere in the path.
+ * Translates a filter's text. It matches any part of a path, or its start if it begins with a slash, in any letter case. A path
+ * with wildcards is used as it is.
  * @param {string} text
+ * @returns {Search}
  */
-export function globOf(text) {
-    const trimmed = text.trim();
-    return trimmed === '' ? '' : trimmed.startsWith('/') ? trimmed : `/**${trimmed}**`;
+export function searchOf(text) {
+    if (!text.startsWith('/')) {
+        return { glob: `/**${text}**`, ignoreCase: true };
+    }
+    const isGlob = /[*?]/.test(text);
+    const glob = isGlob && !text.endsWith('/') ? text : `${text}**`;
+    return { glob, ignoreCase: !isGlob };
+}
+
+/** @type {Record<string, string>} */
+const WILDCARDS = { '**': '.*', '*': '[^/]*', '?': '[^/]' };
+
+/**
+ * Determines whether a glob matches a whole path.
+ * @param {string} glob
+ * @param {string} path
+ * @returns {boolean}
+ */
+export function matchesGlob(glob, path) {
+    const source = glob.replace(/\*\*|\W/g, (symbol) => WILDCARDS[symbol] ?? `\\${symbol}`);
+    return new RegExp(`^${source}$`).test(path);
 }
 
 /**

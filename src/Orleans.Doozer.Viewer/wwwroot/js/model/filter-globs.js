@@ -1,10 +1,12 @@
 // @ts-check
 // Translates the text of the tree's filter into globs. The node supplies them, because it knows where a grain's files are.
 
+import { searchOf } from '../lib/paths.js';
+
 /**
  * @typedef {import('../api/http.js').Http} Http
  * @typedef {{ literal?: string, escaped?: string, grain: string[], integerId?: string }} PathFilter
- * @typedef {{ glob: string, ignoreCase: boolean }} Search
+ * @typedef {import('../lib/paths.js').Search} Search
  */
 
 /**
@@ -18,9 +20,7 @@
  */
 export async function resolveFilter(http, text, revision, signal) {
     if (text.startsWith('/')) {
-        const isGlob = /[*?]/.test(text);
-        const glob = isGlob && !text.endsWith('/') ? text : `${text}**`;
-        return { globs: [{ glob, ignoreCase: !isGlob }], hint: '' };
+        return { globs: [searchOf(text)], hint: '' };
     }
 
     /** @type {(typed: string) => Promise<PathFilter>} */

@@ -30,12 +30,12 @@ export class EventStream {
 
     /**
      * @param {import('../../main.js').App} app
-     * @param {string} glob
+     * @param {import('../../lib/paths.js').Search} search
      * @param {(rows: LogRow[]) => void} take Also called without rows, when the phase or the problem changes.
      */
-    constructor(app, glob, take) {
+    constructor(app, search, take) {
         this.app = app;
-        this.glob = glob;
+        this.search = search;
         this.take = take;
     }
 
@@ -106,7 +106,9 @@ export class EventStream {
      */
     async #get(parameters) {
         const { signal } = this.#closed;
-        const page = await this.app.http.get('/api/events', { glob: this.glob, from: this.next, ...parameters }, signal);
+        const { glob, ignoreCase } = this.search;
+        const query = { glob, ignoreCase: String(ignoreCase), from: this.next, ...parameters };
+        const page = await this.app.http.get('/api/events', query, signal);
         signal.throwIfAborted();
         return page;
     }
@@ -132,7 +134,7 @@ export class EventStream {
     #watch(from) {
         this.phase = 'live';
         this.take([]);
-        this.#unwatch = this.app.live.watch('events', { glob: this.glob, from, mode: 'all' }, {
+        this.#unwatch = this.app.live.watch('events', { ...this.search, from, mode: 'all' }, {
             events: ({ events, next }) => {
                 this.next = next;
                 this.take(events);

@@ -4,7 +4,7 @@
 import { fill, h, set, setText } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
 import { icon } from '../../lib/icons.js';
-import { globOf, link, ROOT } from '../../lib/paths.js';
+import { link, ROOT, searchOf } from '../../lib/paths.js';
 import { VirtualList } from '../../lib/virtual-list.js';
 import { visible } from '../../lib/visible.js';
 import { Summary } from '../summary.js';
@@ -25,6 +25,8 @@ class EventsView {
     log = new EventLog();
     /** @type {EventStream | null} */
     #stream = null;
+    /** The stream's filter, as the user typed it. */
+    #text = EVERYTHING;
     /** The revision at which the user started the stream. @type {number | undefined} */
     #start;
     #paused = false;
@@ -64,15 +66,15 @@ class EventsView {
     /** @param {Route} route */
     show(route) {
         const text = route.query.get('filter') ?? '';
-        const glob = globOf(text) || EVERYTHING;
+        const wanted = text.trim() || EVERYTHING;
         if (document.activeElement !== this.filter) {
             this.filter.value = text;
         }
         const revision = Number(route.query.get('from'));
         const start = Number.isSafeInteger(revision) && revision > 0 ? revision : undefined;
-        if (glob !== this.#stream?.glob || start !== this.#start) {
+        if (!this.#stream || wanted !== this.#text || start !== this.#start) {
             this.from.value = String(start ?? '');
-            this.#begin(glob, start);
+            this.#begin(wanted, start);
         }
     }
 
@@ -83,12 +85,13 @@ class EventsView {
         this.#stream = null;
     }
 
-    /** @param {string} glob @param {number} [start] where to begin; left out: shortly before now */
-    #begin(glob, start) {
+    /** @param {string} text @param {number} [start] where to begin; left out: shortly before now */
+    #begin(text, start) {
         this.#stream?.close();
         this.log.clear();
+        this.#text = text;
         this.#start = start;
-        this.#stream = new EventStream(this.app, glob, (rows) => this.#take(this.log.add(rows)));
+        this.#stream = new EventStream(this.app, searchOf(text), (rows) => this.#take(this.log.add(rows)));
         this.#stream.start(start);
         this.list.update(0);
         this.#draw();
@@ -113,12 +116,12 @@ class EventsView {
     }
 
     /** @param {EventStream} stream @returns {string} */
-    #describe({ glob, phase, problem, first, next = 1 }) {
+    #describe({ phase, problem, first, next = 1 }) {
         if (problem !== '' || phase === 'loading') {
             return problem || 'Loading the changes.';
         }
         const { changes } = this.log;
-        const files = glob === EVERYTHING ? '' : ` of ${glob}`;
+        const files = this.#text === EVERYTHING ? '' : ` of ${this.#text}`;
         const since = integer(this.log.count === MOST ? changes[0].revision : first);
         if (changes.length === 0) {
             return `No changes${files} since revision ${since}.`;
