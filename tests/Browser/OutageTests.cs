@@ -28,7 +28,7 @@ public sealed class OutageTests(Browser browser, HostedCluster hosted)
             (string View, string Verdict)[] views =
             [
                 ("Locks", "locks-summary"), ("Jobs", "jobs-summary"), ("Services", "summary"), ("Space", "summary"),
-                ("Tokens", "summary"), ("Events", "events-note"), ("Paxos", "paxos-summary"),
+                ("Tokens", "summary"), ("Events", "events-note"), ("Charts", "charts-summary"), ("Paxos", "paxos-summary"),
             ];
             foreach (var (view, verdict) in views)
             {
@@ -52,6 +52,44 @@ public sealed class OutageTests(Browser browser, HostedCluster hosted)
 
         await user.Expect("value").ToContainTextAsync("host=new");
         await user.Expect("standing").Not.ToContainTextAsync("may be out of date");
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Paxos_NodeRecovers_IsShownAsResponding()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        var nodes = (await user.OpenAsync("/paxos")).Locator(".ring-node");
+        var silent = Assertions.Expect(nodes.Filter(new() { HasText = "not responding" }));
+        await Assertions.Expect(nodes).ToHaveCountAsync(3);
+
+        await WhilePartitionedAsync(() => silent.ToHaveCountAsync(2));
+
+        await silent.ToHaveCountAsync(0);
+        await Assertions.Expect(nodes).ToHaveCountAsync(3);
+        Assert.Empty(user.Faults);
+    }
+
+    [SkippableFact]
+    public async Task JobCommand_FailedDuringAnOutage_IsClearedAfterTheRecovery()
+    {
+        await using var user = await hosted.VisitAsync(browser);
+        await hosted.Client.SetAsync("/job/outage/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""", Revision.Clobber);
+        var page = await user.OpenAsync("/jobs");
+        var job = page.GetByTestId("job").Filter(new() { HasText = "outage" });
+        await job.WaitForAsync();
+
+        // The node itself would report the failure only after its timeout.
+        await page.RouteAsync("**/api/job?*", route => route.AbortAsync());
+        await WhilePartitionedAsync(async () =>
+        {
+            await user.Expect("jobs-summary").ToContainTextAsync(Unknown);
+            await job.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
+            await Assertions.Expect(job).ToContainTextAsync("The job was not paused");
+        });
+
+        await Assertions.Expect(job.GetByTestId("command")).ToBeEmptyAsync();
+        await hosted.Client.DeleteAsync("/job/outage/state", Revision.Clobber);
         Assert.Empty(user.Faults);
     }
 
@@ -134,5 +172,18 @@ public sealed class OutageTests(Browser browser, HostedCluster hosted)
             """);
 
         Assert.Equal(["A", "none", "present"], seen);
+    }
+
+    private async Task WhilePartitionedAsync(Func<Task> action)
+    {
+        await hosted.Cluster.DefaultStore.PartitionNodeAsync(0);
+        try
+        {
+            await action();
+        }
+        finally
+        {
+            await hosted.Cluster.DefaultStore.HealAsync();
+        }
     }
 }

@@ -4,6 +4,7 @@
 import { Chart } from '../../lib/chart.js';
 import { h, set } from '../../lib/dom.js';
 import { integer, latency } from '../../lib/format.js';
+import { Summary } from '../summary.js';
 
 /**
  * @typedef {import('../../main.js').App} App
@@ -45,14 +46,18 @@ class ChartsView {
     #unfollow = () => {};
     charts = CHARTS.map((options) => new Chart(options));
     buttons = SPANS.map((span) => h('button', { type: 'button', class: 'segment', on: { click: () => this.#show(span) } }, span === 60 ? '1 minute' : '5 minutes'));
+    heading = h('h1', {}, 'Charts');
     element = h('div', { class: 'page' },
-        h('div', { class: 'page-head' }, h('h1', {}, 'Charts'), h('p', {}, 'This node in the last minutes, one point per second.'), h('span', { class: 'spacer' }),
+        h('div', { class: 'page-head' }, this.heading, h('span', { class: 'spacer' }),
             h('div', { class: 'segments', role: 'group', 'aria-label': 'Time span' }, ...this.buttons)),
-        h('div', { class: 'charts' }, ...this.charts.map((chart) => chart.element)));
+        h('div', { class: 'charts dated' }, ...this.charts.map((chart) => chart.element)));
 
     /** @param {App} app */
     constructor(app) {
         this.app = app;
+        const summary = new Summary(app.health, { 'data-testid': 'charts-summary' });
+        summary.show('This node in the last minutes, one point per second.');
+        this.heading.after(summary.element);
         this.#show(this.#span);
     }
 
