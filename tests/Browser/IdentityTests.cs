@@ -93,6 +93,63 @@ public sealed class IdentityTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Drafts_TokensPermissionsChange_RemainOnlyForReadableFiles()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync("/drafted/kept", "old");
+        await site.Client.SetAsync("/drafted/lost", "old");
+        await site.Client.SetAsync("/gained/x", "new");
+        var token = await site.PermitAsync("drafter", [], ["/drafted/**"]);
+        var page = await site.OpenAsAsync("/tree/drafted/kept", token.ToString());
+        await page.TypeDraftAsync("my text");
+        await site.GoLiveAsync(page, "/tree/drafted/lost");
+        await page.TypeDraftAsync("withdrawn");
+
+        await site.PermitAsync("drafter", ["/gained/**"], ["/drafted/**"], token);
+        await page.Row("gained").WaitForAsync();
+        await Expect(page.GetByTestId("editor")).ToHaveValueAsync("withdrawn");
+        await site.PermitAsync("drafter", [], ["/*/k?pt"], token);
+        await Expect(page.Row("lost")).ToHaveCountAsync(0);
+        await page.Row("kept").WaitForAsync();
+
+        await Expect(page.GetByTestId("editor")).ToHaveCountAsync(0);
+        Assert.DoesNotContain(
+            "withdrawn", await page.EvaluateAsync<string>("JSON.stringify(sessionStorage)"), StringComparison.Ordinal);
+        await page.Row("kept").ClickAsync();
+        await Expect(page.GetByTestId("editor")).ToHaveValueAsync("my text");
+    }
+
+    [SkippableFact]
+    public async Task JobsAndLocks_TokenMayWriteSome_OfferCommandsOnlyForThose()
+    {
+        await using var site = await node.VisitAsync(browser);
+        string[] names = ["offer-own", "offer-other"];
+        foreach (var name in names)
+        {
+            await site.Client.SetAsync($"/job/{name}/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
+            await site.Client.SetAsync($"/lock/{name}/0000000000000001", "2026-12-17T21:00:00Z db1");
+        }
+
+        var token = await site.PermitAsync("offered", ["/**"], ["/job/offer-own/**", "/lock/offer-own/**"]);
+        var page = await site.OpenAsAsync("/jobs", token.ToString());
+
+        await RequireOfferAsync("job", "Run now");
+        await RequireOfferAsync("job", "Pause");
+        await site.GoLiveAsync(page, "/locks");
+        await RequireOfferAsync("lock", "Release");
+        await page.RunAndWaitForResponseAsync(() => page.GetByTestId("search").FillAsync("offer-"), "**/api/locks?*");
+        await RequireOfferAsync("lock", "Release");
+
+        async Task RequireOfferAsync(string kind, string button)
+        {
+            var entries = page.GetByTestId(kind);
+            await Expect(entries.Filter(new() { HasText = "offer-own" }).GetByText(button)).ToBeVisibleAsync();
+            await Expect(entries.Filter(new() { HasText = "offer-other" })).ToBeVisibleAsync();
+            await Expect(entries.Filter(new() { HasText = "offer-other" }).GetByText(button)).ToBeHiddenAsync();
+        }
+    }
+
+    [SkippableFact]
     public async Task SignOut_WithADraftAndAFailingRequest_AsksAndReportsTheFailure()
     {
         await using var site = await node.VisitAsync(browser);

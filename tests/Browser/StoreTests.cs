@@ -44,5 +44,11 @@ public sealed class StoreTests(Browser browser)
         await page.GetByTestId("save").ClickAsync();
         await Wait.UntilAsync(async () => (await prices.GetAsync("/item"))!.Text == "edited", "the edit reaches the store");
         Assert.Equal("in default", (await cluster.Client.GetAsync("/item"))!.Text);
+
+        // Signing out discards the drafts of every store, so it asks in every store.
+        await page.TypeDraftAsync("unsaved");
+        await page.GotoAsync($"http://{address}/tree");
+        await page.Button("Sign out").ClickAsync();
+        await Assertions.Expect(page.Button("Discard and sign out")).ToBeVisibleAsync();
     }
 }

@@ -35,6 +35,8 @@ internal sealed class SessionRoutes(
             Csrf = csrf,
             State = state.Name,
             Identity = IdentityOf(context, caller),
+            User = UserOf(context, caller),
+            Readable = caller.Token?.Readable.Select(static glob => glob.Pattern).ToList(),
         };
         if (caller.Level == AccessLevel.None)
         {
@@ -72,11 +74,21 @@ internal sealed class SessionRoutes(
 
     private static string? IdentityOf(HttpContext context, Caller caller)
     {
-        if (caller is { Token: { } token, Secret: { } text })
+        var user = UserOf(context, caller);
+        if (caller.Token is not { } token)
+        {
+            return user;
+        }
+
+        return Hash($"{user}\n{string.Join<Glob>(' ', token.Readable)}\n{string.Join<Glob>(' ', token.Writable)}");
+    }
+
+    private static string? UserOf(HttpContext context, Caller caller)
+    {
+        if (caller is { Token: not null, Secret: { } text })
         {
             // A token is random, so its hash reveals nothing. The hash of a password would.
-            var identity = $"{text}\n{string.Join<Glob>(' ', token.Readable)}\n{string.Join<Glob>(' ', token.Writable)}";
-            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)));
+            return Hash(text);
         }
 
         if (caller.Session is null)
@@ -87,6 +99,8 @@ internal sealed class SessionRoutes(
         // A token's permissions are unknown while the node has no data.
         return SessionStore.TokenOf(context.User) is null ? $"secret {Name(caller.Level)}" : null;
     }
+
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     private static string Name(AccessLevel level) => level switch
     {

@@ -49,8 +49,12 @@ internal static class TokenAuthorization
     public static bool MayWrite(this HttpContext context, IEnumerable<string> paths)
     {
         var caller = CallerOf(context);
-        return caller.Level == AccessLevel.Write && paths.All(path => caller.Token?.AuthorizeWrite(path) is null);
+        return caller.Level == AccessLevel.Write && paths.All(caller.MayWrite);
     }
+
+    /// <summary>Determines whether a caller may write a file.</summary>
+    public static bool MayWrite(this Caller caller, string path) =>
+        caller.Level == AccessLevel.Write && caller.Token?.AuthorizeWrite(path) is null;
 
     public static Caller CallerOf(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 

@@ -25,6 +25,12 @@ internal sealed record SessionInfo
     /// <summary>Gets a text that changes with the caller and its permissions. It is null while they are unknown.</summary>
     public string? Identity { get; init; }
 
+    /// <summary>Gets a text that changes with the caller, but not with an access token's permissions.</summary>
+    public string? User { get; init; }
+
+    /// <summary>Gets the globs that the caller's access token may read, or null without a token.</summary>
+    public IReadOnlyList<string>? Readable { get; init; }
+
     public string? Token { get; init; }
 
     public IReadOnlyList<string>? Feeds { get; init; }
@@ -158,6 +164,8 @@ internal sealed record JobInfo(string Name, string Path, long Revision, string S
     public bool CanRun { get; init; }
 
     public bool CanCancel { get; init; }
+
+    public bool Writable { get; init; }
 
     public JobRunInfo? Running { get; init; }
 

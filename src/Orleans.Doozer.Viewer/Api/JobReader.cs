@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Viewer.Api;
 internal sealed record JobQuery(string Search, bool OnlyProblems, StringValues First, int Limit);
 
 /// <summary>Reads the <see cref="JobReport"/> of each job that a caller may see. It lists some, and counts the rest.</summary>
-internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset now)
+internal sealed class JobReader(StoreView view, Caller caller, Principal? token, DateTimeOffset now)
 {
     // Each open page repeats the request, and parsing a state with its history is the expensive step.
     private const int ExaminedMax = 10_000;
@@ -78,15 +78,15 @@ internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset
             }
         }
 
-        reply.Jobs = DescribeLazily([.. first.Concat(troubled).Concat(others).Take(query.Limit)], now);
+        reply.Jobs = DescribeLazily([.. first.Concat(troubled).Concat(others).Take(query.Limit)], caller, now);
         return reply;
     }
 
     /// <summary>Parses each job again while the response is sent, so that only one history is in memory.</summary>
-    private static IEnumerable<JobInfo> DescribeLazily(List<StoredJob> jobs, DateTimeOffset now) =>
-        jobs.Select(job => Describe(job, job.Report(now)!, now));
+    private static IEnumerable<JobInfo> DescribeLazily(List<StoredJob> jobs, Caller caller, DateTimeOffset now) =>
+        jobs.Select(job => Describe(job, job.Report(now)!, caller, now));
 
-    private static JobInfo Describe(StoredJob job, JobReport report, DateTimeOffset now) =>
+    private static JobInfo Describe(StoredJob job, JobReport report, Caller caller, DateTimeOffset now) =>
         new(report.Name, job.File.Path, job.File.Revision.Value, report.Status, report.Cron, report.Zone, report.Paused)
         {
             Problem = report.Problem,
@@ -97,6 +97,7 @@ internal sealed class JobReader(StoreView view, Principal? token, DateTimeOffset
             HasRetry = JobRules.FindPlannedRetry(report.State) is not null,
             CanRun = JobControl.Run(report.State, job.Owner is not null, now) is not null,
             CanCancel = JobControl.Cancel(report.State, job.Owner is not null, force: false, by: "", now) is not null,
+            Writable = caller.MayWrite(job.File.Path),
             Running = report.Running is { } run ? new(run.Owner, (run.Started ?? job.ClaimedAt)?.ToUnixTimeMilliseconds()) : null,
             History = [.. report.History.Select(Describe)],
         };

@@ -28,7 +28,8 @@ internal sealed class JobRoutes(ViewerNode node, ReadBarrier barrier, TimeProvid
         var count = StoreReader.RequireLimit(limit, PageJobs, PageJobsMax);
         var query = new JobQuery(search ?? "", problems == true, context.Request.Query["first"], count);
         var view = await barrier.ReadLatestAsync(context, serving);
-        var reply = await new JobReader(view, token, time.GetUtcNow()).ReadAsync(query, context.RequestAborted);
+        var reader = new JobReader(view, TokenAuthorization.CallerOf(context), token, time.GetUtcNow());
+        var reply = await reader.ReadAsync(query, context.RequestAborted);
         return TypedResults.Json(reply, ViewerJson.Shapes.JobsReply);
     }
 

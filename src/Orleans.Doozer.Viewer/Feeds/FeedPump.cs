@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Orleans.Doozer.Viewer.Access;
 using Orleans.Doozer.Viewer.Api;
 using Orleans.Doozer.Viewer.Live;
 
@@ -6,7 +7,7 @@ namespace Orleans.Doozer.Viewer.Feeds;
 
 /// <summary>Polls the feeds of one page. A feed that waits for an unresponsive node does not block the others.</summary>
 internal sealed class FeedPump(
-    ServingNode serving, ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time)
+    ServingNode serving, Caller caller, ClusterFeed cluster, LockFeed locks, PaxosFeed paxos, Series series, TimeProvider time)
 {
     private readonly PaxosCursor _paxos = new();
     private readonly Feed _clusterFeed = new(FeedKinds.Cluster, TimeSpan.FromSeconds(1));
@@ -67,7 +68,7 @@ internal sealed class FeedPump(
         JsonSerializer.SerializeToUtf8Bytes(await cluster.ReadAsync(serving), ViewerJson.Shapes.ClusterFrame);
 
     private async Task<byte[]?> QueryLocksAsync() =>
-        JsonSerializer.SerializeToUtf8Bytes(await locks.ReadAsync(serving), ViewerJson.Shapes.LocksFrame);
+        JsonSerializer.SerializeToUtf8Bytes((await locks.ReadAsync(serving)).For(caller), ViewerJson.Shapes.LocksFrame);
 
     private async Task<byte[]?> QueryPaxosAsync()
     {

@@ -22,10 +22,11 @@ internal sealed class FeedRoutes(ViewerNode node, ReadBarrier barrier, ClusterFe
     private async Task<IResult> LocksAsync(HttpContext context, string? search, bool? problems)
     {
         var serving = node.Require(context);
-        TokenAuthorization.Require(FeedAccess.Authorize(TokenAuthorization.CallerOf(context).Token, "locks"));
+        var caller = TokenAuthorization.CallerOf(context);
+        TokenAuthorization.Require(FeedAccess.Authorize(caller.Token, "locks"));
         var view = await barrier.ReadLatestAsync(context, serving);
         var frame = await locks.ReadAsync(serving, view, new(search, problems == true), askLeader: !ReadBarrier.IsStale(context));
-        return TypedResults.Json(frame, ViewerJson.Shapes.LocksFrame);
+        return TypedResults.Json(frame.For(caller), ViewerJson.Shapes.LocksFrame);
     }
 
     private async Task<IResult> ClusterAsync(HttpContext context) => TypedResults.Json(

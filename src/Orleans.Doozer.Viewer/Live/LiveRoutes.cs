@@ -71,7 +71,7 @@ internal sealed partial class LiveRoutes(
 
         // Canceling a socket operation aborts the socket, so "abort" is separate from "end", which allows a close handshake.
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        var feeds = new FeedPump(serving, cluster, locks, paxos, series, time);
+        var feeds = new FeedPump(serving, caller, cluster, locks, paxos, series, time);
         var connection = new LiveConnection(
             socket, serving, feeds, session.Describe(context, caller, csrf: null), caller.Token,
             () => tokenSessions.IsUnchanged(caller, serving), options.SendTimeout, time, abort.Token);

@@ -11,6 +11,8 @@
  * @property {string} [csrf]
  * @property {'starting' | 'serving' | 'restarting' | 'stopped'} state
  * @property {string} [identity] changes with the user and the permissions; absent while the node does not know them
+ * @property {string} [user] like `identity`, but independent of an access token's permissions
+ * @property {string[]} [readable] the globs that the access token may read
  * @property {string} [token] the name of the session's access token
  * @property {string[]} [feeds] the feeds that the access token may receive
  * @property {string} [reason]
@@ -119,7 +121,7 @@
  * @property {ClusterNode[]} nodes
  *
  * @typedef {{ id: string, owner?: string, timeMs?: number, leftMs?: number }} Lease
- * @typedef {{ state: 'holds' | 'shares' | 'waits' | 'holdsOrWaits', path: string, revision: number, since?: number, owner: string, lease?: Lease }} LockPlace
+ * @typedef {{ state: 'holds' | 'shares' | 'waits' | 'holdsOrWaits', path: string, revision: number, since?: number, owner: string, lease?: Lease, writable: boolean }} LockPlace
  *
  * @typedef {object} LockInfo
  * @property {string} name

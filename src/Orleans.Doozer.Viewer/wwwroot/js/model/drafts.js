@@ -1,6 +1,7 @@
 // @ts-check
 // What somebody typed and has not saved: kept for as long as this browser tab is open, also over a reload. It never leaves the browser.
 
+import { matchesGlob } from '../lib/paths.js';
 import { storePrefix } from '../lib/store.js';
 
 const ALL_STORES = 'doozer-drafts';
@@ -14,7 +15,8 @@ export class Drafts {
     #drafts = new Map();
     /** Whether the browser took the last change; it keeps some megabytes only. */
     #isKept = true;
-    #isOpen = false;
+    /** The user whose drafts are loaded. @type {string | undefined} */
+    #user;
 
     constructor() {
         addEventListener('beforeunload', (event) => {
@@ -25,36 +27,47 @@ export class Drafts {
     }
 
     /**
-     * Loads the drafts of an identity, and deletes those of any other.
-     * @param {string} identity
+     * Loads the drafts of a user, and deletes those of any other. A draft contains its file's text, so it is also deleted if the
+     * user may not read that file.
+     * @param {string} user
+     * @param {string[]} readable the globs that the user may read
      */
-    open(identity) {
-        if (this.#isOpen) {
+    open(user, readable) {
+        if (this.#user === user) {
             return;
         }
-        this.#isOpen = true;
+        this.#user = user;
+        this.#drafts.clear();
+        /** @type {(entry: [string, Draft]) => boolean} */
+        const isAllowed = ([key]) => !isFile(key) || readable.some((glob) => matchesGlob(glob, key));
         useStorage(() => {
-            if (sessionStorage.getItem(OWNER) !== identity) {
+            if (sessionStorage.getItem(OWNER) !== user) {
                 this.clear();
-                sessionStorage.setItem(OWNER, identity);
+                sessionStorage.setItem(OWNER, user);
             }
-            this.#drafts = new Map(JSON.parse(sessionStorage.getItem(KEY) ?? '[]'));
+            listKeys().forEach((key) => sessionStorage.setItem(key, JSON.stringify(load(key).filter(isAllowed))));
+            this.#drafts = new Map(load(KEY));
         });
     }
 
     /** Forgets the drafts in this page. They stay in the browser until the next sign-in. */
     close() {
-        this.#isOpen = false;
+        this.#user = undefined;
         this.#drafts.clear();
     }
 
+    /** Whether no store has a draft. */
     get isEmpty() {
-        return this.#drafts.size === 0;
+        let hasOthers = false;
+        useStorage(() => {
+            hasOthers = listKeys().some((key) => key !== KEY && load(key).length > 0);
+        });
+        return this.#drafts.size === 0 && !hasOthers;
     }
 
     /** The files that have one. */
     get paths() {
-        return [...this.#drafts.keys()].filter((path) => path.startsWith('/'));
+        return [...this.#drafts.keys()].filter(isFile);
     }
 
     /** @param {string} path */
@@ -81,11 +94,20 @@ export class Drafts {
     }
 
     #keep() {
-        if (this.#isOpen) {
+        if (this.#user !== undefined) {
             this.#isKept = useStorage(() => sessionStorage.setItem(KEY, JSON.stringify([...this.#drafts])));
         }
     }
 }
+
+/** The draft of a new file has no path as its key. @type {(key: string) => boolean} */
+const isFile = (key) => key.startsWith('/');
+
+/** Lists the storage key of each store's drafts. @type {() => string[]} */
+const listKeys = () => Object.keys(sessionStorage).filter((key) => key.startsWith(ALL_STORES) && key !== OWNER);
+
+/** @type {(key: string) => [string, Draft][]} */
+const load = (key) => JSON.parse(sessionStorage.getItem(key) ?? '[]');
 
 /**
  * Returns false if the browser's storage is disabled or full, or contains what another version wrote.

@@ -69,7 +69,7 @@ function explainReading() {
 /** @param {App} app */
 async function signOut(app) {
     if (!app.drafts.isEmpty && !await ask('Discard your drafts?', { action: 'Discard and sign out', decline: 'Cancel' },
-        h('p', {}, 'Signing out discards the text that you have not saved.'))) {
+        h('p', {}, 'Signing out discards the text that you have not saved, in every store.'))) {
         return;
     }
     try {

@@ -28,8 +28,8 @@ export function bindToIdentity({ session, drafts, live }) {
         discardPage();
     };
     session.current.follow((now) => {
-        if (now?.signedIn && now.identity !== undefined) {
-            drafts.open(now.identity);
+        if (now?.signedIn && now.user !== undefined) {
+            drafts.open(now.user, now.readable ?? ['/**']);
         }
     });
 }

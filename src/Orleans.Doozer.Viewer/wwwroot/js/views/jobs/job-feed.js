@@ -30,6 +30,7 @@ import { plural } from '../../lib/format.js';
  * @property {boolean} hasRetry
  * @property {boolean} canRun
  * @property {boolean} canCancel
+ * @property {boolean} writable
  * @property {{ owner: string, started?: number }} [running]
  * @property {Attempt[]} history The recent attempts, newest first.
  *

@@ -54,13 +54,13 @@ export class JobRow {
 
     /**
      * @param {Job} job
-     * @param {{ now: number, canWrite: boolean, isOpen: boolean }} view
+     * @param {{ now: number, isOpen: boolean }} view
      */
-    draw(job, { now, canWrite, isOpen }) {
+    draw(job, { now, isOpen }) {
         const problem = describeProblem(job);
         setText(this.note, visibleText(problem || describeActivity(job, now)));
         setText(this.next, describeNext(job, now));
-        set(this.buttons, 'hidden', !canWrite);
+        set(this.buttons, 'hidden', !job.writable);
         this.#drawButtons(job);
 
         const key = JSON.stringify([job.revision, job.status, job.late, job.running, problem, isOpen]);

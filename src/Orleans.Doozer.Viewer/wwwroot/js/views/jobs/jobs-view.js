@@ -127,12 +127,11 @@ class JobsView {
                 problems > 0 && `, ${plural(problems, 'needs', 'need')} attention`,
                 unknown !== '' && visible(`. ${unknown}`));
         }
-        const canWrite = this.app.session.current.value?.access === 'write';
         this.filter.count(jobs.length, matching, jobs.length < JOBS_MAX);
         set(this.card, 'hidden', jobs.length === 0);
         this.head.remove();
         arrange(this.table, this.#rows, jobs, (job) => job.path, () => this.#createRow(),
-            (row, job) => row.draw(job, { now, canWrite, isOpen: this.#open.has(job.name) }));
+            (row, job) => row.draw(job, { now, isOpen: this.#open.has(job.name) }));
         this.table.prepend(this.head);
     }
 }

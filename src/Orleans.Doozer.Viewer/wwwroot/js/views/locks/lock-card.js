@@ -35,8 +35,8 @@ export class LockCard {
     element = h('article', { class: 'card lock', 'data-testid': 'lock' },
         h('div', { class: 'lock-head' }, h('h2', {}, this.name), this.kind, this.waiting), this.published, this.places, this.more);
 
-    /** @param {LockInfo} lock @param {number} now by the node's clock @param {boolean} canWrite */
-    draw(lock, now, canWrite) {
+    /** @param {LockInfo} lock @param {number} now by the node's clock */
+    draw(lock, now) {
         set(this.name, 'href', link('tree', lock.path));
         show(this.name, lock.name);
         setText(this.kind, lock.kind);
@@ -47,7 +47,7 @@ export class LockCard {
             const label = formatLabel(lock.published);
             fill(this.published, 'Published ', label ?? h('code', {}, encoding === 'text' ? visible(contentOf(lock.published)) : `binary, ${bytes(length)}`, truncated && encoding === 'text' ? '...' : ''));
         }
-        arrange(this.places, this.#places, lock.queue, (place) => String(place.revision), () => new Place(), (part, place) => part.draw(place, now, lock.kind === 'election', canWrite ? () => this.free(lock, place) : null));
+        arrange(this.places, this.#places, lock.queue, (place) => String(place.revision), () => new Place(), (part, place) => part.draw(place, now, lock.kind === 'election', place.writable ? () => this.free(lock, place) : null));
         const more = lock.count - lock.queue.length;
         set(this.more, 'hidden', more <= 0);
         setText(this.more, `and ${plural(more, 'other')} behind them`);

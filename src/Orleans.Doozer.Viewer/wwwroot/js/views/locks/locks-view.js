@@ -85,7 +85,7 @@ class LocksView {
 
         // The node orders by the number of waiters, which would move the cards while the user aims at one.
         const locks = frame.locks.toSorted((left, right) => Number(Boolean(right.waiting)) - Number(Boolean(left.waiting)) || (left.path < right.path ? -1 : 1));
-        arrange(this.cards, this.#cards, locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at, this.app.session.canWrite));
+        arrange(this.cards, this.#cards, locks, (lock) => lock.path, () => new LockCard((lock, place) => confirmFree(this.app, lock, place)), (card, lock) => card.draw(lock, frame.at));
         this.filter.isPartial = frame.unexamined > 0;
         this.filter.count(frame.locks.length, this.filter.isActive ? frame.matching : frame.count);
     }
