@@ -11,7 +11,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     private const string Abstractions = "Orleans.Doozer.Abstractions";
     private const string Aspire = "Orleans.Doozer.Aspire.Hosting";
     private const string Client = "Orleans.Doozer.Client";
-    private const string DataProtection = "Orleans.Doozer.DataProtection";
+    private const string Consensus = "Orleans.Doozer.Consensus";
 
     /// <summary>Gets the IDs of the packages that must have one version.</summary>
     private IEnumerable<string> Coupled =>
@@ -64,16 +64,16 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     }
 
     [Fact]
-    public async Task Build_OlderClientBesideNewDataProtection_FailsWithTheVersionsAndTheRemedy()
+    public async Task Build_OlderClientBesideANewerPackage_FailsWithTheVersionsAndTheRemedy()
     {
         AddOlderClient();
-        folder.WriteProject("direct", [Older(Client), Current(DataProtection)]);
+        folder.WriteProject("direct", [Older(Client), Current(Consensus)]);
 
         var error = await BuildMixAsync("direct");
 
         Assert.Contains(
             "The Orleans.Doozer packages have different versions: "
-            + $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {DataProtection} {folder.Version}. "
+            + $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {Consensus} {folder.Version}. "
             + "They share internal code, so the application would fail at run time. Update them all to one version",
             error,
             StringComparison.Ordinal);
@@ -85,7 +85,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     {
         AddOlderClient();
         AddStub("Orleans.Doozer.OlderLibrary", (Client, folder.OlderVersion));
-        AddStub("Orleans.Doozer.NewerLibrary", (DataProtection, folder.Version));
+        AddStub("Orleans.Doozer.NewerLibrary", (Consensus, folder.Version));
         folder.WriteProject("library", [Older("Orleans.Doozer.NewerLibrary")]);
         folder.WriteProject(
             "indirect", [Older("Orleans.Doozer.OlderLibrary"), """<ProjectReference Include="../library/library.csproj" />"""]);
@@ -93,7 +93,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         var error = await BuildMixAsync("indirect");
 
         Assert.Contains($"{Client} {folder.OlderVersion}", error, StringComparison.Ordinal);
-        Assert.Contains($"{DataProtection} {folder.Version}", error, StringComparison.Ordinal);
+        Assert.Contains($"{Consensus} {folder.Version}", error, StringComparison.Ordinal);
     }
 
     /// <summary>This test also fails if a new package is missing from the list in src/RequireOneVersion.targets.</summary>
