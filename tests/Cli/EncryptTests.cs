@@ -207,7 +207,7 @@ public sealed class EncryptTests : EncryptionTest
         CommandResult first = await WithKeysAsync("put", "--encrypt", "/config/shop/Db", "one");
         CommandResult second = await WithKeysAsync("put", "--encrypt", "/config/shop/Db", "two");
 
-        Assert.Contains("versions purge /config/shop/Db --force", first.Error, StringComparison.Ordinal);
+        Assert.Contains("versions purge '/config/shop/Db' --force", first.Error, StringComparison.Ordinal);
         Assert.Empty(second.Error);
     }
 
