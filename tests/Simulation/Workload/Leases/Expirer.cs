@@ -11,6 +11,7 @@ namespace Orleans.Doozer.Simulation;
 internal sealed class Expirer
 {
     public const string Directory = "/x";
+    private const int MaxDeletions = 20;
     private const long LateUs = 2_000_000;
     private const long StepUs = 20_000;
     private const long TrialUs = 3 * LateUs;
@@ -47,8 +48,12 @@ internal sealed class Expirer
             SimFailure.Require(overdueUs < LateUs, "late expiry", $"a file has outlived its deadline by {overdueUs} us");
         }
 
-        Commit([.. Paths.Select(path => new DoozerWrite(WriteKind.Delete, path))], () => { });
-        AwaitWrite();
+        // The store refuses a request that carries the position of a node which is far behind, so a client sends a new one.
+        for (var attempt = 0; attempt < MaxDeletions && _world.Checker.Model.Files.Below(Directory).Any(); attempt++)
+        {
+            Commit([.. Paths.Select(path => new DoozerWrite(WriteKind.Delete, path))], () => { });
+            AwaitWrite();
+        }
     }
 
     private bool IsAnyOverdue()
