@@ -127,5 +127,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
 
     /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>
     internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision, bool isImplicit) =>
-        new(StreamId, revision, _context, _events, _serializer) { Provider = provider, Delivery = delivery, IsImplicit = isImplicit };
+        new(StreamId, revision, _context, _events, _serializer)
+        {
+            Provider = provider,
+            Delivery = delivery,
+            IsImplicit = isImplicit,
+        };
 }

@@ -183,6 +183,10 @@ public sealed class QueueStateTests
                     _state.OnRemoved(move, new(++_revision));
                     moved++;
                 }
+                else if (work is Deletion deletion)
+                {
+                    _state.OnRemoved(deletion, new(++_revision));
+                }
                 else if (work is Call call && call.Subscription == Running && call.Revision.Value <= streams)
                 {
                     called.Add(call.Path);
