@@ -65,7 +65,9 @@ public sealed class WriteCheckTests(OneNode one)
         var directory = $"/config{one.NewDirectory()}";
         var path = directory + below;
         var revision = await site.SetAsync($"{directory}/Prices/Rate", "old");
-        await site.DeleteAsync($"{directory}/Prices/Rate");
+
+        // Two changes of one author within a millisecond would look like one transaction.
+        using var deleted = await site.SendAsync(HttpMethod.Delete, $"/api/file?path={directory}/Prices/Rate&revision={revision}");
         await site.SetAsync($"{directory}/prices/rate", "new");
 
         var comparison = await site.GetJsonAsync($"/api/compare?path={path}&revision={revision}");
