@@ -41,7 +41,7 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(0)]
     public StreamId StreamId { get; }
 
-    /// <summary>Gets the token, whose sequence number is the revision of the batch's file.</summary>
+    /// <summary>Gets the token, whose sequence number is the revision at which the batch was queued.</summary>
     public StreamSequenceToken SequenceToken => new EventSequenceTokenV2(_revision);
 
     /// <summary>Gets the ID that all calls with this batch to one subscription share, or 0 if no receipt is due.</summary>
@@ -51,6 +51,12 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets the name of the provider that delivers the batch.</summary>
     [Id(5)]
     internal string? Provider { get; private init; }
+
+    /// <summary>Gets whether the batch is delivered to an implicit subscription.</summary>
+    [Id(6)]
+    internal bool IsImplicit { get; private init; }
+
+    internal Revision Revision => new(_revision);
 
     /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
     [field: NonSerialized]
@@ -120,6 +126,11 @@ public sealed class DoozerStreamBatch : IBatchContainer
     internal List<object?> ReadEvents() => _serializer.Deserialize<List<object?>>(_events.Span)!;
 
     /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>
-    internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision) =>
-        new(StreamId, revision, _context, _events, _serializer) { Provider = provider, Delivery = delivery };
+    internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision, bool isImplicit) =>
+        new(StreamId, revision, _context, _events, _serializer)
+        {
+            Provider = provider,
+            Delivery = delivery,
+            IsImplicit = isImplicit,
+        };
 }

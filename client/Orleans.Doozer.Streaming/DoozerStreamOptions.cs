@@ -24,7 +24,7 @@ public sealed class DoozerStreamOptions
     /// publish. The default, null, encrypts if a Doozer grain storage of the silo does, as with <c>EncryptState</c>.</summary>
     public bool? Encrypt { get; set; }
 
-    /// <summary>Gets or sets the keys that encrypt and decrypt events. The default, null, uses those of a grain storage that
-    /// encrypts, or else <c>DOOZER_ENCRYPTION_KEY</c> or <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>
+    /// <summary>Gets or sets the keys that encrypt and decrypt events. The default, null, uses those of a Doozer grain
+    /// storage, or else <c>DOOZER_ENCRYPTION_KEY</c> or <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>
     public EncryptionKeys? EncryptionKeys { get; set; }
 }

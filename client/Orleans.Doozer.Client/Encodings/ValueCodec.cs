@@ -87,6 +87,14 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
     public ReadOnlyMemory<byte> Encrypt(string path, ReadOnlyMemory<byte> value) =>
         Encrypt(path, Decrypt(path, value), RequireFirstKey());
 
+    /// <summary>Encrypts a value that is not encoded with a specific key instead of the first.</summary>
+    public ReadOnlyMemory<byte> EncryptWith(string path, ReadOnlyMemory<byte> plain, string keyId)
+    {
+        var key = Array.Find(LoadKeys(), each => each.Id == keyId)
+            ?? throw new ValueCodecException($"{path} cannot be encrypted: this process lacks key {keyId}; add it to its keys");
+        return Encrypt(path, plain, key);
+    }
+
     /// <summary>Removes a stored value's encryption and compression, if it has any.</summary>
     public ReadOnlyMemory<byte> Decode(string path, ReadOnlyMemory<byte> value) => Decode(path, value, out _);
 

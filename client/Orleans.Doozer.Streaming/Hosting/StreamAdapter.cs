@@ -97,7 +97,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
         for (var changes = 0; changes < MaxEncryptionChanges; changes++)
         {
             var marker = await _encryption.GetMarkerAsync().ConfigureAwait(false);
-            var condition = new DoozerCompare(_store.Files.EncryptionMarker, CompareKind.At, marker);
+            var condition = new DoozerCompare(_store.Files.EncryptionMarker, CompareKind.At, marker.Revision);
             if (await _publisher.TryAppendAsync(queue, _encryption.Encode(batch, marker), condition).ConfigureAwait(false))
             {
                 return;

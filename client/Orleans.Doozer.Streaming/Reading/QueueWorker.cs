@@ -55,7 +55,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
 
         try
         {
-            var copy = batch.CopyFor(store.Provider, _firstDelivery + call.Number, call.Revision);
+            var copy = batch.CopyFor(store.Provider, _firstDelivery + call.Number, call.Revision, call.Subscription.IsImplicit);
             return await _caller.DeliverAsync(call.Subscription, copy, log);
         }
         catch (Exception exception)

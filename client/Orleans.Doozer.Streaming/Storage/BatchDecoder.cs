@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using Orleans.Serialization;
 
 namespace Orleans.Doozer.Streaming;
@@ -30,7 +31,7 @@ internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
     {
         try
         {
-            batch = BatchFile.TryRead(codec.Decode(file.Path, file.Value), file.Revision, serializer);
+            batch = BatchFile.TryRead(codec.Decode(file.Path, file.Value), FindSequenceNumber(file), serializer);
             problem = batch is null ? $"{file.Path} lacks a batch's header; inspect it with 'doozer get'" : null;
         }
         catch (ValueCodecException exception)
@@ -40,6 +41,20 @@ internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
         }
 
         return problem is null;
+    }
+
+    // 'doozer encrypt' raises a file's revision, so the name must keep its stream's tokens in order. A failed batch needs a new
+    // token when it is queued again. It gets a suffix for that, but a plaintext one may also return under its own name.
+    private static Revision FindSequenceNumber(DoozerEntry file)
+    {
+        var name = file.Path.AsSpan(file.Path.LastIndexOf('/') + 1);
+        if (ValueCodec.IsEncrypted(file.Value.Span)
+            && long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var published))
+        {
+            return new(published);
+        }
+
+        return file.Revision;
     }
 
     private static string? FindKeyId(DoozerEntry file)

@@ -2,6 +2,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Orleans.Doozer.Streaming;
 
+/// <summary>The state of the file that tells publishers to encrypt.</summary>
+/// <param name="Revision">Its revision, which is <see cref="Revision.Missing"/> for plaintext.</param>
+/// <param name="KeyId">Its key, which the silos are known to have.</param>
+internal sealed record EncryptionMarker(Revision Revision, string? KeyId)
+{
+    public static EncryptionMarker Missing { get; } = new(Revision.Missing, null);
+}
+
 /// <summary>
 /// Keeps the file that tells all publishers of a provider to encrypt. Each publication is conditional on that file's revision, so
 /// a client needs no setting, and follows a change at once. The file is encrypted itself, which proves a publisher's keys.
@@ -14,19 +22,19 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
     private static readonly byte[] Content = "The publishers of this stream provider encrypt their events.\n"u8.ToArray();
 
     private readonly Lock _lock = new();
-    private Task<Revision>? _marker = store.Keys.Encrypts ? null : Task.FromResult(Revision.Missing);
+    private Task<EncryptionMarker>? _marker = store.Keys.Encrypts ? null : Task.FromResult(EncryptionMarker.Missing);
     private bool _hasWarned;
 
     private ValueCodec Codec => store.Keys.Codec;
 
     private string Path => store.Files.EncryptionMarker;
 
-    /// <summary>Returns the last known revision of the file, which is <see cref="Revision.Missing"/> for plaintext.</summary>
-    public Task<Revision> GetMarkerAsync()
+    /// <summary>Returns the last known state of the file.</summary>
+    public Task<EncryptionMarker> GetMarkerAsync()
     {
         lock (_lock)
         {
-            if (_marker is null or { IsFaulted: true } or { IsCanceled: true })
+            if (_marker is null or { IsFaulted: true } or { IsCanceled: true } || HasRetiredKey(_marker))
             {
                 _marker = Task.Run(ReadMarkerAsync);
             }
@@ -36,7 +44,7 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
     }
 
     /// <summary>Forgets a revision that the store has refused.</summary>
-    public void Forget(Revision marker)
+    public void Forget(EncryptionMarker marker)
     {
         lock (_lock)
         {
@@ -47,8 +55,16 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
         }
     }
 
-    public ReadOnlyMemory<byte> Encode(byte[] batch, Revision marker) =>
-        Codec.Encode("the batch", batch, compress: false, encrypt: marker != Revision.Missing);
+    /// <summary>Encodes a batch. A client uses the file's key, because the silos may lack its first one.</summary>
+    public ReadOnlyMemory<byte> Encode(byte[] batch, EncryptionMarker marker)
+    {
+        if (marker.KeyId is { } id && !store.Keys.Encrypts)
+        {
+            return Codec.EncryptWith("the batch", batch, id);
+        }
+
+        return Codec.Encode("the batch", batch, compress: false, encrypt: marker.Revision != Revision.Missing);
+    }
 
     /// <summary>Makes the file agree with the silos' settings, and with this silo's first key.</summary>
     public async Task UpdateMarkerAsync(SiloRoles roles, CancellationToken cancellationToken)
@@ -69,6 +85,9 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
             LogDeferred(logger, store.Provider);
         }
     }
+
+    private bool HasRetiredKey(Task<EncryptionMarker> marker) =>
+        marker is { IsCompletedSuccessfully: true, Result.KeyId: { } id } && !Codec.HasKey(id);
 
     // A file whose key this silo lacks stays, so that one silo with a wrong key cannot lock the others out.
     private bool NeedsWrite(DoozerEntry? marker)
@@ -92,7 +111,7 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
         }
     }
 
-    private async Task<Revision> ReadMarkerAsync()
+    private async Task<EncryptionMarker> ReadMarkerAsync()
     {
         using var scope = UnsampledScope.Start();
         var marker = await store.Client.GetAsync(Path).ConfigureAwait(false);
@@ -104,13 +123,19 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
 
         if (marker is null)
         {
-            return Revision.Missing;
+            return EncryptionMarker.Missing;
+        }
+
+        if (!store.Keys.Encrypts && !ValueCodec.IsEncrypted(marker.Value.Span))
+        {
+            throw new DoozerUnavailableException(
+                $"the events were not published: {Path} was decrypted, and names no key; try again in 10 s");
         }
 
         try
         {
             Codec.Decode(Path, marker.Value);
-            return marker.Revision;
+            return new(marker.Revision, ValueCodec.FindKeyId(Path, marker.Value.Span));
         }
         catch (ValueCodecException exception)
         {

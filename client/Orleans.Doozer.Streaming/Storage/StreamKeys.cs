@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Streaming;
 /// <param name="Codec">The codec with the provider's keys.</param>
 internal sealed record StreamKeys(bool Encrypts, ValueCodec Codec)
 {
-    /// <summary>Reads a provider's options, whose defaults follow a Doozer grain storage that encrypts.</summary>
+    /// <summary>Reads a provider's options, whose defaults follow the silo's Doozer grain storages.</summary>
     public static StreamKeys Of(IServiceProvider services, string provider)
     {
         var options = services.GetOptionsByName<DoozerStreamOptions>(provider);
@@ -16,8 +16,10 @@ internal sealed record StreamKeys(bool Encrypts, ValueCodec Codec)
             return new(Encrypts: false, ValueCodec.Create(options.EncryptionKeys));
         }
 
-        var encrypting = services.GetServices<StorageEncryption>().FirstOrDefault(static storage => storage.IsOn);
-        return new(options.Encrypt ?? encrypting is not null, ValueCodec.Create(options.EncryptionKeys ?? encrypting?.Keys));
+        // A silo that does not encrypt needs the keys too, because other silos may encrypt, or may have done so.
+        StorageEncryption[] storages = [.. services.GetServices<StorageEncryption>()];
+        var storage = Array.Find(storages, static each => each.IsOn) ?? Array.Find(storages, static each => each.Keys != null);
+        return new(options.Encrypt ?? storage is { IsOn: true }, ValueCodec.Create(options.EncryptionKeys ?? storage?.Keys));
     }
 
     /// <exception cref="OrleansConfigurationException">This silo must encrypt, and has no key.</exception>

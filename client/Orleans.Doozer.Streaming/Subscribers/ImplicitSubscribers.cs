@@ -9,12 +9,25 @@ namespace Orleans.Doozer.Streaming;
 /// <summary>A grain class and a namespace pattern to which it subscribes.</summary>
 /// <param name="Class">The grain class.</param>
 /// <param name="Path">The file that records the subscription.</param>
-/// <param name="Pattern">Orleans' description of the namespaces.</param>
+/// <param name="Pattern">Orleans' description of the namespaces, or null if the record cannot be decoded.</param>
 /// <param name="Predicate">The pattern's meaning, or null if its class is gone.</param>
-internal sealed record ImplicitSubscriber(GrainType Class, string Path, string Pattern, IStreamNamespacePredicate? Predicate)
+internal sealed record ImplicitSubscriber(GrainType Class, string Path, string? Pattern, IStreamNamespacePredicate? Predicate)
 {
     /// <summary>Gets the function from a stream to its grain's key, or null if no active silo has the subscription.</summary>
     public Func<StreamId, IdSpan>? KeyOf { get; init; }
+
+    /// <summary>Determines whether the class subscribes to a namespace, or returns null if that is unknown.</summary>
+    public bool? Matches(string space, StreamFiles files)
+    {
+        if (Pattern is not null)
+        {
+            return Predicate?.IsMatch(space);
+        }
+
+        // The path has the pattern's hash, which identifies a plain namespace and the wildcard, but no regular expression.
+        var isOwn = Path == files.SubscriberOf(Class, $"namespace:{space}") || Path == files.SubscriberOf(Class, "*");
+        return isOwn ? true : null;
+    }
 }
 
 /// <summary>
@@ -66,10 +79,11 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
         var recorded = await store.Client.WalkAsync($"{store.Files.Subscribers}/*/*").Select(Parse).ToListAsync()
             .ConfigureAwait(false);
         var departed = _unrecorded.Select(static each => each with { KeyOf = null });
-        ImplicitSubscriber[] all = [.. running.Concat(recorded).Concat(departed).DistinctBy(static each => each.Path)];
-        ImplicitSubscriber[] missing = [.. all.ExceptBy(recorded.Select(static each => each.Path), static each => each.Path)];
+        var decoded = recorded.FindAll(static each => each.Pattern is not null);
+        ImplicitSubscriber[] known = [.. running.Concat(decoded).Concat(departed).DistinctBy(static each => each.Path)];
+        ImplicitSubscriber[] missing = [.. known.ExceptBy(decoded.Select(static each => each.Path), static each => each.Path)];
         _unrecorded = await TryRecordAsync(missing).ConfigureAwait(false) ? [] : missing;
-        return all;
+        return [.. known.UnionBy(recorded, static each => each.Path)];
     }
 
     // Deliveries make room in a full store, so they must not depend on this write.
@@ -80,7 +94,7 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
             foreach (var chunk in subscribers.Chunk(DoozerTransaction.MaxParts))
             {
                 var writes = chunk.Select(
-                    static each => new DoozerWrite(WriteKind.Set, each.Path, Encoding.UTF8.GetBytes(each.Pattern)));
+                    static each => new DoozerWrite(WriteKind.Set, each.Path, Encoding.UTF8.GetBytes(each.Pattern!)));
                 await store.Client.CommitAsync(new([], [.. writes], [])).ConfigureAwait(false);
             }
 
@@ -118,11 +132,19 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
         }
     }
 
-    // 'doozer encrypt' rewrites the records together with the events.
+    // 'doozer encrypt' rewrites the records together with the events, and their key can be lost.
     private ImplicitSubscriber Parse(DoozerEntry file)
     {
-        var pattern = Encoding.UTF8.GetString(store.Keys.Codec.Decode(file.Path, file.Value).Span);
-        return new(StreamFiles.ClassOf(file.Path), file.Path, pattern, FindPredicate(pattern));
+        try
+        {
+            var pattern = Encoding.UTF8.GetString(store.Keys.Codec.Decode(file.Path, file.Value).Span);
+            return new(StreamFiles.ClassOf(file.Path), file.Path, pattern, FindPredicate(pattern));
+        }
+        catch (ValueCodecException exception)
+        {
+            LogUndecodable(_logger, exception, file.Path);
+            return new(StreamFiles.ClassOf(file.Path), file.Path, Pattern: null, Predicate: null);
+        }
     }
 
     private IStreamNamespacePredicate? FindPredicate(string pattern)
@@ -146,6 +168,9 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
 
     [LoggerMessage(2, LogLevel.Debug, "The namespace pattern '{Pattern}' cannot be evaluated in this silo")]
     private static partial void LogUnknownPattern(ILogger logger, Exception exception, string pattern);
+
+    [LoggerMessage(3, LogLevel.Debug, "The record {Path} cannot be decoded. It is rewritten when a silo has its class")]
+    private static partial void LogUndecodable(ILogger logger, Exception exception, string path);
 
     private sealed record Reading(MajorMinorVersion Version, long StartedAt, Task<ImplicitSubscriber[]> Result);
 }

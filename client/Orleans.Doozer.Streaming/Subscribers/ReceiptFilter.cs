@@ -15,6 +15,13 @@ internal sealed class ReceiptFilter(
     IOptionsMonitor<DoozerStreamOptions> options, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
     : IIncomingGrainCallFilter
 {
+    private const string NoExplicitHandler =
+        "the subscription has no handler; call SubscribeAsync or ResumeAsync in each activation, or unsubscribe";
+
+    private const string NoImplicitHandler =
+        "the implicit subscription has no handler; subscribe in each activation, if only with a handler that ignores the event, "
+        + "or set this provider's StreamPubSubOptions.PubSubType to ExplicitGrainBasedOnly";
+
     // The caller of a faster delivery has rarely timed out. Forgetting those keeps the table small.
     private static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
 
@@ -39,6 +46,28 @@ internal sealed class ReceiptFilter(
                 "The subscriber failed, because it called a client that has left. Catch ClientNotAvailableException there.",
                 exception);
         }
+    }
+
+    /// <summary>
+    /// Records an implicit subscription's handler, and determines whether the activation has removed it since. Only
+    /// <c>UnsubscribeAsync</c> does that. A handler that no batch has reached cannot be told from a forgotten one.
+    /// </summary>
+    private static bool IsDeclined(IGrainContext activation, DoozerStreamBatch batch)
+    {
+        var handled = activation.GetComponent<HandledStreams>();
+        if (batch.HandlerType is null)
+        {
+            return handled?.Contains((batch.Provider, batch.StreamId)) == true;
+        }
+
+        if (handled is null)
+        {
+            handled = [];
+            activation.SetComponent(handled);
+        }
+
+        handled.Add((batch.Provider, batch.StreamId));
+        return false;
     }
 
     private async Task ReceiveAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
@@ -69,7 +98,13 @@ internal sealed class ReceiptFilter(
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
         await InvokeAsync(context);
-        return context.Result is { } handshake ? new(handshake, null) : new(null, FindUnhandled(batch));
+        if (context.Result is { } handshake)
+        {
+            return new(handshake, null);
+        }
+
+        var isDeclined = batch.IsImplicit && IsDeclined(context.TargetContext, batch);
+        return new(null, isDeclined ? null : FindUnhandled(batch));
     }
 
     private async Task RememberAsync(long id, Task<Receipt> delivery, long startedAt)
@@ -92,9 +127,7 @@ internal sealed class ReceiptFilter(
     {
         if (batch.HandlerType is not { } handler)
         {
-            return new(
-                "the subscription has no handler; call SubscribeAsync or ResumeAsync in each activation, or unsubscribe",
-                hasHandler: false);
+            return new(batch.IsImplicit ? NoImplicitHandler : NoExplicitHandler, hasHandler: false);
         }
 
         foreach (var type in batch.SkippedTypes ?? [])
@@ -110,6 +143,9 @@ internal sealed class ReceiptFilter(
 
         return null;
     }
+
+    /// <summary>The streams for whose implicit subscriptions one activation has had a handler.</summary>
+    private sealed class HandledStreams : HashSet<(string? Provider, StreamId Stream)>;
 
     private readonly record struct Receipt(object? Handshake, UnhandledEventsException? Unhandled);
 }

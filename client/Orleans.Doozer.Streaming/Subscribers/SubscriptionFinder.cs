@@ -53,13 +53,13 @@ internal sealed class SubscriptionFinder
             return found;
         }
 
-        AddImplicit(found, stream, (await _implicit.GetAsync()).Where(each => each.Predicate?.IsMatch(space) == true));
+        AddImplicit(found, stream, (await _implicit.GetAsync()).Where(each => each.Matches(space, _store.Files) == true));
         if (found.Count == 0)
         {
             // The events would be dropped. A silo that has just joined may have recorded a class, and a pattern that cannot be
             // evaluated may match.
             var latest = await _implicit.GetAsync(notBefore: startedAt);
-            AddImplicit(found, stream, latest.Where(each => each.Predicate?.IsMatch(space) != false));
+            AddImplicit(found, stream, latest.Where(each => each.Matches(space, _store.Files) != false));
         }
 
         return found;

@@ -9,6 +9,7 @@ public sealed class QueueStateTests
     private static readonly Subscription Running = new(Guid.Empty, GrainId.Create("class", "key"), IsImplicit: true);
     private static readonly Subscription Absent = Subscription.Obstructed(Running.Subscriber.Type, new(AnswerKind.Absent));
     private static readonly Answer Error = Answer.Failed(new InvalidOperationException("a bug"));
+    private static readonly Answer Timeout = Answer.Failed(new TimeoutException());
 
     private readonly QueueState _state = new(new(MaxAttempts: 2, AttemptTime, RetryPolicy.DefaultBackoff), Decoder);
     private Subscription[] _subscriptions = [Running];
@@ -106,12 +107,119 @@ public sealed class QueueStateTests
     public void Calls_HangWithLargeBatches_AreBoundedAndThenContinue()
     {
         Read([.. Enumerable.Range(0, 20).Select(stream => Next(stream, size: 1_000_000))]);
+        foreach (var lookup in TakeDue().Cast<Lookup>())
+        {
+            _state.OnFound(lookup, [Running with { Subscriber = GrainId.Create("class", lookup.Stream.GetKeyAsString()) }]);
+        }
 
         var calls = Sweep();
 
         Assert.Equal(17, calls.Count);
         calls.ForEach(call => _state.OnAnswered((Call)call, Answer.Handled, _now));
         Assert.Equal(3, Sweep().OfType<Call>().Count());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(10)]
+    [InlineData(25)]
+    public void Subscriber_HandlesTheBacklogOfManyStreamsInTurn_FailsNoAttempt(int seconds)
+    {
+        Read([.. Enumerable.Range(0, 300).Select(stream => Next(stream))]);
+        var mailbox = new List<(Call Call, TimeSpan SentAt)>();
+        var handled = new HashSet<string>();
+        for (var second = 1; handled.Count < 300; second++)
+        {
+            Assert.True(second < 2 * 300 * seconds, "the backlog does not drain");
+            var due = Sweep(TimeSpan.FromSeconds(1));
+            Assert.DoesNotContain(due, work => work is Move or FailedAttempt);
+            due.OfType<Deletion>().ToList().ForEach(deletion => _state.OnRemoved(deletion, new(++_revision)));
+            mailbox.AddRange(due.OfType<Call>().Select(call => (call, _now)));
+            Assert.True(mailbox.Count <= CallWindow.MaxCalls);
+            while (mailbox.Count > 0 && _now - mailbox[0].SentAt >= AttemptTime / 2)
+            {
+                AnswerFirst(Timeout);
+            }
+
+            if (second % seconds == 0 && mailbox.Count > 0)
+            {
+                handled.Add(mailbox[0].Call.Path);
+                AnswerFirst(Answer.Handled);
+            }
+        }
+
+        void AnswerFirst(Answer answer)
+        {
+            _state.OnAnswered(mailbox[0].Call, answer, _now);
+            mailbox.RemoveAt(0);
+        }
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(1)]
+    public void Subscriber_HangsOnSomeStreams_FailsThoseInTimeAndDelaysNoOtherCall(int streams)
+    {
+        var other = Running with { Subscriber = GrainId.Create("other", "key") };
+        _subscriptions = [Running, other];
+        Read([.. Enumerable.Range(0, streams).Select(stream => Next(stream))]);
+        var hanging = new Queue<(Call Call, TimeSpan SentAt)>();
+        var called = new HashSet<string>();
+        var moved = 0;
+        var answered = 0;
+        while (moved < streams)
+        {
+            Assert.True(_now < 3 * AttemptTime, "the batches fail too late");
+            if (streams == 1)
+            {
+                // A reentrant subscriber completes other batches while one handler hangs.
+                Read(Next(1));
+            }
+
+            foreach (var work in Sweep())
+            {
+                if (work is Move move)
+                {
+                    Assert.True(_now >= 2 * AttemptTime && called.Contains(move.Path));
+                    _state.OnRemoved(move, new(++_revision));
+                    moved++;
+                }
+                else if (work is Deletion deletion)
+                {
+                    _state.OnRemoved(deletion, new(++_revision));
+                }
+                else if (work is Call call && call.Subscription == Running && call.Revision.Value <= streams)
+                {
+                    called.Add(call.Path);
+                    hanging.Enqueue((call, _now));
+                }
+                else if (work is Call healthy)
+                {
+                    _state.OnAnswered(healthy, Answer.Handled, _now);
+                    answered++;
+                }
+            }
+
+            Assert.True(answered >= streams || _now < TimeSpan.FromSeconds(2));
+            while (hanging.TryPeek(out var first) && _now - first.SentAt >= AttemptTime / 4)
+            {
+                _state.OnAnswered(hanging.Dequeue().Call, Timeout, _now);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(true, "", 1)]
+    [InlineData(true, ".again", 9)]
+    [InlineData(false, "", 9)]
+    public void Batch_IsRewritten_KeepsItsTokenUnlessItIsQueuedAgain(bool isEncrypted, string suffix, long token)
+    {
+        var file = Next();
+        var value = ValueCodec.Create(Keys).Encode("", file.Value, compress: false, isEncrypted);
+
+        Read(new DoozerEntry(file.Path + suffix, value.ToArray(), new(9)));
+
+        Assert.Equal(token, Assert.IsType<Call>(Assert.Single(Sweep())).Revision.Value);
     }
 
     [Fact]

@@ -145,6 +145,20 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
+    public async Task ImplicitSubscriber_HasNoHandler_FailsItsBatchUnlessItHasUnsubscribed()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+
+        await application.PublishAsync(["declines"], [0, 1, 2], Declined);
+        await application.PublishAsync(["never"], [0], Declined);
+
+        var failure = await application.UntilFailureAsync();
+        Assert.Equal(("NoHandler", "decliningsubscriber/never"), (failure.Cause, failure.Subscriber));
+        Assert.Contains(nameof(StreamPubSubType.ExplicitGrainBasedOnly), failure.Reason);
+    }
+
+    [Fact]
     public async Task Key_DoesNotFitAnImplicitSubscriber_FailsOnlyItsOwnBatchForThatSubscriber()
     {
         await using var application = new StreamApplication();

@@ -181,6 +181,68 @@ public sealed class StreamUpkeepTests
     }
 
     [Fact]
+    public async Task Client_HasAFirstKeyThatTheSilosLack_EncryptsWithTheirs()
+    {
+        var shared = EncryptionKeys.Generate();
+        await using var application = Encrypting(
+            clientKeys: EncryptionKeys.Parse($"{EncryptionKeys.Generate()},{shared}"), EncryptionKeys.Parse(shared));
+        await application.StartAsync();
+
+        await application.PublishAsync(["key"], [0]);
+
+        await application.UntilFilesAsync(queued: 0);
+        await application.Inbox.ExpectAsync("key", 0);
+    }
+
+    [Fact]
+    public async Task Silo_ItsStorageHasKeysButDoesNotEncrypt_ReadsEncryptedEvents()
+    {
+        await using var application = Encrypting(Batches.Keys, isOn: false);
+        await application.StartAsync();
+        var batch = BatchFile.Write(StreamId.Create(Implicit, "key"), [new Numbered(0)], null, Batches.Serializer);
+
+        await application.Store.Transaction().Append($"{Root}/0", ValueCodec.Create(Batches.Keys).Encrypt("", batch))
+            .CommitAsync();
+
+        await application.UntilFilesAsync(queued: 0);
+        await application.Inbox.ExpectAsync("key", 0);
+    }
+
+    [Fact]
+    public async Task SubscriberRecords_TheirKeyIsLost_AreRewrittenOrHoldOnlyTheirNamespace()
+    {
+        await using var application = new StreamApplication
+        {
+            AttemptTime = TimeSpan.FromMilliseconds(100),
+            Configure = options => options.OnDisk = true,
+        };
+        await application.StartAsync();
+        await PublishAsync(Implicit, 0);
+        var pattern = $"namespace:{Implicit}";
+        var running = Batches.Files.SubscriberOf(GrainType.Create("implicitsubscriber"), pattern);
+        var absent = Batches.Files.SubscriberOf(GrainType.Create("absent"), $"namespace:{Explicit}");
+        Assert.Equal(pattern, (await application.Store.GetAsync(running))?.Text);
+        await application.Grain("key").SubscribeAsync();
+        foreach (var path in (string[])[running, absent])
+        {
+            await application.Store.SetAsync(path, ValueCodec.Create(Batches.Keys).Encrypt(path, new byte[1]), Revision.Clobber);
+        }
+
+        await application.Cluster.RestartNodeAsync(0);
+        await PublishAsync(Implicit, 1);
+        await application.Inbox.ExpectAsync("key", 0, 1);
+        await PublishAsync(Explicit, 2);
+
+        await application.Inbox.ExpectAsync("key", 0, 1, 2);
+        var failure = await application.UntilFailureAsync();
+        Assert.Equal(("Absent", "absent"), (failure.Cause, failure.Subscriber));
+        Assert.Equal(pattern, (await application.Store.GetAsync(running))?.Text);
+
+        Task PublishAsync(string space, int number) =>
+            application.StreamOf("key", space, application.Cluster.Node(0).Services).OnNextAsync(new(number));
+    }
+
+    [Fact]
     public async Task Provider_KeyIsRotatedAndEncryptionThenEnds_DeliversItsBacklogAndClientsFollow()
     {
         var (old, next) = (EncryptionKeys.Generate(), EncryptionKeys.Generate());
@@ -218,14 +280,14 @@ public sealed class StreamUpkeepTests
         await application.Inbox.ExpectAsync("key", 0, 1, 2);
     }
 
-    private static StreamApplication Encrypting(EncryptionKeys clientKeys) => new()
+    private static StreamApplication Encrypting(EncryptionKeys clientKeys, EncryptionKeys? keys = null, bool isOn = true) => new()
     {
         AttemptTime = TimeSpan.FromMilliseconds(100),
         AddToClient = client => client.AddDoozerStreams(Provider, streams => streams.EncryptionKeys = clientKeys),
         AddToSilo = silo => silo.AddDoozerStreams(Provider).Services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
         {
-            storage.Encrypt = true;
-            storage.EncryptionKeys = Batches.Keys;
+            storage.Encrypt = isOn;
+            storage.EncryptionKeys = keys ?? Batches.Keys;
         }),
     };
 }

@@ -16,6 +16,6 @@ internal sealed class ActiveStream(StreamId id)
 
     public bool IsIdle => !IsLookingUp && Lanes.Count == 0;
 
-    /// <summary>Gets the estimated memory of the stream with one lane.</summary>
-    public int Bytes => 700 + id.FullKey.Length;
+    /// <summary>Gets the estimated memory of the stream with one lane and its window.</summary>
+    public int Bytes => 900 + id.FullKey.Length;
 }

@@ -14,6 +14,8 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     private const int MaxLookups = 256;
 
     private readonly Dictionary<StreamId, ActiveStream> _streams = [];
+    private readonly Dictionary<GrainId, CallWindow> _windows = [];
+    private readonly HashSet<CallWindow> _fullWindows = [];
     private readonly Queue<ActiveStream> _dueLookups = [];
     private readonly Queue<Lane> _readyLanes = [];
     private readonly PriorityQueue<ActiveStream, TimeSpan> _pausedLookups = new();
@@ -55,6 +57,13 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
             lane.State = LaneState.Checking;
             RequestLookup(_streams[lane.Stream]);
         }
+
+        foreach (var window in _fullWindows)
+        {
+            Wake(window, now);
+        }
+
+        _fullWindows.RemoveWhere(static window => !window.HasWaitingLanes);
     }
 
     public Work? TakeDue(TimeSpan now)
@@ -110,6 +119,8 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         var lane = call.Lane;
         var batch = lane.First!;
         cache.OnAnswered(batch);
+        lane.Window!.OnAnswered(lane, answer, now);
+        Wake(lane.Window, now);
         switch (answer.Kind)
         {
             case AnswerKind.Handled:
@@ -189,6 +200,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         {
             var stream = _streams[lane.Stream];
             stream.Lanes.Remove(lane.Subscription.Key);
+            LeaveWindow(lane);
             ForgetIfIdle(stream);
             return null;
         }
@@ -205,12 +217,59 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
             return null;
         }
 
-        _callNumber++;
-        lane.CallNumber ??= _callNumber;
+        if (lane.CallNumber is null)
+        {
+            _callNumber++;
+            lane.CallNumber = _callNumber;
+            lane.DueSince = now;
+        }
+
+        lane.Window ??= JoinWindow(lane.Subscription.Subscriber);
+        if (!lane.Window.TryEnter(lane, now))
+        {
+            lane.State = LaneState.Waiting;
+            _fullWindows.Add(lane.Window);
+            return null;
+        }
+
         lane.State = LaneState.Calling;
         lane.OnCalled(now);
         cache.OnCalled(batch);
         return new(lane, lane.Subscription, batch.Path, batch.Content, lane.CallNumber.Value) { Revision = batch.Revision };
+    }
+
+    private CallWindow JoinWindow(GrainId subscriber)
+    {
+        if (!_windows.TryGetValue(subscriber, out var window))
+        {
+            window = new(subscriber, policy);
+            _windows.Add(subscriber, window);
+        }
+
+        window.Lanes++;
+        return window;
+    }
+
+    private void LeaveWindow(Lane lane)
+    {
+        if (lane.Window is not { } window)
+        {
+            return;
+        }
+
+        window.Lanes--;
+        if (window.Lanes == 0)
+        {
+            _windows.Remove(window.Subscriber);
+        }
+    }
+
+    private void Wake(CallWindow window, TimeSpan now)
+    {
+        for (var room = window.Room; window.TryWake(hasRoom: room > 0, now, out var lane); room--)
+        {
+            MakeReady(lane);
+        }
     }
 
     private void RetryOrGiveUp(Lane lane, Answer answer, TimeSpan now)

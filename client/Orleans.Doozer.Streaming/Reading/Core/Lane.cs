@@ -5,6 +5,9 @@ internal enum LaneState
     /// <summary>The lane takes its next step when it is its turn.</summary>
     Ready,
 
+    /// <summary>The lane waits for room in its subscriber's <see cref="CallWindow"/>.</summary>
+    Waiting,
+
     /// <summary>A call is in flight.</summary>
     Calling,
 
@@ -29,12 +32,17 @@ internal enum Verdict
 /// <summary>The batches that are meant for one subscription, in their order, and the retries of the first.</summary>
 internal sealed class Lane(StreamId stream, Subscription subscription, RetryPolicy policy)
 {
+    // A handler that fails after the response timeout looks like a call that has waited, and must not be excused forever.
+    private const int MaxExcuses = 10;
+
     // A subscriber that is leaving removes its handler first, and its subscription a moment later.
     private static readonly TimeSpan UnsubscribeTime = TimeSpan.FromSeconds(1);
 
     private readonly Queue<PendingBatch> _batches = [];
     private TimeSpan? _attemptSince;
     private int _repetitions;
+    private TimeSpan? _chargedSince;
+    private int _excuses;
 
     // These two outlast a batch, so that each batch of a backlog does not wait again.
     private TimeSpan? _absentSince;
@@ -51,8 +59,23 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
 
     public PendingBatch? First => _batches.TryPeek(out var first) ? first : null;
 
-    /// <summary>Gets or sets the <see cref="Call.Number"/> of the first batch, or null before its first call.</summary>
+    /// <summary>Gets or sets the <see cref="Call.Number"/> of the first batch, or null before its first call is due.</summary>
     public long? CallNumber { get; set; }
+
+    /// <summary>Gets or sets the time at which the first call of the first batch was due.</summary>
+    public TimeSpan DueSince { get; set; }
+
+    /// <summary>Gets or sets the subscriber's window, or null before the lane's first call is due.</summary>
+    public CallWindow? Window { get; set; }
+
+    /// <summary>Gets or sets the position of the latest call among those of the <see cref="Window"/>.</summary>
+    public long Ticket { get; set; }
+
+    /// <summary>Gets or sets whether the first batch has found the <see cref="Window"/> full.</summary>
+    public bool HasWaited { get; set; }
+
+    /// <summary>Gets or sets whether the time of all attempts has passed in the wait for a subscriber without progress.</summary>
+    public bool IsLastCall { get; set; }
 
     public int FailedAttempts { get; private set; }
 
@@ -68,6 +91,9 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     public PendingBatch TakeFirst()
     {
         CallNumber = null;
+        HasWaited = false;
+        _chargedSince = null;
+        _excuses = 0;
         FailedAttempts = 0;
         _attemptSince = null;
         _repetitions = 0;
@@ -77,7 +103,21 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     public void OnCalled(TimeSpan now)
     {
         _attemptSince ??= now;
+        _chargedSince ??= now;
         _absentSince = null;
+    }
+
+    /// <summary>Starts the attempts again, if the subscriber has made progress with other batches during them.</summary>
+    public void ExcuseTimeout(TimeSpan progressAt, TimeSpan now)
+    {
+        if (progressAt > _chargedSince && _excuses < MaxExcuses)
+        {
+            _excuses++;
+            _chargedSince = now;
+            _attemptSince = now;
+            FailedAttempts = 0;
+            IsLastCall = false;
+        }
     }
 
     public void OnHandled() => _unhandledSince = null;
@@ -103,7 +143,7 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     private Verdict JudgeFailure(TimeSpan now)
     {
         var rest = policy.AttemptTime - (now - _attemptSince!.Value);
-        if (rest > TimeSpan.Zero)
+        if (rest > TimeSpan.Zero && !IsLastCall)
         {
             if (rest < RetryAt - now)
             {
@@ -117,7 +157,7 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
         _attemptSince = null;
         _repetitions = 0;
         RetryAt = now;
-        return FailedAttempts < policy.MaxAttempts ? Verdict.RetryInNextAttempt : Verdict.GiveUp;
+        return FailedAttempts < policy.MaxAttempts && !IsLastCall ? Verdict.RetryInNextAttempt : Verdict.GiveUp;
     }
 
     private Verdict JudgeMissingHandler(TimeSpan now)

@@ -8,7 +8,7 @@ internal sealed class PendingBatch(DoozerEntry file, DoozerStreamBatch content, 
 
     public string Path { get; } = file.Path;
 
-    public Revision Revision { get; } = file.Revision;
+    public Revision Revision { get; } = content.Revision;
 
     public StreamId Stream { get; } = content.StreamId;
 

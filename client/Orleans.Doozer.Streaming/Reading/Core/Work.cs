@@ -18,7 +18,7 @@ internal sealed record Call(Lane Lane, Subscription Subscription, string Path, D
 {
     public StreamId Stream => Lane.Stream;
 
-    /// <summary>Gets the revision at which the file was first read, which is the sequence number of its events.</summary>
+    /// <summary>Gets the sequence number that the batch's events had when the file was first read.</summary>
     public required Revision Revision { get; init; }
 }
 

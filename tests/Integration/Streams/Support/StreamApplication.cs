@@ -15,6 +15,7 @@ internal sealed class StreamApplication : IAsyncDisposable
     public const string Implicit = "implicit-numbers";
     public const string Explicit = "explicit-numbers";
     public const string Guids = "implicit-guids";
+    public const string Declined = "implicit-declined";
     public const string Root = "/orleans-stream/shop/events";
 
     private static readonly HashRingBasedStreamQueueMapper Queues = new(new(), Provider);

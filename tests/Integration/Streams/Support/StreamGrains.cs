@@ -50,6 +50,25 @@ public sealed class ImplicitSubscriber : Grain, IImplicitSubscriber, IStreamSubs
         handleFactory.Create<Numbered>().ResumeAsync(Inbox.Of(ServiceProvider).ObserverOf(this.GetPrimaryKeyString()));
 }
 
+public interface IDecliningSubscriber : IGrainWithStringKey;
+
+/// <summary>Unsubscribes in its first event. With the key <c>never</c>, it does not subscribe.</summary>
+[ImplicitStreamSubscription(StreamApplication.Declined)]
+public sealed class DecliningSubscriber : Grain, IDecliningSubscriber
+{
+    private StreamSubscriptionHandle<Numbered>? _handle;
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        var key = this.GetPrimaryKeyString();
+        if (key != "never")
+        {
+            _handle = await this.GetStreamProvider(StreamApplication.Provider)
+                .GetStream<Numbered>(StreamApplication.Declined, key).SubscribeAsync((_, _) => _handle!.UnsubscribeAsync());
+        }
+    }
+}
+
 public interface IGuidSubscriber : IGrainWithGuidKey;
 
 [ImplicitStreamSubscription(StreamApplication.Guids)]
