@@ -165,7 +165,8 @@ public sealed class QueueStateTests
         Read([.. Enumerable.Range(0, streams).Select(stream => Next(stream))]);
         var hanging = new Queue<(Call Call, TimeSpan SentAt)>();
         var called = new HashSet<string>();
-        var (moved, answered) = (0, 0);
+        var moved = 0;
+        var answered = 0;
         while (moved < streams)
         {
             Assert.True(_now < 3 * AttemptTime, "the batches fail too late");
