@@ -81,7 +81,10 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
     private ReadOnlyMemory<byte> CreateRecord(Move move, DoozerEntry file)
     {
         var isSecret = move.Batch is not null && (keys.Encrypts || ValueCodec.IsEncrypted(file.Value.Span));
-        return keys.Codec.Encode(move.Path, FailureRecord.Of(move, file).ToJson(), compress: false, isSecret);
+        var stream = move.Batch?.Stream;
+        var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
+        var record = new FailureRecord(stream?.GetNamespace(), key, file.Time, [.. move.Failures.Take(FailureRecord.MaxFailures)]);
+        return keys.Codec.Encode(move.Path, record.ToJson(), compress: false, isSecret);
     }
 
     private async Task<TransactionResult> CommitAsync(

@@ -12,7 +12,7 @@ internal static class OrleansFiles
     public const string Reminders = "/reminder";
     public const string Membership = "/orleans";
 
-    /// <summary>The directory of queued and failed stream events. Orleans.Doozer.Streaming defines the layout below it.</summary>
+    /// <summary>The directory of queued and failed stream events. <see cref="StreamFiles"/> defines its layout.</summary>
     public const string Streams = "/orleans-stream";
 
     /// <summary>The number of hexadecimal digits of the grain's hash in a reminder's path.</summary>

@@ -36,4 +36,16 @@ internal sealed record Answer(AnswerKind Kind, string Reason = "", Exception? Ex
 
     public static Answer Failed(Exception exception) =>
         new(AnswerKind.Failed, $"{exception.GetType()}: {exception.Message}", exception);
+
+    public Failure ToFailure(Subscription subscription, int failedAttempts)
+    {
+        var cause = Kind switch
+        {
+            AnswerKind.Rejected => FailureCause.Rejected,
+            AnswerKind.NoHandler => FailureCause.NoHandler,
+            AnswerKind.Absent => FailureCause.Absent,
+            _ => FailureCause.Error,
+        };
+        return new(cause, Failure.Shorten(Reason), Failure.Shorten(subscription.Name), failedAttempts);
+    }
 }

@@ -39,7 +39,7 @@ internal sealed class PendingBatch(DoozerEntry file, DoozerStreamBatch content, 
     public void OnGivenUp(Lane lane, Answer answer)
     {
         _failures ??= [];
-        _failures.Add((lane, Failure.Of(lane.Subscription, answer, lane.FailedAttempts)));
+        _failures.Add((lane, answer.ToFailure(lane.Subscription, lane.FailedAttempts)));
     }
 
     /// <summary>Returns why the batch must be kept in <c>failed</c>. Without a failure, it can be deleted.</summary>

@@ -1,4 +1,4 @@
-namespace Orleans.Doozer.Streaming;
+namespace Orleans.Doozer;
 
 /// <summary>
 /// Defines the paths of a provider: <c>/orleans-stream/SERVICE/PROVIDER/QUEUE/NAME</c> for a queued batch, and
@@ -10,14 +10,13 @@ internal sealed class StreamFiles(string serviceId, string provider)
     /// <summary>The number of queues. It is fixed, because another number would strand files and reorder streams.</summary>
     public const int QueueCount = 8;
 
-    // The nodes know this directory: they limit appends below it, and a rollback skips it.
-    private const string Streams = "/orleans-stream";
-
-    public string Root { get; } = $"{Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}";
+    public string Root { get; } = $"{OrleansFiles.Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}";
 
     public string Failed => $"{Root}/failed";
 
     public string Reasons => $"{Failed}/reasons";
+
+    public string Blocked => $"{Root}/blocked";
 
     public string Subscribers => $"{Root}/subscribers";
 
@@ -35,6 +34,9 @@ internal sealed class StreamFiles(string serviceId, string provider)
 
     /// <summary>Returns the directory to which the records of a queued file's failures are appended.</summary>
     public string ReasonsOf(string queued) => Reasons + queued[Root.Length..];
+
+    /// <summary>Returns the directory to which a record is appended while a queued file blocks its stream.</summary>
+    public string BlockagesOf(string queued) => Blocked + queued[Root.Length..];
 
     /// <summary>Returns the failed file that a record describes.</summary>
     public string FailedPathOfRecord(string record) => Failed + DoozerPath.Parent(record)[Reasons.Length..];

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Orleans.Doozer.Streaming;
+namespace Orleans.Doozer;
 
 /// <summary>Why a batch has failed. The names are stored.</summary>
 internal enum FailureCause
@@ -10,7 +10,7 @@ internal enum FailureCause
     /// <summary>The subscriber has thrown or timed out in all attempts.</summary>
     Error,
 
-    /// <summary>The events' type or the stream's key does not fit the subscriber.</summary>
+    /// <summary>The subscriber has rejected the batch, or the events' type or the stream's key does not fit it.</summary>
     Rejected,
 
     /// <summary>The subscription has no handler.</summary>
@@ -21,24 +21,15 @@ internal enum FailureCause
 
     /// <summary>The file is not a batch, or cannot be decrypted.</summary>
     Unreadable,
+
+    /// <summary>The subscriber has not answered yet. Only a batch that is still queued has this cause.</summary>
+    Slow,
 }
 
 /// <summary>The failure of one subscriber, or of a file that has none.</summary>
 internal sealed record Failure(FailureCause Cause, string Reason, string? Subscriber = null, int Attempts = 0)
 {
     private const int MaxTextLength = 1000;
-
-    public static Failure Of(Subscription subscription, Answer answer, int failedAttempts)
-    {
-        var cause = answer.Kind switch
-        {
-            AnswerKind.Rejected => FailureCause.Rejected,
-            AnswerKind.NoHandler => FailureCause.NoHandler,
-            AnswerKind.Absent => FailureCause.Absent,
-            _ => FailureCause.Error,
-        };
-        return new(cause, Shorten(answer.Reason), Shorten(subscription.Name), failedAttempts);
-    }
 
     // Encoding replaces the half of a surrogate pair that the cut may leave.
     public static string Shorten(string text) =>
@@ -47,21 +38,25 @@ internal sealed record Failure(FailureCause Cause, string Reason, string? Subscr
     public override string ToString() => Subscriber is null ? Reason : $"{Subscriber}: {Reason}";
 }
 
-/// <summary>The JSON document that accompanies a failed file. It can be read without the application's types.</summary>
+/// <summary>An event as the application that knows its class has described it.</summary>
+/// <param name="Type">The full name of its class, or null for a null event.</param>
+/// <param name="Value">Its public properties and fields.</param>
+internal sealed record EventText(string? Type, JsonElement Value);
+
+/// <summary>The JSON document that accompanies a failed or blocking file. It can be read without the application's types.</summary>
 /// <param name="Namespace">The stream's namespace, if it has one.</param>
 /// <param name="Key">The stream's key, unless the file is unreadable.</param>
 /// <param name="Published">The store's time at which the file was written to its queue.</param>
 /// <param name="Failures">The first ten failures.</param>
-internal sealed record FailureRecord(string? Namespace, string? Key, DateTimeOffset? Published, IReadOnlyList<Failure> Failures)
+/// <param name="Events">All events, or null if a class is unknown or they are too large. The batch must then be decoded.</param>
+internal sealed record FailureRecord(
+    string? Namespace,
+    string? Key,
+    DateTimeOffset? Published,
+    IReadOnlyList<Failure> Failures,
+    IReadOnlyList<EventText>? Events = null)
 {
-    private const int MaxFailures = 10;
-
-    public static FailureRecord Of(Move move, DoozerEntry file)
-    {
-        var stream = move.Batch?.Stream;
-        var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
-        return new(stream?.GetNamespace(), key, file.Time, [.. move.Failures.Take(MaxFailures)]);
-    }
+    public const int MaxFailures = 10;
 
     public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, FailureJson.Default.FailureRecord);
 }
