@@ -56,6 +56,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(6)]
     internal bool IsImplicit { get; private init; }
 
+    /// <summary>Gets or sets the path of the batch's file. The readers of earlier releases do not send it.</summary>
+    [Id(7)]
+    internal string? Path { get; set; }
+
     internal Revision Revision => new(_revision);
 
     /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
@@ -132,5 +136,6 @@ public sealed class DoozerStreamBatch : IBatchContainer
             Provider = provider,
             Delivery = delivery,
             IsImplicit = isImplicit,
+            Path = Path,
         };
 }

@@ -8,4 +8,10 @@ internal interface IDoozerGrainStorage
 
     /// <summary>Reads at least the states of the grains whose ID has a prefix. They may change meanwhile.</summary>
     IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken);
+
+    /// <summary>Makes each later write of an activation's state ask for further changes.</summary>
+    void Attach(IGrainContext activation, string stateName, IJointState state);
+
+    /// <summary>Determines whether a client certainly uses the cluster and the store of the states.</summary>
+    ValueTask<bool> SharesStoreAsync(IDoozer client);
 }

@@ -14,6 +14,7 @@ internal sealed class DoozerGrainStorage(
     private const int ScanPageFiles = 500;
 
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
+    private readonly JointStates _joint = new();
 
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
@@ -68,6 +69,31 @@ internal sealed class DoozerGrainStorage(
         }
     }
 
+    public void Attach(IGrainContext activation, string stateName, IJointState state) => _joint.Add(activation, stateName, state);
+
+    public async ValueTask<bool> SharesStoreAsync(IDoozer client)
+    {
+        if (ReferenceEquals(client, doozer))
+        {
+            return true;
+        }
+
+        if (client.Store != doozer.Store || client is not DoozerClient other || doozer is not DoozerClient own)
+        {
+            return false;
+        }
+
+        // Addresses prove nothing, and a client learns its cluster's ID only from certain replies.
+        if (!HaveSameId())
+        {
+            await Task.WhenAll(own.RevisionAsync(), other.RevisionAsync()).ConfigureAwait(false);
+        }
+
+        return HaveSameId();
+
+        bool HaveSameId() => own.ClusterId is { Length: > 0 } id && id == other.ClusterId;
+    }
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, default);
 
@@ -80,18 +106,22 @@ internal sealed class DoozerGrainStorage(
     public async Task ReadStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
+        var caller = _joint.Caller;
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
             grainState.State = New<T>();
             grainState.ETag = file is null ? null : new StateEtag(file.Revision, IsCleared: true).ToString();
             grainState.RecordExists = false;
-            return;
+        }
+        else
+        {
+            grainState.State = Deserialize<T>(stateName, grainId, file, out var known) ?? New<T>();
+            IssuedEtags.IssueAfterRead(grainState, file.Revision, known);
+            grainState.RecordExists = true;
         }
 
-        grainState.State = Deserialize<T>(stateName, grainId, file, out var known) ?? New<T>();
-        IssuedEtags.IssueAfterRead(grainState, file.Revision, known);
-        grainState.RecordExists = true;
+        _joint.Find(caller, grainId, stateName)?.OnReplaced();
     }
 
     public async Task WriteStateAsync<T>(
@@ -101,11 +131,21 @@ internal sealed class DoozerGrainStorage(
         var value = Serialize(stateName, grainId, path, grainState.State, out var known);
         var names = CreateNameRecord(stateName, grainId, path);
         var hasNameRecord = false;
+
+        // Nothing may be awaited between the serialization and this call, or the changes would not match the state.
+        using var joint = _joint.Find(_joint.Caller, grainId, stateName)?.BeginWrite();
         try
         {
             var revision = await new StateWriter(doozer, Codec)
                 .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
             IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
+        }
+        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && joint is not null)
+        {
+            throw Rejections.Report(
+                grainId,
+                $"The state '{stateName}' of grain {grainId} and its events were not written: {exception.Message}.",
+                exception);
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
         {
@@ -125,7 +165,9 @@ internal sealed class DoozerGrainStorage(
             return CommitAsync(isRecorded ? null : names, record =>
             {
                 hasNameRecord = isRecorded || record is not null;
-                return SetAsync(path, expected, value, record, cancellationToken);
+                var transaction = CreateTransaction(path, expected, value, record);
+                return joint?.CommitAsync(doozer, transaction, cancellationToken)
+                    ?? doozer.CommitAsync(transaction, null, cancellationToken);
             });
         }
     }
@@ -135,6 +177,7 @@ internal sealed class DoozerGrainStorage(
     {
         var path = files.Of(grainId, stateName);
         var names = CreateNameRecord(stateName, grainId, path);
+        var caller = _joint.Caller;
         var revision = await new StateWriter(doozer, Codec).WriteAsync(
             new(path, grainId, stateName),
             grainState,
@@ -143,6 +186,7 @@ internal sealed class DoozerGrainStorage(
         grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;
+        _joint.Find(caller, grainId, stateName)?.OnReplaced();
     }
 
     /// <summary>Makes a change together with the name record, or without it if only the record is in the way.</summary>
@@ -158,6 +202,20 @@ internal sealed class DoozerGrainStorage(
             // The state may fit only without the record, or an access token may cover only its path. A listing reports the gap.
             return await commit(null).ConfigureAwait(false);
         }
+    }
+
+    private static DoozerTransaction CreateTransaction(
+        string path, Revision expected, ReadOnlyMemory<byte> value, NameRecord? names)
+    {
+        DoozerCompare[] conditions = [new(path, CompareKind.At, expected)];
+        var state = new DoozerWrite(WriteKind.Set, path, value);
+        if (names is null)
+        {
+            return new(conditions, [state], []);
+        }
+
+        // The state comes last, because its ETag is the revision of the transaction's last change.
+        return new(conditions, [new(WriteKind.Set, names.Path, names.Value), state], []);
     }
 
     // A walk needs the history of its first revision, which a long scan outlasts.
@@ -176,19 +234,6 @@ internal sealed class DoozerGrainStorage(
             }
         }
         while (page.HasMore);
-    }
-
-    private Task<TransactionResult> SetAsync(
-        string path, Revision expected, ReadOnlyMemory<byte> value, NameRecord? names, CancellationToken cancellationToken)
-    {
-        var transaction = doozer.If(path).IsAt(expected);
-        if (names is not null)
-        {
-            transaction.Set(names.Path, names.Value);
-        }
-
-        // The state comes last, because its ETag is the revision of the transaction's last change.
-        return transaction.Set(path, value).CommitAsync(cancellationToken);
     }
 
     private NameRecord? CreateNameRecord(string stateName, GrainId grainId, string path)

@@ -9,9 +9,6 @@ namespace Orleans.Doozer.Streaming;
 /// <summary>Gives Orleans the parts of one provider: its queues, its publisher, and a reader for each agent.</summary>
 internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, IControllable, IDisposable
 {
-    // The setting changes a few times in a provider's life, so more tries indicate a fault.
-    private const int MaxEncryptionChanges = 5;
-
     private readonly IServiceProvider _services;
     private readonly HashRingBasedStreamQueueMapper _queues;
     private readonly StreamStore _store;
@@ -32,6 +29,12 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
     }
 
     public string Name => _store.Provider;
+
+    public StreamStore Store => _store;
+
+    public StreamEncryption Encryption => _encryption;
+
+    public Publisher Publisher => _publisher;
 
     // Delivered events are deleted, so an old token would silently skip them.
     public bool IsRewindable => false;
@@ -64,9 +67,19 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
                 "The events were not published, because Doozer assigns their sequence tokens. Pass no token.", nameof(token));
         }
 
-        var batch = BatchFile.Write(streamId, [.. events.Cast<object>()], requestContext, _serializer);
-        var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(streamId).GetNumericId());
+        await AppendAsync(CreateBatch(streamId, [.. events.Cast<object>()], requestContext)).ConfigureAwait(false);
+    }
 
+    /// <summary>Serializes the batch of a plain publication or of a commit.</summary>
+    public OutgoingBatch CreateBatch(StreamId stream, List<object> events, Dictionary<string, object>? requestContext)
+    {
+        var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(stream).GetNumericId());
+        return new(this, queue, BatchFile.Write(stream, events, requestContext, _serializer));
+    }
+
+    /// <summary>Does what must precede each append, and returns the marker for which its batches must be encoded.</summary>
+    public async ValueTask<EncryptionMarker> PrepareAppendAsync()
+    {
         // The reader of a new silo's first events may not know that silo's classes yet.
         if (_unrecordedSubscribers is { } subscribers)
         {
@@ -74,7 +87,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
             _unrecordedSubscribers = null;
         }
 
-        await AppendAsync(queue, batch).ConfigureAwait(false);
+        return await _encryption.GetMarkerAsync().ConfigureAwait(false);
     }
 
     public async Task<object?> ExecuteCommand(int command, object? arg)
@@ -92,13 +105,13 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
 
     public void Dispose() => _publisher.Dispose();
 
-    private async Task AppendAsync(string queue, byte[] batch)
+    private async Task AppendAsync(OutgoingBatch batch)
     {
-        for (var changes = 0; changes < MaxEncryptionChanges; changes++)
+        for (var tries = 0; tries < StreamEncryption.MaxTries; tries++)
         {
-            var marker = await _encryption.GetMarkerAsync().ConfigureAwait(false);
-            var condition = new DoozerCompare(_store.Files.EncryptionMarker, CompareKind.At, marker.Revision);
-            if (await _publisher.TryAppendAsync(queue, _encryption.Encode(batch, marker), condition).ConfigureAwait(false))
+            var marker = await PrepareAppendAsync().ConfigureAwait(false);
+            var file = _encryption.Encode(batch.Plain, marker);
+            if (await _publisher.TryAppendAsync(batch.Queue, file, _encryption.ConditionOf(marker)).ConfigureAwait(false))
             {
                 return;
             }
@@ -106,8 +119,6 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
             _encryption.Forget(marker);
         }
 
-        throw new DoozerUnavailableException(
-            $"the events were not published: {_store.Files.EncryptionMarker} keeps changing; give all silos the same encryption "
-            + "settings, and try again");
+        throw _encryption.CreateUnstableException();
     }
 }

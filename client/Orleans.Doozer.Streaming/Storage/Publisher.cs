@@ -14,8 +14,9 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
 
     private readonly ConcurrencyLimiter _window = new(new() { PermitLimit = WindowBytes, QueueLimit = MaxWaitingBytes });
 
-    /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
-    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
+    /// <summary>Returns what a file takes of the window.</summary>
+    /// <exception cref="DoozerException">The file is too large.</exception>
+    public static int Measure(ReadOnlyMemory<byte> file)
     {
         if (file.Length > BatchFile.MaxBytes)
         {
@@ -25,14 +26,27 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
                     + "smaller batches, or store the data elsewhere and publish its address");
         }
 
-        using var room = await EnterAsync(Math.Min(BatchFile.CostOf(file.Length), WindowBytes)).ConfigureAwait(false);
+        return BatchFile.CostOf(file.Length);
+    }
+
+    /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
+    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
+    {
+        using var room = await ReserveAsync(Measure(file)).ConfigureAwait(false);
+        var result = await doozer.CommitAsync(new([condition], [new(WriteKind.Append, queue, file)], [])).ConfigureAwait(false);
+        return result.Succeeded;
+    }
+
+    /// <summary>Waits for room in the window, which the caller holds until its write has completed.</summary>
+    public async ValueTask<RateLimitLease> ReserveAsync(int bytes)
+    {
+        var room = await EnterAsync(Math.Min(bytes, WindowBytes)).ConfigureAwait(false);
         if (!room.IsAcquired)
         {
             throw CreateOverloadException($"{MaxWaitingBytes >> 20} MiB of this process's events are waiting for the store");
         }
 
-        var result = await doozer.CommitAsync(new([condition], [new(WriteKind.Append, queue, file)], [])).ConfigureAwait(false);
-        return result.Succeeded;
+        return room;
     }
 
     public void Dispose() => _window.Dispose();

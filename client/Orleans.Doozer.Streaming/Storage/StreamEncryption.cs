@@ -19,6 +19,9 @@ internal sealed record EncryptionMarker(Revision Revision, string? KeyId)
 /// <param name="logger">The log.</param>
 internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? survey, ILogger logger)
 {
+    /// <summary>The tries of a publication. The file changes a few times in a provider's life, so more indicate a fault.</summary>
+    public const int MaxTries = 5;
+
     private static readonly byte[] Content = "The publishers of this stream provider encrypt their events.\n"u8.ToArray();
 
     private readonly Lock _lock = new();
@@ -54,6 +57,13 @@ internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? su
             }
         }
     }
+
+    /// <summary>Returns the condition of a transaction whose batches were encoded for a marker.</summary>
+    public DoozerCompare ConditionOf(EncryptionMarker marker) => new(Path, CompareKind.At, marker.Revision);
+
+    /// <summary>Returns the error of a publication that has used up <see cref="MaxTries"/>.</summary>
+    public DoozerUnavailableException CreateUnstableException() =>
+        new($"the events were not published: {Path} keeps changing; give all silos the same encryption settings, and try again");
 
     /// <summary>Encodes a batch. A client uses the file's key, because the silos may lack its first one.</summary>
     public ReadOnlyMemory<byte> Encode(byte[] batch, EncryptionMarker marker)

@@ -31,6 +31,11 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
         ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);
 
+    public void Attach(IGrainContext activation, string stateName, IJointState state) =>
+        ((IDoozerGrainStorage)doozer).Attach(activation, stateName, state);
+
+    public ValueTask<bool> SharesStoreAsync(IDoozer client) => ((IDoozerGrainStorage)doozer).SharesStoreAsync(client);
+
     public void Participate(ISiloLifecycle lifecycle)
     {
         // The old provider's registration casts the storage of its name to this interface. Nothing has to be started.

@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>The parts of a state's transaction that mark one event as applied.</summary>
+/// <param name="Batch">The event's queued file.</param>
+/// <param name="Conditions">That the batch is still queued, and that its marks are as they were read.</param>
+/// <param name="Write">The new marks.</param>
+internal sealed record MarkChange(string Batch, DoozerCompare[] Conditions, DoozerWrite Write);
+
+/// <summary>
+/// Decides whether a state has applied an event. It performs no I/O. The file <c>ROOT/applied/QUEUE/NAME/STATE</c> has one bit,
+/// in hexadecimal text, for each event of the batch <c>ROOT/QUEUE/NAME</c>.
+/// </summary>
+/// <remarks>
+/// The invariant: while a batch stays in its queue, a bit is set if and only if the state has applied that event. A bit is set
+/// only in the transaction that writes the state, which requires the batch to be queued. The file is deleted only in a
+/// transaction that requires the batch to be missing. No order of deliveries is assumed, so none can skip an event, and the
+/// marks need no more files than the backlog has batches for each state. A backup has the state, the marks and the batch of one
+/// moment, and neither a restore nor <c>doozer encrypt</c> changes a path.
+/// </remarks>
+internal static class AppliedMarks
+{
+    private const int NameDigits = 16;
+    private const int HashBytes = 16;
+
+    public static string RootOf(StreamFiles files) => $"{files.Root}/applied";
+
+    /// <summary>Returns the path of a state's marks for a queued batch. A grain's ID can be too long for a name.</summary>
+    public static string PathOf(StreamFiles files, string batch, GrainId grain, string state)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{state.Length}/{state}/{grain}"));
+        return $"{RootOf(files)}{batch[files.Root.Length..]}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
+    }
+
+    /// <summary>Returns the queued file that a file of marks belongs to.</summary>
+    public static string BatchOf(StreamFiles files, string marks) => files.Root + DoozerPath.Parent(marks)[RootOf(files).Length..];
+
+    /// <summary>Returns the change that marks an event, or null if the state has already applied it.</summary>
+    /// <param name="batch">The path of the batch.</param>
+    /// <param name="queued">What is at that path.</param>
+    /// <param name="path">The path of the state's marks.</param>
+    /// <param name="marks">What is at that path.</param>
+    /// <param name="index">The event's position in its batch.</param>
+    /// <param name="codec">The provider's codec, because <c>doozer encrypt</c> also rewrites marks.</param>
+    /// <exception cref="InvalidOperationException">The answer is unknown.</exception>
+    public static MarkChange? Decide(
+        string batch, DoozerStat queued, string path, DoozerEntry? marks, int index, ValueCodec codec)
+    {
+        // A late call cannot be told from a repetition whose marks are gone. A failed batch still has the event.
+        if (!queued.IsFile)
+        {
+            throw CreateLateException(batch);
+        }
+
+        byte[] bits = [];
+        if (marks is not null && marks.Revision >= FindPublication(batch, queued))
+        {
+            bits = Parse(marks, codec);
+        }
+
+        var offset = index / 8;
+        var bit = (byte)(1 << (index % 8));
+        Array.Resize(ref bits, Math.Max(bits.Length, offset + 1));
+        if ((bits[offset] & bit) != 0)
+        {
+            return null;
+        }
+
+        bits[offset] |= bit;
+        return new(
+            batch,
+            [new(batch, CompareKind.Exists), new(path, CompareKind.At, marks?.Revision ?? Revision.Missing)],
+            new(WriteKind.Set, path, Encoding.ASCII.GetBytes(Convert.ToHexStringLower(bits))));
+    }
+
+    /// <summary>Returns the transaction that deletes files of marks, unless one of their batches is queued.</summary>
+    public static DoozerTransaction CreateDeletion(StreamFiles files, IReadOnlyList<string> marks) => new(
+        [.. marks.Select(path => new DoozerCompare(BatchOf(files, path), CompareKind.At, Revision.Missing))],
+        [.. marks.Select(static path => new DoozerWrite(WriteKind.Delete, path))],
+        []);
+
+    public static InvalidOperationException CreateLateException(string batch) => new(
+        $"The event was not applied by this call, because its batch {batch} has left the queue: it was delivered, has failed or "
+        + "was discarded. Await WriteStateOnceAsync in the handler. 'doozer streams' lists failed batches.");
+
+    // Files that were copied to a new store can include marks whose batch is gone, and a later batch can get that name. Such
+    // marks are older than the batch. Its name is the revision of its publication, unless it was copied too.
+    private static Revision FindPublication(string batch, DoozerStat queued)
+    {
+        var name = batch.AsSpan(batch.LastIndexOf('/') + 1);
+        var digits = name[..Math.Min(name.Length, NameDigits)];
+        if (!long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var published))
+        {
+            return Revision.Missing;
+        }
+
+        return new(Math.Min(published, queued.Revision.Value));
+    }
+
+    private static byte[] Parse(DoozerEntry marks, ValueCodec codec)
+    {
+        var text = codec.Decode(marks.Path, marks.Value).Span;
+        var bits = new byte[text.Length / 2];
+        if (Convert.FromHexString(text, bits, out _, out _) != OperationStatus.Done)
+        {
+            throw new InvalidOperationException(
+                $"The event was not applied, because {marks.Path} is damaged. Delete it to apply the batch's events again.");
+        }
+
+        return bits;
+    }
+}

@@ -1,0 +1,37 @@
+using Orleans.Streams;
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Tells a handler's commit which file its event comes from. The token cannot carry that, because applications store tokens, and
+/// earlier releases must be able to read them.
+/// </summary>
+internal static class CurrentBatch
+{
+    private static readonly AsyncLocal<Origin?> Current = new();
+
+    /// <summary>Sets the batch for the rest of the calling asynchronous method.</summary>
+    public static void Set(DoozerStreamBatch batch) => Current.Value = new(batch.Provider, batch.Path, batch.Revision);
+
+    /// <summary>Returns the provider, the file and the position of the event with a token.</summary>
+    public static (string Provider, string Path, int Index) Locate(StreamSequenceToken? token)
+    {
+        if (token is null || Current.Value is not { } origin || origin.Revision.Value != token.SequenceNumber)
+        {
+            throw new InvalidOperationException(
+                "Nothing was written, because the token is not that of an event which a Doozer stream provider is delivering. "
+                + "Call WriteStateOnceAsync in the event's handler, with the token that it has received.");
+        }
+
+        if (origin is not { Provider: { } provider, Path: { } path })
+        {
+            throw new InvalidOperationException(
+                "Nothing was written, because a silo of an earlier release has delivered the event. Upgrade all silos; the "
+                + "delivery is repeated meanwhile.");
+        }
+
+        return (provider, path, token.EventIndex);
+    }
+
+    private sealed record Origin(string? Provider, string? Path, Revision Revision);
+}

@@ -1,0 +1,10 @@
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>The part of a commit that waits for the next write of its state, whose change is already in memory.</summary>
+/// <param name="Batches">The events.</param>
+/// <param name="Mark">The mark of the event that the commit applies, if any.</param>
+/// <param name="Generation">How often the state in memory had been replaced before the change.</param>
+internal sealed record StagedCommit(OutgoingBatch[] Batches, MarkChange? Mark, int Generation)
+{
+    public bool IsWritten { get; set; }
+}

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Streaming;
+using Orleans.Serialization;
+using Orleans.Streams;
+
+#pragma warning disable IDE0130 // The type is in the namespace of the methods that take it.
+
+namespace Orleans.Runtime;
+
+/// <summary>Collects the stream events that are committed together with a grain's state.</summary>
+public sealed class StateCommit
+{
+    private readonly IServiceProvider _services;
+    private readonly OrderedDictionary<(StreamAdapter Provider, StreamId Stream), List<object>> _events = [];
+    private bool _isClosed;
+
+    private StateCommit(IServiceProvider services) => _services = services;
+
+    /// <summary>Adds an event. The events of one stream form one batch, in the order of these calls.</summary>
+    /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
+    /// <param name="item">The event. It is serialized when the callback returns.</param>
+    /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
+    public void Publish<T>(IAsyncStream<T> stream, T item)
+    {
+        ArgumentNullException.ThrowIfNull(stream);
+        if (_isClosed)
+        {
+            throw new InvalidOperationException(
+                "The event was not published, because its commit has begun. Call Publish only within the commit's callback.");
+        }
+
+        var key = (FindProvider(stream), stream.StreamId);
+        if (!_events.TryGetValue(key, out var batch))
+        {
+            batch = [];
+            _events.Add(key, batch);
+        }
+
+        batch.Add(item!);
+    }
+
+    /// <summary>Runs a callback, and serializes its events with the current request context.</summary>
+    internal static OutgoingBatch[] Collect(IServiceProvider services, Action<StateCommit> change)
+    {
+        var commit = new StateCommit(services);
+        try
+        {
+            change(commit);
+        }
+        finally
+        {
+            commit._isClosed = true;
+        }
+
+        var batches = new OutgoingBatch[commit._events.Count];
+        for (var index = 0; index < batches.Length; index++)
+        {
+            var ((provider, stream), events) = commit._events.GetAt(index);
+            var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
+            batches[index] = provider.CreateBatch(stream, events, context);
+        }
+
+        return batches;
+    }
+
+    private StreamAdapter FindProvider<T>(IAsyncStream<T> stream)
+    {
+        var name = stream.ProviderName;
+        if (_services.GetKeyedService<IQueueAdapterFactory>(name) is not StreamAdapter adapter)
+        {
+            throw new InvalidOperationException(
+                $"Nothing was written, because the stream provider '{name}' is not Doozer's. Add it with AddDoozerStreams.");
+        }
+
+        // A client of another Orleans cluster can have a provider of the same name. Orleans keeps one object for each stream
+        // that an activation has asked for.
+        if (!ReferenceEquals(stream, _services.GetRequiredKeyedService<IStreamProvider>(name).GetStream<T>(stream.StreamId)))
+        {
+            throw new InvalidOperationException(
+                $"Nothing was written, because the stream {stream.StreamId} may belong to another cluster. Get it in this grain, "
+                + $"from this.GetStreamProvider(\"{name}\").");
+        }
+
+        return adapter;
+    }
+}

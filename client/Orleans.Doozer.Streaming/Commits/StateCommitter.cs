@@ -1,0 +1,180 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+using Orleans.Streams;
+
+#pragma warning disable CA2007 // The callbacks and the writes must run on the grain's scheduler.
+
+namespace Orleans.Doozer.Streaming;
+
+/// <summary>
+/// Runs the commits of one state of one activation. Orleans delays and merges writes, so the first write that serializes the
+/// state takes all staged commits, whichever call has requested it: that write contains their changes to the state.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphores never create a wait handle, so they hold no resource.")]
+internal sealed class StateCommitter : IJointState
+{
+    // A reentrant grain's further commits wait, so that those of one write fit into a transaction even with four streams each.
+    private const int MaxConcurrentCommits = JointWrite.MaxBatches / 4;
+
+    private readonly SemaphoreSlim _commits = new(MaxConcurrentCommits);
+    private readonly SemaphoreSlim _events = new(1);
+    private readonly IGrainContext _activation;
+    private readonly IDoozerGrainStorage _storage;
+    private readonly string _name;
+    private readonly IGrainMigrationParticipant? _state;
+    private List<StagedCommit> _staged = [];
+    private volatile bool _hasFailed;
+    private int _generation;
+
+    /// <param name="activation">The activation.</param>
+    /// <param name="storage">The state's storage.</param>
+    /// <param name="name">The state's name.</param>
+    /// <param name="state">The object that carries the state to another silo, if the caller has it.</param>
+    public StateCommitter(IGrainContext activation, IGrainStorage storage, string name, IGrainMigrationParticipant? state)
+    {
+        _activation = activation;
+        _name = name;
+        _state = state;
+
+        // A decorator could delay or drop a write, and Orleans' ETags do not reveal that.
+        _storage = storage as IDoozerGrainStorage ?? throw new InvalidOperationException(
+            $"Nothing was written: {Subject} cannot be committed with events, because its storage is a "
+            + $"{storage.GetType().Name}. Use a Doozer grain storage, without a decorator.");
+        _storage.Attach(activation, name, this);
+    }
+
+    /// <summary>Gets whether the state in memory may have changes whose events were dropped.</summary>
+    public bool HasFailed => _hasFailed;
+
+    private string Subject => $"the state '{_name}' of grain {_activation.GrainId}";
+
+    public Task CommitAsync(Action<StateCommit> change, Func<Task> write) => CommitAsync(change, mark: null, write);
+
+    public async Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change, Func<Task> write)
+    {
+        var (provider, batch, index) = CurrentBatch.Locate(token);
+        var store = _activation.ActivationServices.GetRequiredKeyedService<StreamStore>(provider);
+        await RequireSameStoreAsync(store);
+
+        // Two deliveries of one event can interleave in a reentrant grain. The second must see the mark of the first.
+        await _events.WaitAsync();
+        try
+        {
+            var path = AppliedMarks.PathOf(store.Files, batch, _activation.GrainId, _name);
+            if (await ReadMarksAsync(store, batch, path, index) is not { } mark)
+            {
+                return false;
+            }
+
+            await CommitAsync(change, mark, write);
+            return true;
+        }
+        finally
+        {
+            _events.Release();
+        }
+    }
+
+    public IJointWrite? BeginWrite()
+    {
+        ThrowIfFailed();
+        if (_staged.Count == 0)
+        {
+            return null;
+        }
+
+        var commits = _staged;
+        _staged = [];
+        if (commits[0].Generation != Volatile.Read(ref _generation))
+        {
+            OnWriteFailed();
+            throw new InconsistentStateException(
+                $"Nothing was written, because a concurrent read or clear of {Subject} has discarded the change. Await those "
+                + "calls before a commit.");
+        }
+
+        return new JointWrite(this, commits);
+    }
+
+    public void OnReplaced() => Interlocked.Increment(ref _generation);
+
+    /// <summary>Rejects all further writes at once, because the next one can start before a caller has seen the failure.</summary>
+    public void OnWriteFailed() => _hasFailed = true;
+
+    public async ValueTask RequireSameStoreAsync(StreamStore store)
+    {
+        if (!await _storage.SharesStoreAsync(store.Client).ConfigureAwait(false))
+        {
+            throw new InvalidOperationException(
+                $"Nothing was written, because the stream provider '{store.Provider}' uses another store or cluster than "
+                + $"{Subject}. Give the provider and the storage the same cluster and Store.");
+        }
+    }
+
+    private static async Task<MarkChange?> ReadMarksAsync(StreamStore store, string batch, string path, int index)
+    {
+        var queued = store.Client.StatAsync(batch);
+        var marks = store.Client.GetAsync(path);
+        await Task.WhenAll(queued, marks).ConfigureAwait(false);
+        return AppliedMarks.Decide(batch, await queued, path, await marks, index, store.Keys.Codec);
+    }
+
+    private async Task CommitAsync(Action<StateCommit> change, MarkChange? mark, Func<Task> write)
+    {
+        await _commits.WaitAsync();
+        StagedCommit? commit = null;
+        try
+        {
+            ThrowIfFailed();
+
+            // No other turn runs between the change and the staging of its events.
+            var generation = Volatile.Read(ref _generation);
+            commit = new(StateCommit.Collect(_activation.ActivationServices, change), mark, generation);
+            _staged.Add(commit);
+            await write();
+            if (!commit.IsWritten)
+            {
+                throw new InvalidOperationException(
+                    $"The events were not published, because WriteStateAsync did not write {Subject} to its storage. An "
+                    + "override must await the base method.");
+            }
+        }
+        catch (Exception) when (commit is { IsWritten: true })
+        {
+            // An earlier write in Orleans' queue has committed this change, so only a redundant one has failed.
+        }
+        catch
+        {
+            Abandon();
+            throw;
+        }
+        finally
+        {
+            _commits.Release();
+        }
+    }
+
+    private void ThrowIfFailed()
+    {
+        if (_hasFailed)
+        {
+            throw new InconsistentStateException(
+                $"Nothing was written, because {Subject} may contain the changes of a failed commit, whose events were dropped. "
+                + "Orleans deactivates the grain, and the next call reloads the state.");
+        }
+    }
+
+    // The state in memory may have changes without their events, so it must not be used, written or moved to another silo.
+    private void Abandon()
+    {
+        _hasFailed = true;
+        if (_state is not null)
+        {
+            _activation.ObservableLifecycle.RemoveMigrationParticipant(_state);
+        }
+
+        // With an exception in the reason, Orleans would reject the waiting calls instead of forwarding them.
+        _activation.Deactivate(new(DeactivationReasonCode.ApplicationError, "A commit of state and events has failed."));
+    }
+}
