@@ -38,6 +38,7 @@ internal sealed record StreamRegistration(string Name)
     {
         services.TryAddSingleton(_ => OrleansInternals.Create());
         services.TryAddSingleton<BacklogMeter>();
+        DeclaredStateFactory.AddTo(services);
         services.AddHostedService(provider => provider.GetRequiredService<BacklogMeter>());
         services.AddKeyedSingleton(name, (provider, _) => new SiloSurvey(provider, StoreOf(provider)));
         services.AddKeyedSingleton(name, (provider, _) => new SubscriptionFinder(provider, StoreOf(provider)));

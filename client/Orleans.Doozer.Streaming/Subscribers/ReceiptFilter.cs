@@ -72,6 +72,8 @@ internal sealed class ReceiptFilter(
 
     private async Task ReceiveAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
+        CurrentBatch.Set(batch);
+
         // Without an ID, the caller expects no receipt.
         if (batch.Delivery == 0)
         {

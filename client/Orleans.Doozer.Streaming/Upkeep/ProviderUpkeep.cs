@@ -32,6 +32,7 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
         Repeat("record its implicit subscribers", finder.RecordImplicitSubscribersAsync, Interval);
         Repeat("update its encryption", () => encryption.UpdateMarkerAsync(Survey.GetRoles(), _stopping.Token), Interval);
         Repeat("delete the reasons of removed failed events", CleanReasonsAsync, Interval);
+        Repeat("delete the marks of delivered events", CleanMarksAsync, Interval);
         Repeat("remove the producers of earlier releases from PubSubStore", CleanProducersAsync, CleanupRetryInterval);
         return Task.CompletedTask;
     }
@@ -42,6 +43,14 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
         {
             await new FailedFiles(Store.Client, Store.Files, Store.Keys).DeleteOrphanedRecordsAsync(_stopping.Token)
                 .ConfigureAwait(false);
+        }
+    }
+
+    private async Task CleanMarksAsync()
+    {
+        if (Survey.GetRoles().IsCleaner(Survey.Self))
+        {
+            await new MarkCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false);
         }
     }
 
