@@ -1,0 +1,97 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Integration.Tests;
+using Orleans.Runtime.Placement;
+using static Orleans.Doozer.Streaming.Tests.CommitApplication;
+using static Orleans.Doozer.Streaming.Tests.StreamApplication;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>Commits that need an application of their own: with access tokens, a routing silo or changing encryption.</summary>
+[Trait(Tier.Name, Tier.Ci)]
+public sealed class CommitRouteTests : IsolatedStoreTest
+{
+    private const string Key = "key";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Commit_StorageHasAnAccessToken_NeedsItToCoverTheStreams(bool coversStreams)
+    {
+        string[] paths = coversStreams ? ["/grain/**", "/orleans-stream/**"] : ["/grain/**"];
+        var limited = Store.Connect(token: await Store.CreateTokenAsync("shop", write: paths)).ConnectionString;
+        await using var application = await CommitApplication.StartAsync(
+            silo => silo.AddDoozerGrainStorage("far", limited).AddDoozerStreams("far", Store.ConnectionString));
+
+        var commit = application.RunAsync<FarStateGrain>(Key, grain => grain.StepAsync("far"));
+
+        await (coversStreams ? commit : ThrowsAsync(() => commit, "/orleans-stream"));
+        await application.RunAsync<FarStateGrain>(Key, grain => grain.WriteAsync());
+        int[] events = coversStreams ? [1] : [];
+        await application.ExpectAsync(typeof(FarStateGrain), Key, events.Length, events, "far", "far");
+    }
+
+    [Fact]
+    public async Task Commit_ProviderBeginsToEncryptWhileItIsSent_IsRepeatedWithEncryptedEvents()
+    {
+        await using var application = await CommitApplication.StartAsync(streams: streams => streams.EncryptionKeys = Batches.Keys);
+        var marker = Batches.Files.EncryptionMarker;
+        application.Scripts.BeforeNextCommit(
+            () => application.Store.CreateAsync(marker, ValueCodec.Create(Batches.Keys).Encrypt(marker, new byte[1])));
+        var start = await application.Store.RevisionAsync();
+
+        await application.RunAsync<NamedStateGrain>(Key, grain => grain.StepAsync());
+
+        var batch = await application.Store.WaitAsync($"{Root}/*/*", start.Next);
+        Assert.True(ValueCodec.IsEncrypted(batch.Value.Span));
+        await application.ExpectAsync<NamedStateGrain>(Key, 1, 1);
+    }
+
+    [Theory]
+    [InlineData(typeof(NamedStateGrain))]
+    [InlineData(typeof(DerivedStateGrain))]
+    public async Task Migration_AfterACommit_CarriesNoChangeOfAFailedOne(Type type)
+    {
+        await using var application = await CommitApplication.StartAsync();
+        var storage = application.Silo.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var routing = (await application.Streams.Cluster.AddRoutingSiloAsync()).SiloAddress;
+
+        // A silo places grains on a new one only after it has learned its grain classes.
+        await Wait.UntilAsync(async () => routing.Equals(await LocateAsync(NewKey(), routing)), "the new silo gets grains");
+        await LocateAsync(Key, storage);
+
+        await MigrateAsync(routing, grain => grain.StepAsync());
+        await application.RunAsync(type, Key, grain => grain.StepAsync());
+        await MigrateAsync(
+            storage,
+            grain => ThrowsAsync(() => grain.StepAsync(item: new EventWithoutSerializer()), nameof(EventWithoutSerializer)));
+        await application.RunAsync(type, Key, grain => grain.StepAsync());
+
+        Assert.Equal(3, (await application.ReadAsync(type, Key)).Value);
+        await application.Streams.Inbox.ExpectAsync(Key, 1, 2, 3);
+
+        async Task<SiloAddress?> LocateAsync(string key, SiloAddress hint)
+        {
+            SiloAddress? silo = null;
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, hint);
+            await application.RunAsync(type, key, grain => Task.FromResult(silo = grain.GrainContext.Address.SiloAddress));
+            return silo;
+        }
+
+        async Task MigrateAsync(SiloAddress target, Func<ICommitter, Task> script)
+        {
+            var deactivated = Task.CompletedTask;
+            await application.RunAsync(type, Key, grain =>
+            {
+                deactivated = grain.GrainContext.Deactivated;
+                RequestContext.Set(IPlacementDirector.PlacementHintKey, target);
+                grain.MigrateOnIdle();
+                RequestContext.Clear();
+                return script(grain);
+            });
+            await deactivated.WaitAsync(TestTimes.Hang);
+
+            // Only the migration can have put the grain there, because the hint names the other silo.
+            Assert.Equal(target, await LocateAsync(Key, target.Equals(storage) ? routing : storage));
+        }
+    }
+}
