@@ -33,6 +33,7 @@ internal static class DrillApplication
             Loads.Watch => new WatchLoad(host.Services.GetRequiredService<IDoozer>(), DrillEvent.Print).RunAsync(stop),
             Loads.Neighbor => new NeighborLoad(plan).RunAsync(stop),
             Loads.Streams => new StreamLoad(plan, host.Services.GetRequiredService<IClusterClient>()).RunAsync(stop),
+            Loads.Billing => host.Services.GetRequiredService<BillingLoad>().RunAsync(stop),
 
             // The host runs the jobs.
             _ => Task.CompletedTask,
@@ -90,6 +91,7 @@ internal static class DrillApplication
                 {
                     GrainLoad.Configure(silo.Apply(plan), plan);
                     StreamLoad.Configure(silo, plan);
+                    BillingLoad.Configure(silo, plan);
                 });
                 break;
         }

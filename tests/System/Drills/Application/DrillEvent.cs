@@ -45,6 +45,12 @@ internal enum DrillEventKind
     Published,
     Delivered,
 
+    /// <summary>A subscriber has recognized an event that it had applied before.</summary>
+    Repeated,
+
+    /// <summary>A silo has read the count and the sum of each shop's orders, bills and bookings.</summary>
+    Audited,
+
     /// <summary>A step without a call. A gap between two ticks shows that the machine was too busy to run the process.</summary>
     Tick,
 }

@@ -25,6 +25,7 @@ internal enum Loads
     Neighbor = 16,
     Watch = 32,
     Streams = 64,
+    Billing = 128,
 }
 
 /// <summary>The settings of one process, for every host. A null leaves the host's default.</summary>
@@ -92,6 +93,9 @@ internal sealed record NodePlan
     public string[] Callers { get; init; } = [];
 
     public bool IsTcp { get; init; }
+
+    /// <summary>Gets whether the <see cref="BillingLoad"/> saves and publishes an order separately, which can lose it.</summary>
+    public bool UsesTwoCalls { get; init; }
 
     public int LeaseSeconds { get; init; } = 10;
 

@@ -31,6 +31,19 @@ internal static partial class Catalog
         };
     }
 
+    public static Drill Commits(DrillOptions options)
+    {
+        var orders = new BilledOrders(options.Value<bool>("--two-calls", "Save and publish separately, which loses orders."));
+        return new("streams commits", "Kills and restores silos whose grains bill and book orders exactly once.")
+        {
+            Hosts = Hosts.Embedded | Hosts.Secret | Hosts.Encryption,
+            Required = Hosts.Routing,
+            Workloads = [orders],
+            Faults = options.Only(new BillingFaults(orders).All),
+            IsDone = After.Rounds(options.Number("--rounds", "How many faults.", 10)),
+        };
+    }
+
     public static Drill FullStreams(DrillOptions options)
     {
         var resources = options.List("--only", "Which limits.", ["memory", "disk"]);

@@ -15,7 +15,7 @@ internal static partial class Catalog
         Pressure, Neighbors, Crowd, Capacity, Soak,
         Locks, Jobs, Midnight, States, Features,
         Silos, Outages, Partitions, Runbooks,
-        Streams, SeparateStreams, FullStreams,
+        Streams, SeparateStreams, FullStreams, Commits,
         Upgrade, Migrate, Routed, UpgradeStreams,
     ];
 
