@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Benchmarks.Compare;
+using Orleans.Doozer.Benchmarks.Providers;
+
+namespace Orleans.Doozer.Benchmarks.Streams;
+
+/// <summary>Compares one commit with two calls in the same three silos, in alternating rounds.</summary>
+internal sealed class CommitWorkload(string directory, TimeSpan duration, CancellationToken cancellationToken)
+{
+    private const int Callers = 64;
+
+    // The JIT compiler competes with the silos during these rounds.
+    private const int WarmUpRounds = 4;
+
+    private readonly ProviderSilos _silos = new(ProviderSystem.Embedded, directory, StateEncoding.Plain)
+    {
+        Configure = silo => silo.AddDoozerStreams(SubscriberGrain.Provider).AddDoozerGrainStorage("PubSubStore"),
+    };
+
+    public async Task<Samples> RunAsync(int rounds)
+    {
+        await _silos.StartAsync(cancellationToken);
+        var samples = new Samples();
+        for (var round = -WarmUpRounds; round < rounds; round++)
+        {
+            Calls[] order = round % 2 == 0 ? [Calls.TwoCalls, Calls.OneCommit] : [Calls.OneCommit, Calls.TwoCalls];
+            foreach (var calls in order)
+            {
+                var rate = (await MeasureAsync(calls, Callers)).Length / duration.TotalSeconds;
+                var latencies = await MeasureAsync(calls, callers: 1);
+                if (round >= 0)
+                {
+                    samples.Add(new($"{calls}", $"{Callers} callers (operations/s)", rate));
+                    samples.Add(new($"{calls}", "One caller, p50 (ms)", latencies[latencies.Length / 2]));
+                }
+            }
+        }
+
+        return samples;
+    }
+
+    /// <summary>Returns the sorted latencies in milliseconds.</summary>
+    private async Task<double[]> MeasureAsync(Calls calls, int callers)
+    {
+        // No run pays for the deletion of another one's events.
+        var doozer = _silos.ServicesOf(0).GetRequiredService<IDoozer>();
+        await Wait.UntilAsync(
+            async () => !await doozer.WalkAsync("/orleans-stream/*/*/*/*").AnyAsync(cancellationToken), "the queues are empty");
+        var clock = Stopwatch.StartNew();
+        var latencies = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => CallAsync(calls, caller, clock)));
+        return [.. latencies.SelectMany(each => each).Order()];
+    }
+
+    private async Task<List<double>> CallAsync(Calls calls, int caller, Stopwatch clock)
+    {
+        var grain = _silos.ServicesOf(caller).GetRequiredService<IGrainFactory>()
+            .GetGrain<ICommitGrain>(((int)calls * Callers) + caller);
+        var latencies = new List<double>();
+        while (clock.Elapsed < duration)
+        {
+            var began = Stopwatch.GetTimestamp();
+            await grain.PlaceAsync(calls);
+            latencies.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+
+        return latencies;
+    }
+}
