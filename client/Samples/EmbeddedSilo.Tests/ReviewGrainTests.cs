@@ -1,12 +1,11 @@
 using Orleans.Doozer.TestingHost;
-using Orleans.Streams;
 
 namespace Orders.Tests;
 
 public sealed class ReviewGrainTests
 {
     [Fact]
-    public async Task Review_Published_ReachesTheGrain()
+    public async Task Reviews_Submitted_AreAddedToTheRating()
     {
         await using var cluster = await DoozerTestCluster.StartAsync(nodes: 1, options =>
         {
@@ -16,9 +15,10 @@ public sealed class ReviewGrainTests
             options.StartTimeout = TimeSpan.FromMinutes(2);
         });
 
-        await cluster.ClusterClient.GetStreamProvider("events").GetStream<Review>("reviews", "north").OnNextAsync(new Review(4));
+        await cluster.ClusterClient.GetGrain<IReviewGrain>(Guid.NewGuid()).SubmitAsync("north", stars: 4);
+        await cluster.ClusterClient.GetGrain<IReviewGrain>(Guid.NewGuid()).SubmitAsync("north", stars: 5);
 
-        var grain = cluster.ClusterClient.GetGrain<IReviewGrain>("north");
-        await cluster.DefaultStore.UntilAsync(async () => await grain.LatestAsync() == 4);
+        var rating = cluster.ClusterClient.GetGrain<IRatingGrain>("north");
+        await cluster.DefaultStore.UntilAsync(async () => await rating.TotalAsync() == 9);
     }
 }

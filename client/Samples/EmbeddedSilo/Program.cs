@@ -1,7 +1,6 @@
 using Orders;
 using Orleans.Doozer;
 using Orleans.Doozer.Grains;
-using Orleans.Streams;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.UseOrleans(silo => silo.UseEmbeddedDoozer().AddDoozerStreams("events"));
@@ -12,10 +11,10 @@ app.MapHealthChecks("/readyz", new() { Predicate = check => check.Tags.Contains(
 app.MapPost("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).OrderAsync());
 app.MapGet("/orders/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IShopGrain>(shop).CountAsync());
 
-// The request completes when the event is durable. The grain receives it afterward, even if this silo crashes.
-app.MapPost("/reviews/{shop}", (string shop, IClusterClient orleans, int stars = 5) =>
-    orleans.GetStreamProvider("events").GetStream<Review>("reviews", shop).OnNextAsync(new Review(stars)));
-app.MapGet("/reviews/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IReviewGrain>(shop).LatestAsync());
+// The request completes when the review and its event are durable. The rating follows, even if this silo crashes.
+app.MapPost("/reviews/{shop}", (string shop, IGrainFactory grains, int stars = 5) =>
+    grains.GetGrain<IReviewGrain>(Guid.NewGuid()).SubmitAsync(shop, stars));
+app.MapGet("/reviews/{shop}", (string shop, IGrainFactory grains) => grains.GetGrain<IRatingGrain>(shop).TotalAsync());
 
 // The directory as a grain: list it, then follow its changes from the revision of the list.
 app.MapGet("/orders", async (IGrainFactory grains) =>

@@ -27,7 +27,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
             let orleans () = app.Services.GetRequiredService<IClusterClient>()
             let reviews () = orleans().GetStreamProvider("events").GetStream<Orders.Review>("reviews", "north")
             app.MapPost("/review", Func<_>(fun () -> reviews().OnNextAsync(Orders.Review(4)))) |> ignore
-            app.MapPost("/stars", Func<_>(fun () -> orleans().GetGrain<Orders.IReviewGrain>("north").LatestAsync())) |> ignore
+            app.MapPost("/stars", Func<_>(fun () -> orleans().GetGrain<Orders.IRatingGrain>("north").TotalAsync())) |> ignore
             app.Run()
             0
         """;
@@ -53,7 +53,7 @@ public sealed class SamplePackageTests(PackageFolder folder) : IClassFixture<Pac
                 Dim client = Function() app.Services.GetRequiredService(Of IClusterClient)()
                 Dim reviews = Function() client().GetStreamProvider("events").GetStream(Of Orders.Review)("reviews", "north")
                 Dim review As Func(Of Task) = Function() reviews().OnNextAsync(New Orders.Review(4))
-                Dim stars As Func(Of Task(Of Integer)) = Function() client().GetGrain(Of Orders.IReviewGrain)("north").LatestAsync()
+                Dim stars As Func(Of Task(Of Integer)) = Function() client().GetGrain(Of Orders.IRatingGrain)("north").TotalAsync()
                 app.MapPost("/review", review)
                 app.MapPost("/stars", stars)
                 app.Run()
