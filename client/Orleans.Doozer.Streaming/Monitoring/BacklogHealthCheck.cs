@@ -8,8 +8,6 @@ namespace Orleans.Doozer.Streaming;
 /// </summary>
 internal sealed class BacklogHealthCheck(IReadOnlyList<StreamStore> stores) : IHealthCheck
 {
-    private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
-
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -27,12 +25,16 @@ internal sealed class BacklogHealthCheck(IReadOnlyList<StreamStore> stores) : IH
     {
         try
         {
-            var queues = await BacklogReader.ReadAsync(store, cancellationToken).ConfigureAwait(false);
-            var age = queues.Max(queue => queue.Age);
-            var failed = queues.Sum(queue => queue.Failed);
-            var text = $"{store.Files.Root} has {queues.Sum(queue => queue.Queued)} queued and {failed} failed batches, and the "
-                + $"oldest queued one is {(long)age.TotalSeconds} s old";
-            return failed > 0 || age > MaxAge ? HealthCheckResult.Degraded(text) : HealthCheckResult.Healthy(text);
+            var totals = StreamTotals.Sum(await BacklogReader.ReadAsync(store, cancellationToken).ConfigureAwait(false));
+            var text = $"{store.Files.Root} has {totals.Queued} queued and {totals.Failed} failed batches, and the oldest queued "
+                + $"one is {(long)totals.Age.TotalSeconds} s old";
+            if (!totals.NeedsAttention)
+            {
+                return HealthCheckResult.Healthy(text);
+            }
+
+            var option = store.Client.Store == "default" ? "" : $" --store {ShellWord.Of(store.Client.Store)}";
+            return HealthCheckResult.Degraded($"{text} ('doozer streams{option}' shows the streams and the causes)");
         }
         catch (DoozerException exception)
         {

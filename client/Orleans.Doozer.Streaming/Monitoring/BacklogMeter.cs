@@ -15,7 +15,7 @@ internal sealed partial class BacklogMeter : BackgroundService
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<StreamStore, QueueBacklog[]> _samples = [];
+    private readonly ConcurrentDictionary<StreamStore, StreamTotals[]> _samples = [];
     private readonly Meter _meter = new(MeterName);
     private readonly Instrument[] _gauges;
     private readonly Counter<long> _dropped;
@@ -80,17 +80,17 @@ internal sealed partial class BacklogMeter : BackgroundService
         }
     }
 
-    private ObservableGauge<double> CreateGauge(string name, string unit, string description, Func<QueueBacklog, double> read) =>
+    private ObservableGauge<double> CreateGauge(string name, string unit, string description, Func<StreamTotals, double> read) =>
         _meter.CreateObservableGauge(name, () => Observe(read), unit, description);
 
-    private IEnumerable<Measurement<double>> Observe(Func<QueueBacklog, double> read)
+    private IEnumerable<Measurement<double>> Observe(Func<StreamTotals, double> read)
     {
         foreach (var (store, queues) in _samples)
         {
-            foreach (var queue in queues)
+            for (var queue = 0; queue < queues.Length; queue++)
             {
                 yield return new(
-                    read(queue), new("doozer.stream.provider", store.Provider), new("doozer.stream.queue", queue.Queue));
+                    read(queues[queue]), new("doozer.stream.provider", store.Provider), new("doozer.stream.queue", queue));
             }
         }
     }

@@ -5,12 +5,23 @@ namespace Orleans.Doozer;
 /// <c>/orleans-stream/SERVICE/PROVIDER/failed/QUEUE/NAME</c> for a failed one. The other files lie deeper or higher, so that the
 /// globs of those two do not match them.
 /// </summary>
-internal sealed class StreamFiles(string serviceId, string provider)
+internal sealed class StreamFiles
 {
     /// <summary>The number of queues. It is fixed, because another number would strand files and reorder streams.</summary>
     public const int QueueCount = 8;
 
-    public string Root { get; } = $"{OrleansFiles.Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}";
+    public StreamFiles(string serviceId, string provider)
+        : this($"{OrleansFiles.Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}")
+    {
+    }
+
+    private StreamFiles(string root) => Root = root;
+
+    public string Root { get; }
+
+    public string Service => field ??= DoozerPath.Unescape(Root.Split('/')[^2]);
+
+    public string Provider => field ??= DoozerPath.Unescape(Root.Split('/')[^1]);
 
     public string Failed => $"{Root}/failed";
 
@@ -21,6 +32,9 @@ internal sealed class StreamFiles(string serviceId, string provider)
     public string Subscribers => $"{Root}/subscribers";
 
     public string EncryptionMarker => field ??= $"{Root}/encrypted";
+
+    /// <summary>Returns the paths of the provider that has a directory.</summary>
+    public static StreamFiles At(string root) => new(root);
 
     /// <summary>Returns the grain class of a path from <see cref="SubscriberOf"/>.</summary>
     public static GrainType ClassOf(string subscriber) => GrainType.Create(DoozerPath.Unescape(subscriber.Split('/')[^2]));

@@ -1,0 +1,40 @@
+namespace Orleans.Doozer;
+
+/// <summary>Describes a batch without its events. The public properties are fields of <c>doozer streams --json</c>.</summary>
+internal sealed class BatchReport(StreamPath location, DoozerEntry file)
+{
+    /// <summary>Gets the file's name without leading zeros. It is unique in a store, and stays when the batch fails.</summary>
+    public string Id => IdOf(location.Name);
+
+    public string Path { get; } = file.Path;
+
+    /// <summary>Gets <c>failed</c>, <c>blocking</c>, or <c>queued</c> for a batch that is not known to have a problem.</summary>
+    public string State => this switch
+    {
+        { IsFailed: true } => "failed",
+        { IsBlocking: true } => "blocking",
+        _ => "queued",
+    };
+
+    /// <summary>Gets the time of publication. A failed batch without a record has the time of its failure instead.</summary>
+    public DateTimeOffset? Published { get; internal set; } = file.Time;
+
+    public int Bytes { get; } = file.Value.Length;
+
+    /// <summary>Gets the first failure of the newest record, or null if no record can be read.</summary>
+    public Failure? Failure { get; internal set; }
+
+    internal StreamPath Location => location;
+
+    internal Revision Revision { get; } = file.Revision;
+
+    internal bool IsFailed => location.IsFailed;
+
+    /// <summary>Gets whether the batch is queued, and later events of its stream wait for it.</summary>
+    internal bool IsBlocking { get; set; }
+
+    /// <summary>Gets the paths of the batch's records, from the oldest to the newest.</summary>
+    internal IReadOnlyList<string> Records { get; set; } = [];
+
+    internal static string IdOf(string name) => name.TrimStart('0') is [>= '1' and <= '9', ..] id ? id : name;
+}

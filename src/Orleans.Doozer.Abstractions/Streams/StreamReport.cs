@@ -1,0 +1,78 @@
+namespace Orleans.Doozer;
+
+/// <summary>
+/// Describes a stream that has queued or failed batches. The tools use their machine's clock, because reading the cluster's
+/// clock takes a write. The public properties are the fields of <c>doozer streams --json</c>.
+/// </summary>
+internal sealed class StreamReport
+{
+    /// <summary>Summarizes batches that are in the order of publication.</summary>
+    internal StreamReport(StreamFiles files, string stream, List<BatchReport> batches, DateTimeOffset now)
+    {
+        Files = files;
+        Stream = stream;
+        Batches = batches;
+        Failed = batches.Count(static batch => batch.IsFailed);
+        var first = batches.Find(static batch => !batch.IsFailed);
+        Age = StreamTotals.AgeOf(first?.Published, now);
+        Blocker = batches.Find(static batch => batch.IsBlocking);
+        IsDelayed = StreamTotals.IsDelay(Age);
+
+        // A nearly full store and an earlier release have no records, but it is always a stream's first batch that holds it up.
+        if (Blocker is null && IsDelayed && StreamName.IsKnown(stream))
+        {
+            Blocker = first;
+            first!.IsBlocking = true;
+        }
+
+        LastFailure = Blocker?.Failure ?? batches.FindLast(static batch => batch.Failure is not null)?.Failure;
+    }
+
+    public string Service => Files.Service;
+
+    public string Provider => Files.Provider;
+
+    /// <summary>Gets the <see cref="StreamName"/>.</summary>
+    public string Stream { get; }
+
+    /// <summary>Gets the first of <c>blocked</c>, <c>failed</c>, <c>delayed</c> and <c>queued</c> that applies.</summary>
+    public string Status => this switch
+    {
+        { Blocker.Records.Count: > 0 } => "blocked",
+        { Failed: > 0 } => "failed",
+        { IsDelayed: true } => "delayed",
+        _ => "queued",
+    };
+
+    /// <summary>Gets the number of queued batches.</summary>
+    public int Backlog => Batches.Count - Failed;
+
+    /// <summary>Gets the number of failed batches.</summary>
+    public int Failed { get; }
+
+    /// <summary>Gets the age of the first queued batch, or null if there is no backlog.</summary>
+    public long? AgeSeconds => Backlog > 0 ? (long)Age.TotalSeconds : null;
+
+    /// <summary>Gets the ID of the first queued batch that blocks the stream.</summary>
+    public string? BlockedBy => Blocker?.Id;
+
+    public string? Subscriber => LastFailure?.Subscriber;
+
+    /// <summary>Gets why the stream is blocked, or else why its newest failed batch has failed.</summary>
+    public string? LastError => LastFailure?.Reason;
+
+    internal StreamFiles Files { get; }
+
+    /// <summary>Gets the queued and failed batches, in the order of publication.</summary>
+    internal IReadOnlyList<BatchReport> Batches { get; }
+
+    internal TimeSpan Age { get; }
+
+    internal bool IsDelayed { get; }
+
+    internal BatchReport? Blocker { get; }
+
+    internal Failure? LastFailure { get; }
+
+    internal bool NeedsAttention => Blocker is not null || Failed > 0 || IsDelayed;
+}

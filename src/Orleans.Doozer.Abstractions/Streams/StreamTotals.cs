@@ -1,0 +1,82 @@
+namespace Orleans.Doozer;
+
+/// <summary>Reads the little that <see cref="StreamTotals"/> needs of a store.</summary>
+internal interface IStreamDirectories
+{
+    /// <summary>Returns the number of entries of a directory, or 0 if it does not exist.</summary>
+    Task<int> CountAsync(string directory, CancellationToken cancellationToken);
+
+    /// <summary>Returns the time of a directory's first file, or null if it has none.</summary>
+    Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken);
+}
+
+/// <summary>
+/// Counts the batches of a queue or of several, and decides whether they need attention, for <c>doozer status</c>, the web UI
+/// and the health check. The cost does not depend on the size of the backlog.
+/// </summary>
+/// <param name="Queued">The number of batches that are not finished.</param>
+/// <param name="Age">The age of the first of them, or zero.</param>
+/// <param name="Failed">The number of batches in <c>failed</c>.</param>
+internal sealed record StreamTotals(int Queued, TimeSpan Age, int Failed)
+{
+    private static readonly TimeSpan DelayedAfter = TimeSpan.FromMinutes(1);
+
+    public bool IsDelayed => IsDelay(Age);
+
+    public bool NeedsAttention => IsDelayed || Failed > 0;
+
+    /// <summary>Gets why the streams need attention, as a clause without a remedy, or null.</summary>
+    public string? Problem
+    {
+        get
+        {
+            var failed = Failed == 1 ? "1 batch of stream events has failed" : $"{Failed} batches of stream events have failed";
+            var queued = Queued == 1 ? "1 batch has" : $"the oldest of {Queued} batches has";
+            var delay = $"{queued} been queued for {(long)Age.TotalSeconds} s";
+            return (Failed > 0, IsDelayed) switch
+            {
+                (true, true) => $"{failed}, and {delay}",
+                (true, false) => failed,
+                (false, true) => $"stream events are delayed: {delay}",
+                _ => null,
+            };
+        }
+    }
+
+    public static bool IsDelay(TimeSpan age) => age > DelayedAfter;
+
+    /// <summary>Returns a file's age, which is zero if its time is unknown or ahead of this machine's clock.</summary>
+    public static TimeSpan AgeOf(DateTimeOffset? written, DateTimeOffset now) =>
+        written < now ? now - written.Value : TimeSpan.Zero;
+
+    public static StreamTotals Sum(IEnumerable<StreamTotals> parts)
+    {
+        var sum = new StreamTotals(0, TimeSpan.Zero, 0);
+        foreach (var part in parts)
+        {
+            sum = new(sum.Queued + part.Queued, part.Age > sum.Age ? part.Age : sum.Age, sum.Failed + part.Failed);
+        }
+
+        return sum;
+    }
+
+    /// <summary>Returns the totals of a provider's queues, in the order of their numbers.</summary>
+    public static Task<StreamTotals[]> ReadAsync(
+        IStreamDirectories store, StreamFiles files, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        return Task.WhenAll(Enumerable.Range(0, StreamFiles.QueueCount).Select(ReadQueueAsync));
+
+        async Task<StreamTotals> ReadQueueAsync(int queue)
+        {
+            var queued = await store.CountAsync(files.QueueOf(queue), cancellationToken).ConfigureAwait(false);
+            var failed = await store.CountAsync(files.FailedOf(queue), cancellationToken).ConfigureAwait(false);
+            if (queued == 0)
+            {
+                return new(0, TimeSpan.Zero, failed);
+            }
+
+            var first = await store.FindFirstTimeAsync(files.QueueOf(queue), cancellationToken).ConfigureAwait(false);
+            return new(queued, AgeOf(first, now), failed);
+        }
+    }
+}
