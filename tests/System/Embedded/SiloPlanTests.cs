@@ -91,6 +91,18 @@ public sealed class SiloPlanTests
         Assert.Empty(plan.Doubts);
     }
 
+    [Theory]
+    [InlineData("/data", "/data/doozer-data", 1)]
+    [InlineData("/data/store/", "/data", 1)]
+    [InlineData("/data/1", "/data/2", 0)]
+    [InlineData("/data", "/data", 0)]
+    public void DataDirectory_IsOneLevelFromTheData_IsDoubtful(string written, string data, int doubts)
+    {
+        var machine = App1 with { HasJournal = path => path == Path.GetFullPath(data) };
+
+        Assert.Equal(doubts, Plan($"DataDirectory={written}", machine).Doubts.Count);
+    }
+
     [Fact]
     public void DataDirectory_ThatHidesTheIntendedOne_IsDoubtful()
     {

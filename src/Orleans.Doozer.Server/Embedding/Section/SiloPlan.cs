@@ -73,6 +73,13 @@ internal sealed record SiloPlan(
                 + "another one, so each replica would create its own store. List a separate name for each storage silo.");
         }
 
+        if (DataDirectory is not null && FindMisplacedData(DataDirectory, machine) is { } found)
+        {
+            doubts.Add(
+                $"{settings.PathOf(nameof(settings.DataDirectory))} is {DataDirectory}, which has no data, but {found} has. Set "
+                + "it to that path, or move the data while the silo is stopped. For a new store, choose a directory elsewhere.");
+        }
+
         if (data?.Warning is { } warning)
         {
             var list = data.IsDoubtful ? doubts : warnings;
@@ -91,6 +98,19 @@ internal sealed record SiloPlan(
         }
 
         return this with { Warnings = warnings, Doubts = doubts };
+    }
+
+    // 'mv doozer-data /data' leaves the data one level too deep if /data exists, as the mount point of a volume does.
+    private static string? FindMisplacedData(string directory, Machine machine)
+    {
+        if (machine.HasJournal(directory))
+        {
+            return null;
+        }
+
+        string?[] neighbors =
+            [Path.Combine(directory, DevelopmentDirectory), Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(directory))];
+        return Array.Find(neighbors, neighbor => neighbor is not null && machine.HasJournal(neighbor));
     }
 
     private bool NamesSeveralReplicas(SiloAddresses peer, Machine machine)
