@@ -114,14 +114,17 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <returns>Whether the publisher had a request context.</returns>
     public bool ImportRequestContext()
     {
-        if (_context.IsEmpty)
+        if (ReadContext() is not { } context)
         {
             return false;
         }
 
-        RequestContextExtensions.Import(_serializer.Deserialize<Dictionary<string, object>>(_context.Span));
+        RequestContextExtensions.Import(context);
         return true;
     }
+
+    internal Dictionary<string, object>? ReadContext() =>
+        _context.IsEmpty ? null : _serializer.Deserialize<Dictionary<string, object>>(_context.Span);
 
     internal List<object?> ReadEvents() => _serializer.Deserialize<List<object?>>(_events.Span)!;
 

@@ -10,6 +10,7 @@ internal static class Telemetry
     public const string Name = "Orleans.Doozer.Client";
 
     private const string System = "doozer";
+    private const string ErrorType = "error.type";
     private static readonly ActivitySource Source = new(Name);
     private static readonly Meter Meter = new(Name);
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
@@ -36,9 +37,8 @@ internal static class Telemetry
         }
         catch (Exception exception)
         {
-            var error = exception is DoozerException refusal ? refusal.Code.ToString() : exception.GetType().FullName;
-            tags.Add("error.type", error);
-            activity?.SetTag("error.type", error).SetStatus(ActivityStatusCode.Error, exception.Message);
+            tags.Add(ErrorType, NameOf(exception));
+            activity?.SetFailed(exception);
             throw;
         }
         finally
@@ -46,4 +46,10 @@ internal static class Telemetry
             Duration.Record(Stopwatch.GetElapsedTime(started).TotalSeconds, tags);
         }
     }
+
+    public static void SetFailed(this Activity activity, Exception exception) =>
+        activity.SetTag(ErrorType, NameOf(exception)).SetStatus(ActivityStatusCode.Error, exception.Message);
+
+    private static string? NameOf(Exception exception) =>
+        exception is DoozerException refusal ? refusal.Code.ToString() : exception.GetType().FullName;
 }

@@ -64,7 +64,8 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
                 "The events were not published, because Doozer assigns their sequence tokens. Pass no token.", nameof(token));
         }
 
-        var batch = BatchFile.Write(streamId, [.. events.Cast<object>()], requestContext, _serializer);
+        using var span = StreamTracing.StartSend(Name, streamId);
+        var batch = BatchFile.Write(streamId, [.. events.Cast<object>()], StreamTracing.AddCurrentSpan(requestContext), _serializer);
         var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(streamId).GetNumericId());
 
         // The reader of a new silo's first events may not know that silo's classes yet.

@@ -106,12 +106,11 @@ internal sealed class OrleansInternals
     public GrainInterfaceType GetConsumerInterface(IServiceProvider services) =>
         services.GetRequiredService<GrainInterfaceTypeResolver>().GetGrainInterfaceType(_consumer);
 
-    /// <summary>Calls a subscriber with a batch and its publisher's request context.</summary>
+    /// <summary>Calls a subscriber with a batch.</summary>
     public async Task DeliverAsync(
         IAddressable consumer, Subscription subscription, QualifiedStreamId stream, IBatchContainer batch)
     {
         var id = GuidId.GetGuidId(subscription.Id);
-        batch.ImportRequestContext();
 
         // A subscriber with a start position returns a handshake instead of handling the batch, until a call repeats it.
         object? handshake = null;

@@ -33,11 +33,11 @@ internal sealed class ReceiptFilter(
     public Task Invoke(IIncomingGrainCallContext context) =>
         OrleansInternals.FindBatch(context) is { } batch ? ReceiveAsync(context, batch) : context.Invoke();
 
-    private static async Task InvokeAsync(IIncomingGrainCallContext context)
+    private static async Task InvokeAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
         try
         {
-            await context.Invoke();
+            await StreamTracing.ProcessAsync(batch, context.TargetId, context.Invoke);
         }
         catch (ClientNotAvailableException exception)
         {
@@ -75,7 +75,7 @@ internal sealed class ReceiptFilter(
         // Without an ID, the caller expects no receipt.
         if (batch.Delivery == 0)
         {
-            await InvokeAsync(context);
+            await InvokeAsync(context, batch);
             return;
         }
 
@@ -97,7 +97,7 @@ internal sealed class ReceiptFilter(
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
-        await InvokeAsync(context);
+        await InvokeAsync(context, batch);
         if (context.Result is { } handshake)
         {
             return new(handshake, null);

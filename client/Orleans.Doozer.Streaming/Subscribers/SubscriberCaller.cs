@@ -24,7 +24,11 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         {
             if (PassesFilter(subscription, batch, log))
             {
-                await _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch);
+                batch.ImportRequestContext();
+                await StreamTracing.DeliverAsync(
+                    batch,
+                    subscription.Subscriber,
+                    () => _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch));
             }
 
             return Answer.Handled;
@@ -32,6 +36,10 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         catch (UnhandledEventsException receipt)
         {
             return new(receipt.HasHandler ? AnswerKind.Rejected : AnswerKind.NoHandler, receipt.Message);
+        }
+        catch (EventRejectedException rejection)
+        {
+            return new(AnswerKind.Rejected, rejection.Message, rejection);
         }
         catch (ClientNotAvailableException) when (subscription.Subscriber.IsClient())
         {
