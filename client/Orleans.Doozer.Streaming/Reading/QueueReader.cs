@@ -220,6 +220,9 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
             case Removal removal:
                 _removals.Add(RemoveAsync(removal));
                 break;
+            case Blockage blockage:
+                RecordAsync(blockage).Ignore();
+                break;
             case FailedAttempt attempt:
                 _worker.ReportAsync(attempt).Ignore();
                 break;
@@ -247,6 +250,13 @@ internal sealed class QueueReader : IQueueAdapterReceiver, IDisposable
     {
         var answer = await _worker.CallAsync(call, _stopping.Token);
         _state.OnAnswered(call, answer, Now);
+        StartDueWork();
+    }
+
+    private async Task RecordAsync(Blockage blockage)
+    {
+        var hasSucceeded = await _worker.TryRecordAsync(blockage, _stopping.Token);
+        _state.OnWritten(blockage, hasSucceeded);
         StartDueWork();
     }
 

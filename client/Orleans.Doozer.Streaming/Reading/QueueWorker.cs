@@ -15,7 +15,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(OrleansInternals.FindRecordStorage(services, store.Provider), store.Provider, store.Time);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
-    private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys);
+    private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys, decoder);
     private readonly BacklogMeter _meter = services.GetRequiredService<BacklogMeter>();
 
     // A subscriber's process gets calls from many readers, whose numbers must not collide.
@@ -83,6 +83,25 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         }
 
         return revision;
+    }
+
+    public async Task<bool> TryRecordAsync(Blockage blockage, CancellationToken stopping)
+    {
+        using var scope = UnsampledScope.Start();
+        try
+        {
+            await _failed.RecordAsync(blockage, stopping);
+            return true;
+        }
+        catch (Exception exception)
+        {
+            if (!stopping.IsCancellationRequested)
+            {
+                log.RecordFailed(blockage, exception);
+            }
+
+            return false;
+        }
     }
 
     public async Task ReportAsync(FailedAttempt attempt)

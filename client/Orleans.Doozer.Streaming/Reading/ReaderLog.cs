@@ -12,6 +12,7 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
     private readonly WarningLimit _filters = new(time);
     private readonly WarningLimit _drops = new(time);
     private readonly WarningLimit _absences = new(time);
+    private readonly WarningLimit _records = new(time);
 
     public void ReadFailed(Exception exception)
     {
@@ -52,6 +53,12 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
         LogAttemptFailed(logger, level, attempt.Answer.Exception, attempt.Subscription.Subscriber, attempt.Stream);
     }
 
+    public void RecordFailed(Blockage blockage, Exception exception)
+    {
+        var level = _records.NextLevel();
+        LogRecordFailed(logger, level, exception, blockage.Batch.Stream, blockage.Failures.Count > 0 ? blockage.Failures[0] : null);
+    }
+
     public void NotificationFailed(FailedAttempt attempt, Exception exception) =>
         LogNotificationFailed(logger, exception, attempt.Subscription.Subscriber);
 
@@ -84,7 +91,7 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
 
     [LoggerMessage(1, LogLevel.Error,
         "Events of the stream {Stream} are kept in {Path}, because {Count} of its subscribers did not handle them. {Failure}. "
-        + "After the repair, deliver them again as docs/guides/streams.md describes.")]
+        + "Read them with 'doozer streams show', and after the repair, deliver them again with 'doozer streams retry'.")]
     private static partial void LogUndelivered(ILogger logger, StreamId stream, string path, int count, Failure failure);
 
     [LoggerMessage(2, LogLevel.Error, "A queued file was not delivered, and is kept in {Path}: {Failure}.")]
@@ -135,4 +142,10 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
         "The queue {Queue} waits, because this silo lacks the encryption key of {Path}. Give all silos the same keys. After the "
         + "time of all attempts, such files move to 'failed'.")]
     private static partial void LogKeyMissing(ILogger logger, LogLevel level, string queue, string path);
+
+    [LoggerMessage(EventId = 13, Message =
+        "The store did not record why the stream {Stream} waits, so 'doozer streams' may lack the reason: {Failure}. Delivery is "
+        + "unaffected. If this continues, check 'doozer status'.")]
+    private static partial void LogRecordFailed(
+        ILogger logger, LogLevel level, Exception exception, StreamId stream, Failure? failure);
 }

@@ -1,9 +1,10 @@
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Moves files to <c>failed</c>, and keeps a <see cref="FailureRecord"/> for as long as each stays there.</summary>
-internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys keys)
+/// <summary>Moves files to <c>failed</c>, and writes the <see cref="FailureRecord"/> of a failed or blocking batch.</summary>
+internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys keys, BatchDecoder decoder)
 {
-    private const int PageFiles = 500;
+    // A batch has several records only if two readers have had its queue at once.
+    private const int MaxEarlierRecords = 10;
 
     /// <summary>Returns the transaction that moves a file, unless a key rotation has rewritten it meanwhile.</summary>
     public static DoozerTransaction CreateMove(StreamFiles files, DoozerEntry file, ReadOnlyMemory<byte>? record)
@@ -24,7 +25,8 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
     {
         while (await doozer.GetAsync(move.Path, DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false) is { } file)
         {
-            var result = await CommitAsync(file, CreateRecord(move, file), cancellationToken).ConfigureAwait(false);
+            var record = CreateRecord(file, move.Batch?.Stream, move.Failures);
+            var result = await CommitAsync(file, record, cancellationToken).ConfigureAwait(false);
             if (result.Succeeded)
             {
                 return result.Revision;
@@ -34,57 +36,35 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
         return null;
     }
 
-    /// <summary>Deletes the records of the batches that an operator has deleted or queued again.</summary>
-    public async Task DeleteOrphanedRecordsAsync(CancellationToken cancellationToken)
+    /// <summary>Replaces the record of a batch that blocks its stream, unless the batch has left its queue.</summary>
+    public async Task RecordAsync(Blockage blockage, CancellationToken cancellationToken)
     {
-        for (var queue = 0; queue < StreamFiles.QueueCount; queue++)
+        var path = blockage.Batch.Path;
+        var directory = files.BlockagesOf(path);
+        var earlier = await doozer.ReadPageAsync($"{directory}/*", null, MaxEarlierRecords, default, cancellationToken)
+            .ConfigureAwait(false);
+        List<DoozerWrite> writes = [.. earlier.Entries.Select(static record => new DoozerWrite(WriteKind.Delete, record.Path))];
+        if (blockage.Failures.Count > 0
+            && await doozer.GetAsync(path, DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false) is { } file)
         {
-            // Each failed file has one directory, so the records need not be read while the numbers agree.
-            var records = await doozer.StatAsync($"{files.Reasons}/{queue}", default, cancellationToken).ConfigureAwait(false);
-            if (!records.IsDirectory)
-            {
-                continue;
-            }
+            writes.Add(new(WriteKind.Append, directory, CreateRecord(file, blockage.Batch.Stream, blockage.Failures)));
+        }
 
-            var failed = await doozer.StatAsync(files.FailedOf(queue), default, cancellationToken).ConfigureAwait(false);
-            if (!failed.IsDirectory || failed.Length < records.Length)
-            {
-                await DeleteOrphanedRecordsAsync(queue, cancellationToken).ConfigureAwait(false);
-            }
+        if (writes.Count > 0)
+        {
+            await doozer.CommitAsync(new([], [.. writes], []), null, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task DeleteOrphanedRecordsAsync(int queue, CancellationToken cancellationToken)
+    // The record names the stream, and quotes the events and an exception, so it is as secret as the events.
+    private ReadOnlyMemory<byte> CreateRecord(DoozerEntry file, StreamId? stream, IReadOnlyList<Failure> failures)
     {
-        string? after = null;
-        DoozerPage page;
-        do
-        {
-            page = await doozer.ReadPageAsync($"{files.Reasons}/{queue}/*/*", after, PageFiles, default, cancellationToken)
-                .ConfigureAwait(false);
-            await Parallel.ForEachAsync(page.Entries, cancellationToken, DeleteIfOrphanedAsync).ConfigureAwait(false);
-            after = page.Entries.LastOrDefault()?.Path;
-        }
-        while (page.HasMore);
-    }
-
-    private async ValueTask DeleteIfOrphanedAsync(DoozerEntry record, CancellationToken cancellationToken)
-    {
-        var failed = files.FailedPathOfRecord(record.Path);
-        if (!(await doozer.StatAsync(failed, default, cancellationToken).ConfigureAwait(false)).Exists)
-        {
-            await doozer.Transaction().Delete(record.Path).CommitAsync(cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    // The record names the stream and quotes an exception, so it is as secret as the events.
-    private ReadOnlyMemory<byte> CreateRecord(Move move, DoozerEntry file)
-    {
-        var isSecret = move.Batch is not null && (keys.Encrypts || ValueCodec.IsEncrypted(file.Value.Span));
-        var stream = move.Batch?.Stream;
         var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
-        var record = new FailureRecord(stream?.GetNamespace(), key, file.Time, [.. move.Failures.Take(FailureRecord.MaxFailures)]);
-        return keys.Codec.Encode(move.Path, record.ToJson(), compress: false, isSecret);
+        var events = decoder.TryRead(file, out var batch, out _) ? EventTexts.TryDescribe(batch) : null;
+        var record = new FailureRecord(
+            stream?.GetNamespace(), key, file.Time, [.. failures.Take(FailureRecord.MaxFailures)], events);
+        var isSecret = stream is not null && (keys.Encrypts || ValueCodec.IsEncrypted(file.Value.Span));
+        return keys.Codec.Encode(file.Path, record.ToJson(), compress: false, isSecret);
     }
 
     private async Task<TransactionResult> CommitAsync(

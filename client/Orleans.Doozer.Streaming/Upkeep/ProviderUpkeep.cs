@@ -31,7 +31,7 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
         var encryption = services.GetRequiredKeyedService<StreamEncryption>(provider);
         Repeat("record its implicit subscribers", finder.RecordImplicitSubscribersAsync, Interval);
         Repeat("update its encryption", () => encryption.UpdateMarkerAsync(Survey.GetRoles(), _stopping.Token), Interval);
-        Repeat("delete the reasons of removed failed events", CleanReasonsAsync, Interval);
+        Repeat("delete the records of removed events", CleanReasonsAsync, Interval);
         Repeat("remove the producers of earlier releases from PubSubStore", CleanProducersAsync, CleanupRetryInterval);
         return Task.CompletedTask;
     }
@@ -40,8 +40,7 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
     {
         if (Survey.GetRoles().IsCleaner(Survey.Self))
         {
-            await new FailedFiles(Store.Client, Store.Files, Store.Keys).DeleteOrphanedRecordsAsync(_stopping.Token)
-                .ConfigureAwait(false);
+            await new RecordCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false);
         }
     }
 

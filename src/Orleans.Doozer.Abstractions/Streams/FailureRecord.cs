@@ -27,7 +27,8 @@ internal enum FailureCause
 }
 
 /// <summary>The failure of one subscriber, or of a file that has none.</summary>
-internal sealed record Failure(FailureCause Cause, string Reason, string? Subscriber = null, int Attempts = 0)
+internal sealed record Failure(
+    FailureCause Cause, string Reason, string? Subscriber = null, int Attempts = 0, string? StackTrace = null)
 {
     private const int MaxTextLength = 1000;
 

@@ -12,6 +12,7 @@ public sealed class QueueStateTests
     private static readonly Answer Timeout = Answer.Failed(new TimeoutException());
 
     private readonly QueueState _state = new(new(MaxAttempts: 2, AttemptTime, RetryPolicy.DefaultBackoff), Decoder);
+    private readonly List<Blockage> _records = [];
     private Subscription[] _subscriptions = [Running];
     private TimeSpan _now;
     private long _revision;
@@ -59,7 +60,66 @@ public sealed class QueueStateTests
 
         _state.OnAnswered(retry, Answer.Missing, _now);
 
-        Assert.Equal(2, Assert.IsType<Call>(Assert.Single(Sweep())).Revision.Value);
+        var next = Assert.IsType<Call>(Assert.Single(Sweep()));
+        Assert.Equal(2, next.Revision.Value);
+        Assert.Null(next.Content);
+    }
+
+    [Fact]
+    public void Batch_HasWaitedBehindASlowOne_IsReadAgainInCaseItWasDiscarded()
+    {
+        Read(Next(), Next());
+        var slow = (Call)Sweep()[0];
+        Sweep(BatchCache.MaxAge);
+
+        _state.OnAnswered(slow, Answer.Handled, _now);
+
+        Assert.NotNull(slow.Content);
+        Assert.Null(Assert.Single(Sweep().OfType<Call>()).Content);
+    }
+
+    [Fact]
+    public void Batch_HangsThenThrowsThenSucceeds_HasARecordOfEachStateAndThenNone()
+    {
+        Read(Next());
+        var call = (Call)Sweep()[0];
+        Sweep(Blockages.Delay / 2);
+        Assert.Empty(_records);
+        Sweep(Blockages.Delay);
+
+        for (var repetition = 0; repetition < 3; repetition++)
+        {
+            _state.OnAnswered(call, Answer.Failed(new InvalidOperationException($"bug {repetition}")), _now);
+            call = (Call)Sweep(TimeSpan.FromSeconds(3))[0];
+        }
+
+        _state.OnAnswered(call, Answer.Handled, _now);
+        _state.OnRemoved((Deletion)Sweep()[0], new(9));
+        Assert.True(_state.IsBusy);
+        Sweep(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(["Slow", "Error", ""], _records.Select(each => string.Concat(each.Failures.Select(one => one.Cause))));
+        Assert.False(_state.IsBusy);
+    }
+
+    [Fact]
+    public void Records_AllStreamsAreBlocked_AreBoundedAndAFailedWriteIsRepeated()
+    {
+        _subscriptions = [Absent];
+        Read([.. Enumerable.Range(0, Blockages.MaxRecorded + 10).Select(stream => Next(stream))]);
+        Sweep();
+        _now += Blockages.Delay;
+        _state.Sweep(_now);
+        var due = TakeDue();
+        due.OfType<Lookup>().ToList().ForEach(lookup => _state.OnFound(lookup, _subscriptions));
+        var refused = Assert.Single(due.OfType<Blockage>());
+
+        _state.OnWritten(refused, hasSucceeded: false);
+        Sweep(TimeSpan.FromSeconds(1));
+        Sweep(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(Blockages.MaxRecorded, _records.Count);
+        Assert.Contains(_records, each => each.Batch == refused.Batch && each.Failures is [{ Cause: FailureCause.Absent }]);
     }
 
     [Theory]
@@ -235,7 +295,9 @@ public sealed class QueueStateTests
             _state.OnLookupFailed(lookups[0], _now);
             _now += TimeSpan.FromHours(1);
             _state.Sweep(_now);
-            Assert.Equal([lookups[0]], TakeDue());
+
+            // The other stream's call is still open, and gets a record.
+            Assert.Equal([lookups[0]], TakeDue().Where(work => work is not Blockage));
         }
     }
 
@@ -320,7 +382,7 @@ public sealed class QueueStateTests
         return due;
     }
 
-    /// <summary>Lets time pass, answers the lookups, and returns the other work.</summary>
+    /// <summary>Lets time pass, answers the lookups, writes the records, and returns the other work.</summary>
     private List<Work> Sweep(TimeSpan? pause = null)
     {
         _now += pause ?? QueueState.SweepInterval;
@@ -331,6 +393,11 @@ public sealed class QueueStateTests
             if (work is Lookup lookup)
             {
                 _state.OnFound(lookup, _subscriptions);
+            }
+            else if (work is Blockage blockage)
+            {
+                _records.Add(blockage);
+                _state.OnWritten(blockage, hasSucceeded: true);
             }
             else
             {

@@ -122,7 +122,7 @@ public sealed class StreamBoundTests
             nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
         var queued = $"{Batches.Queue}/1";
         await cluster.Client.CreateAsync(queued, new byte[85_000]);
-        var failed = new FailedFiles(cluster.Client, Batches.Files, new(Encrypts: false, ValueCodec.Create()));
+        var failed = new FailedFiles(cluster.Client, Batches.Files, new(Encrypts: false, ValueCodec.Create()), Batches.Decoder);
 
         await failed.MoveAsync(new(queued, Batch: null, [new(FailureCause.Unreadable, "junk")]), default);
 

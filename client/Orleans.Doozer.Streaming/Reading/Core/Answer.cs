@@ -46,6 +46,7 @@ internal sealed record Answer(AnswerKind Kind, string Reason = "", Exception? Ex
             AnswerKind.Absent => FailureCause.Absent,
             _ => FailureCause.Error,
         };
-        return new(cause, Failure.Shorten(Reason), Failure.Shorten(subscription.Name), failedAttempts);
+        var trace = Exception is null ? null : Failure.Shorten(Exception.ToString());
+        return new(cause, Failure.Shorten(Reason), Failure.Shorten(subscription.Name), failedAttempts, trace);
     }
 }

@@ -12,6 +12,9 @@ internal sealed class BatchCache
     /// <summary>The amount of batches in calls at which further calls wait.</summary>
     public const int MaxCallBytes = 16 << 20;
 
+    /// <summary>The age at which a batch is read again before its call, because an operator may have discarded it.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(5);
+
     // Subscribers that keep up make room for a page sooner than this.
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
@@ -40,13 +43,17 @@ internal sealed class BatchCache
         }
     }
 
+    public void ReleaseAll() => Array.ForEach([.. _cached], Release);
+
     public void ReleaseAllIfStalled(TimeSpan now)
     {
         if (IsFull && now - _addedAt >= MaxPause)
         {
-            Array.ForEach([.. _cached], Release);
+            ReleaseAll();
         }
     }
+
+    public void ReleaseOld(TimeSpan now) => Array.ForEach([.. _cached.Where(batch => now - batch.ReadAt >= MaxAge)], Release);
 
     // A batch counts once, so that the hanging subscribers of one stream cannot use up the room of all calls.
     public void OnCalled(PendingBatch batch)

@@ -30,6 +30,8 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     /// <summary>Gets or sets whether the reader has room for batches that wait for an implicit subscriber's class.</summary>
     public bool CanWait { get; set; } = true;
 
+    public IEnumerable<Lane> Lanes => _streams.Values.SelectMany(static stream => stream.Lanes.Values);
+
     public void Add(PendingBatch batch)
     {
         if (!_streams.TryGetValue(batch.Stream, out var stream))
@@ -129,6 +131,8 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
                 Pass(lane);
                 break;
             case AnswerKind.Missing:
+                // An operator who has discarded this batch may have discarded those behind it too.
+                cache.ReleaseAll();
                 batch.IsMissing = true;
                 Pass(lane);
                 break;
@@ -277,7 +281,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
         // A retry reads the file again, so it waits for the store instead of failing, and ends if the file was deleted.
         var batch = lane.First!;
         cache.Release(batch);
-        var verdict = lane.Judge(answer.Kind, now, CanWait);
+        var verdict = lane.Judge(answer, now, CanWait);
         if (answer.Kind == AnswerKind.Failed && verdict != Verdict.Retry)
         {
             _failedAttempts.Enqueue(new(lane.Stream, lane.Subscription, answer));

@@ -43,6 +43,9 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     private int _repetitions;
     private TimeSpan? _chargedSince;
     private int _excuses;
+    private TimeSpan? _offeredAt;
+    private Answer? _lastAnswer;
+    private Failure? _trouble;
 
     // These two outlast a batch, so that each batch of a backlog does not wait again.
     private TimeSpan? _absentSince;
@@ -82,6 +85,13 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     /// <summary>Gets the time at which a pause ends.</summary>
     public TimeSpan RetryAt { get; private set; }
 
+    /// <summary>Gets why the first batch is not handled yet. It is kept, because describing an exception is slow.</summary>
+    public Failure Trouble => _trouble ??= _lastAnswer?.ToFailure(Subscription, FailedAttempts)
+        ?? new(FailureCause.Slow, "the subscriber has not answered yet", Failure.Shorten(Subscription.Name));
+
+    /// <summary>Determines whether the first batch was offered to the subscriber at least a time ago.</summary>
+    public bool IsStuckFor(TimeSpan time, TimeSpan now) => now - _offeredAt >= time;
+
     public void Add(PendingBatch batch)
     {
         batch.OpenLanes++;
@@ -94,6 +104,9 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
         HasWaited = false;
         _chargedSince = null;
         _excuses = 0;
+        _offeredAt = null;
+        _lastAnswer = null;
+        _trouble = null;
         FailedAttempts = 0;
         _attemptSince = null;
         _repetitions = 0;
@@ -104,6 +117,7 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     {
         _attemptSince ??= now;
         _chargedSince ??= now;
+        _offeredAt ??= now;
         _absentSince = null;
     }
 
@@ -126,11 +140,18 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     /// <param name="answer">Why the batch was not handled.</param>
     /// <param name="now">The time.</param>
     /// <param name="canWait">Whether the reader has room for batches that wait for a class.</param>
-    public Verdict Judge(AnswerKind answer, TimeSpan now, bool canWait)
+    public Verdict Judge(Answer answer, TimeSpan now, bool canWait)
     {
+        _offeredAt ??= now;
+        if (answer.Kind != AnswerKind.Postponed)
+        {
+            _lastAnswer = answer;
+            _trouble = null;
+        }
+
         RetryAt = now + policy.Backoff(_repetitions);
         _repetitions++;
-        return answer switch
+        return answer.Kind switch
         {
             AnswerKind.Failed => JudgeFailure(now),
             AnswerKind.NoHandler => JudgeMissingHandler(now),

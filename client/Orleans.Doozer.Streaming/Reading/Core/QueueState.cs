@@ -13,14 +13,19 @@ internal sealed class QueueState
     /// <summary>The time between sweeps, during which finished batches accumulate for one transaction.</summary>
     public static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(100);
 
+    // A check visits every lane and cached batch, which is too slow for each sweep.
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly ReadPosition _position = new();
     private readonly RemovalQueue _removals = new();
     private readonly BatchCache _cache = new();
+    private readonly Blockages _blockages = new();
     private readonly Queue<Drop> _drops = [];
     private readonly Dispatcher _dispatcher;
     private readonly BatchDecoder _decoder;
     private readonly KeyWait _keyWait;
     private int _files;
+    private TimeSpan _checkAt;
 
     public QueueState(RetryPolicy policy, BatchDecoder decoder)
     {
@@ -31,8 +36,8 @@ internal sealed class QueueState
 
     public bool IsFull => _cache.IsFull || IndexBytes >= MaxIndexBytes;
 
-    /// <summary>Gets whether a file that was read is still in the queue. Only then does the state need sweeps.</summary>
-    public bool IsBusy => _files > 0;
+    /// <summary>Gets whether a file that was read is still queued or has a record. Only then does the state need sweeps.</summary>
+    public bool IsBusy => _files > 0 || _blockages.HasRecords;
 
     public long CachedBytes => _cache.CachedBytes;
 
@@ -69,12 +74,18 @@ internal sealed class QueueState
         _dispatcher.CanWait = IndexBytes < MaxIndexBytes;
         _dispatcher.Sweep(now);
         _removals.Sweep(now);
+        if (now >= _checkAt)
+        {
+            _checkAt = now + CheckInterval;
+            _cache.ReleaseOld(now);
+            _blockages.Update(_dispatcher.Lanes.Where(lane => lane.IsStuckFor(Blockages.Delay, now)));
+        }
     }
 
     /// <summary>Returns the next work to start, or null.</summary>
     public Work? TakeDue(TimeSpan now)
     {
-        if ((_dispatcher.TakeDue(now) ?? _removals.TakeDue()) is { } work)
+        if ((_dispatcher.TakeDue(now) ?? (Work?)_removals.TakeDue() ?? _blockages.TakeDue()) is { } work)
         {
             return work;
         }
@@ -114,6 +125,8 @@ internal sealed class QueueState
     }
 
     public void OnRemovalFailed(Removal removal) => _removals.OnFailed(removal);
+
+    public void OnWritten(Blockage blockage, bool hasSucceeded) => _blockages.OnWritten(blockage, hasSucceeded);
 
     private void Accept(DoozerPage page, TimeSpan now)
     {

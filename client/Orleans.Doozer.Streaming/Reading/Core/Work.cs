@@ -25,6 +25,9 @@ internal sealed record Call(Lane Lane, Subscription Subscription, string Path, D
 /// <summary>Reports to the log and to the subscriber that an attempt has failed.</summary>
 internal sealed record FailedAttempt(StreamId Stream, Subscription Subscription, Answer Answer) : Work;
 
+/// <summary>Replaces the record of a queued batch that blocks its stream. Without failures, it deletes that record.</summary>
+internal sealed record Blockage(PendingBatch Batch, IReadOnlyList<Failure> Failures) : Work;
+
 /// <summary>Reports that a batch is deleted because its stream has no subscriber.</summary>
 internal sealed record Drop(StreamId Stream) : Work;
 

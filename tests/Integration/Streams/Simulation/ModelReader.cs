@@ -25,6 +25,9 @@ internal sealed class ModelReader(StreamWorld world)
 
     public QueueState State => _state;
 
+    /// <summary>Gets the batches that this reader has recorded as blocking their streams.</summary>
+    public HashSet<PendingBatch> Records { get; } = [];
+
     /// <summary>Completes one pending step, or sweeps and reads.</summary>
     public void Step()
     {
@@ -90,6 +93,9 @@ internal sealed class ModelReader(StreamWorld world)
                 var answer = Deliver(call);
                 _steps.Add(() => _state.OnAnswered(call, answer, world.Now));
                 break;
+            case Blockage blockage:
+                Record(blockage);
+                break;
             case Removal removal when IsLost():
                 _state.OnRemovalFailed(removal);
                 break;
@@ -102,6 +108,21 @@ internal sealed class ModelReader(StreamWorld world)
                 _steps.Add(IsLost() ? () => _state.OnRemovalFailed(removal) : () => _state.OnRemoved(removal, revision));
                 break;
         }
+    }
+
+    private void Record(Blockage blockage)
+    {
+        var hasSucceeded = !IsLost();
+        if (hasSucceeded && blockage.Failures.Count > 0)
+        {
+            Records.Add(blockage.Batch);
+        }
+        else if (hasSucceeded)
+        {
+            Records.Remove(blockage.Batch);
+        }
+
+        _steps.Add(() => _state.OnWritten(blockage, hasSucceeded));
     }
 
     private List<Subscription> Find(StreamId stream)

@@ -35,6 +35,8 @@ internal sealed class StreamFaults(Random random)
 
     public double Replays { get; } = Draw(random, 0.01);
 
+    public double Discards { get; } = Draw(random, 0.01);
+
     /// <summary>Gets whether the run has a documented cause of repeated events.</summary>
     public bool CanRepeat => LostAnswers + Stops + Crashes + SecondOwners + Restores + Replays > 0;
 

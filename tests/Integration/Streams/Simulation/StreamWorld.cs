@@ -62,13 +62,14 @@ internal sealed class StreamWorld
         }
 
         Faults.AreOn = false;
-        for (var step = 0; Store.Queued.Any() || _readers.Exists(reader => reader.State.IndexBytes > 0); step++)
+        for (var step = 0; Store.Queued.Any() || _readers.Exists(HasWork); step++)
         {
             Assert.True(step < MaxCalmSteps, "the queue does not drain, or a reader keeps memory");
             StepAReader();
         }
 
         Assert.All(_readers, reader => Assert.Equal(0, reader.State.CachedBytes));
+        Assert.All(_readers, reader => Assert.Empty(reader.Records));
         foreach (var number in _published.Keys)
         {
             CheckKept(number);
@@ -106,6 +107,8 @@ internal sealed class StreamWorld
                 $"the event {number} has failed before its last attempt");
         }
     }
+
+    private static bool HasWork(ModelReader reader) => reader.State.IndexBytes > 0 || reader.State.IsBusy;
 
     private void CheckKept(long number)
     {
@@ -195,6 +198,12 @@ internal sealed class StreamWorld
         {
             var queued = failed.Path.Replace("/failed", "", StringComparison.Ordinal);
             Store.Apply(new(WriteKind.Delete, failed.Path), new(WriteKind.Set, queued, failed.Value));
+        }
+
+        if (Faults.Happens(Faults.Discards) && Store.Queued.FirstOrDefault() is { } discarded)
+        {
+            Store.Apply(new DoozerWrite(WriteKind.Delete, discarded.Path));
+            Subscribers.ForEach(each => each.Owed.Remove(NumberOf(discarded.Path)));
         }
 
         if (Faults.Happens(Faults.Restores))
