@@ -160,8 +160,8 @@ public sealed class CommandLineTests
             [
                 "access", "add", "backup", "bench", "completion", "del", "delall", "du", "dump", "elect", "encrypt", "export",
                 "find", "get", "grain", "help", "import", "job", "jobs", "leader", "lease", "load", "lock", "locks", "log", "ls",
-                "members", "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "touch", "txn",
-                "versions", "wait", "watch",
+                "members", "nop", "put", "rev", "rm", "rollback", "secret", "self", "set", "stat", "status", "streams", "touch",
+                "txn", "versions", "wait", "watch",
             ],
             VerbList.All.Select(verb => verb.Name));
 

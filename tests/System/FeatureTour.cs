@@ -61,7 +61,7 @@ internal static class FeatureTour
         string[][] commands =
         [
             ["put", "/tour/cli", "value"], ["log", "/tour/cli"], ["status"], ["members"], ["lock", "tour", "--", "true"],
-            ["locks"], ["lease"], ["jobs"], ["backup", backup],
+            ["locks"], ["lease"], ["jobs"], ["streams"], ["backup", backup],
         ];
         foreach (var command in commands)
         {

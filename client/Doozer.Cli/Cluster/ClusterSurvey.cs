@@ -60,10 +60,21 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
     /// <exception cref="CommandException">That node fails during the count, or there are too many files.</exception>
     internal async Task<LockCounts?> CountLocksAsync(CancellationToken cancellationToken)
     {
-        NodeProbe? mostRecent = probes.Values
-            .Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 })
-            .MaxBy(probe => probe.Report!.AppliedSlot);
+        NodeProbe? mostRecent = FindMostRecent();
         return mostRecent is null ? null : await mostRecent.CountLocksAsync(mostRecent.Report!.Revision, cancellationToken);
+    }
+
+    /// <summary>Reads the stream providers on the most up-to-date node; returns null if no node has joined.</summary>
+    /// <exception cref="CommandException">That node fails.</exception>
+    internal async Task<List<StreamBacklog>?> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
+        FindMostRecent() is { } mostRecent ? await mostRecent.ReadStreamsAsync(store, cancellationToken) : null;
+
+    /// <summary>Reads the stream providers of another store that the nodes serve, like <see cref="ReadStreamsAsync"/>.</summary>
+    internal async Task<List<StreamBacklog>?> ReadOtherStreamsAsync(string store, CancellationToken cancellationToken)
+    {
+        using var other = new ClusterSurvey(uri with { Store = store }, timeout, time);
+        await other.QueryNewAsync(GetAddressesByStore()[store], cancellationToken);
+        return await other.ReadStreamsAsync(store, cancellationToken);
     }
 
     /// <summary>Queries the nodes that have responded again, and rereads the membership files.</summary>
@@ -104,6 +115,10 @@ internal sealed class ClusterSurvey(DoozerUri uri, TimeSpan timeout, TimeProvide
         await Task.WhenAll(probes.Values.Where(probe => probe.HasAnswered).Select(probe => probe.QueryAsync(cancellationToken)));
         return reference;
     }
+
+    private NodeProbe? FindMostRecent() => probes.Values
+        .Where(probe => AnswerOf(probe).Report is { Joined: true, Revision: > 0 })
+        .MaxBy(probe => probe.Report!.AppliedSlot);
 
     private List<NodeAnswer> Answers() => [.. probes.Values.Select(AnswerOf)];
 

@@ -72,6 +72,10 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     internal Task<LockCounts> CountLocksAsync(long revision, CancellationToken cancellationToken) =>
         LockCounts.ReadAsync(SendAsync, revision, cancellationToken);
 
+    /// <summary>Reads the totals of the stream providers. The node must have just responded.</summary>
+    internal Task<List<StreamBacklog>> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
+        StreamBacklog.ReadAsync(SendAsync, store, time.GetUtcNow(), cancellationToken);
+
     /// <inheritdoc/>
     public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
     {

@@ -48,7 +48,11 @@ internal sealed record StatusDocument(
     /// <summary>Every store of the cluster. The other fields describe the nodes of the first, and the health of all.</summary>
     public IReadOnlyList<StoreDocument> Stores { get; init; } = [];
 
-    internal static string Of(StoreStates stores, LockCounts? locks = null) => Describe(stores, locks).ToJson();
+    /// <summary>The stream providers of all stores.</summary>
+    public IReadOnlyList<StreamBacklog>? Streams { get; init; }
+
+    internal static string Of(StoreStates stores, LockCounts? locks = null, IReadOnlyList<StreamBacklog>? streams = null) =>
+        (Describe(stores, locks) with { Streams = streams }).ToJson();
 
     /// <summary>Returns the document for a cluster whose state could not be read. It has the same fields as any other.</summary>
     internal static string OfFailure(string error, IReadOnlyList<NodeAnswer> unanswered) =>

@@ -6,7 +6,7 @@ namespace Doozer.Cli.Cluster;
 /// <summary>Formats the cluster's state as human-readable text.</summary>
 internal static class StatusText
 {
-    internal static string Of(StoreStates stores, LockCounts? locks = null)
+    internal static string Of(StoreStates stores, LockCounts? locks = null, string streamLines = "")
     {
         ClusterState state = stores.Selected;
         string[] zone = state.Nodes.Any(node => node.Zone.Length > 0) ? ["ZONE"] : [];
@@ -41,7 +41,7 @@ internal static class StatusText
                 + $"{ServerError.Printable(nodes.First().Reason)}\n");
         string remedyLine = stores.WorstKnown.Remedy is { } remedy ? remedy + "\n" : "";
         return $"{Heading(state)}{table}{string.Concat(problems)}{DataWarningsOf(state)}{CapacityOf(stores)}{warningLine}"
-            + $"{Of(locks)}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
+            + $"{Of(locks)}{streamLines}{ListOf(stores)}{stores.Summary}\n{remedyLine}{notices}";
     }
 
     /// <summary>Lists the voter slots with their holders, then the nodes without a slot.</summary>

@@ -22,7 +22,7 @@ internal static class HelpText
         AppendGroup(text, verbs, "Write conditionally", "add set del txn");
         AppendGroup(text, verbs, "Use locks, elections and jobs", "lock locks elect leader job jobs lease");
         AppendGroup(text, verbs, "Manage settings and their history", "import export log rollback versions");
-        AppendGroup(text, verbs, "Operate the cluster", "status members nop self bench");
+        AppendGroup(text, verbs, "Operate the cluster", "status members streams nop self bench");
         AppendGroup(text, verbs, "Back up, inspect and clean up data", "backup dump load grain du delall");
         AppendGroup(text, verbs, "Control access and encrypt values", "secret access encrypt");
         AppendGroup(text, verbs, "Get help", "help completion");

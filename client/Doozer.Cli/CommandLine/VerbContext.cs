@@ -41,7 +41,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
 
     /// <summary>Warns of a surprising deletion. Unless it is forced, it needs the consent of the user at a terminal.</summary>
     /// <exception cref="CommandException">The user did not agree.</exception>
-    internal async Task ConfirmAsync(string warning, bool isForced, CancellationToken cancellationToken)
+    internal async Task ConfirmAsync(string warning, bool isForced, string remedy, CancellationToken cancellationToken)
     {
         Console.WriteWarning(warning);
         if (isForced)
@@ -50,7 +50,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
         }
 
         using TextReader terminal = Console.OpenTerminal() ?? throw new CommandException(
-            "nothing was changed, because there is no terminal to confirm the deletion; use 'doozer rm --force'");
+            $"nothing was changed, because there is no terminal to confirm the deletion; {remedy}");
         StopTimeout();
         Console.WriteError("Continue? [y/N]");
         string? answer = await Task.Run(terminal.ReadLine, cancellationToken).WaitAsync(cancellationToken);

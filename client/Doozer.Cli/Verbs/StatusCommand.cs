@@ -27,7 +27,8 @@ internal sealed class StatusCommand : Verb
 
         One line for each store shows its use, its limit, and whether size, memory or disk
         sets that limit. From 80% on, a warning names the remedy. A store with access tokens
-        warns from 70% of its size limit.
+        warns from 70% of its size limit. A stream provider gets a line if it has failed
+        events, or one that is older than a minute; that changes no exit code.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if
@@ -100,8 +101,10 @@ internal sealed class StatusCommand : Verb
 
             RequireCluster(stores.Selected.ClusterId, expectedId);
             LockCounts? locks = await CountLocksAsync(context, survey, cancellationToken);
-            context.Output.Write(
-                context.Get(Json) ? StatusDocument.Of(stores, locks) : context.Console.Address(StatusText.Of(stores, locks)));
+            List<StreamBacklog>? streams = await ReadStreamsAsync(context, survey, stores, cancellationToken);
+            context.Output.Write(context.Get(Json)
+                ? StatusDocument.Of(stores, locks, streams)
+                : context.Console.Address(StatusText.Of(stores, locks, DescribeStreams(context, stores, streams ?? []))));
 
             // A full store must not fail the rolling restart that gives it more room.
             return context.Get(Wait) || stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
@@ -133,6 +136,44 @@ internal sealed class StatusCommand : Verb
             $"the nodes belong to cluster {ServerError.Printable(actual)}, not to {ServerError.Printable(expected)}. "
             + "If the ID and the URI are right, they did not find the restored or recovered node; stop them, move their data "
             + "aside, and start them with that node on their list");
+    }
+
+    private static string DescribeStreams(VerbContext context, StoreStates stores, List<StreamBacklog> providers)
+    {
+        return string.Concat(providers.Where(provider => provider.Problem is not null).Select(Describe));
+
+        string Describe(StreamBacklog provider)
+        {
+            string line = $"{ServerError.Printable(provider.Problem!)}; 'doozer streams' shows why\n";
+            bool isSelected = provider.Store == stores.All[0].Name;
+            return isSelected ? line : CommandHint.Address(line, context.Options with { Store = provider.Store });
+        }
+    }
+
+    /// <summary>Reads the stream providers of the stores whose state is known, or returns null if none can be read.</summary>
+    private static async Task<List<StreamBacklog>?> ReadStreamsAsync(
+        VerbContext context, ClusterSurvey survey, StoreStates stores, CancellationToken cancellationToken)
+    {
+        List<StreamBacklog>? providers = null;
+        foreach (StoreState store in stores.All.Where(store => store.State is not null))
+        {
+            try
+            {
+                List<StreamBacklog>? found = await (ReferenceEquals(store, stores.All[0])
+                    ? survey.ReadStreamsAsync(store.Name, cancellationToken)
+                    : survey.ReadOtherStreamsAsync(store.Name, cancellationToken));
+                if (found is not null)
+                {
+                    providers = [.. providers ?? [], .. found];
+                }
+            }
+            catch (CommandException exception)
+            {
+                context.Console.WriteError($"doozer: cannot check the streams of store {store.Name}: {exception.Message}");
+            }
+        }
+
+        return providers;
     }
 
     /// <summary>Counts the locks, or returns null if that fails. The failure does not affect the health of the nodes.</summary>

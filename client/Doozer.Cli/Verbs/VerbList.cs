@@ -14,7 +14,7 @@ internal static class VerbList
         new JobCommand(), new JobsCommand(), new LeaderCommand(), new LeaseCommand(), new LoadCommand(), new LockCommand(),
         new LocksCommand(), new LogCommand(), new LsCommand(), new MembersCommand(), new NopCommand(), new PutCommand(),
         new RevCommand(), new RmCommand(), new RollbackCommand(), new SecretCommand(), new SelfCommand(), new SetCommand(),
-        new StatCommand(), new StatusCommand(), new TouchCommand(), new TxnCommand(), new VersionsCommand(), new WaitCommand(),
-        new WatchCommand(),
+        new StatCommand(), new StatusCommand(), new StreamsCommand(), new TouchCommand(), new TxnCommand(), new VersionsCommand(),
+        new WaitCommand(), new WatchCommand(),
     ];
 }

@@ -88,7 +88,7 @@ internal sealed class VersionsCommand : Verb
         {
             string warning = $"deleting {path} erases the versions of all directories, which cannot be undone; "
                 + $"to record new versions afterward, run: {context.Options.Program} versions add PATH";
-            await context.ConfirmAsync(warning, isForced, cancellationToken);
+            await context.ConfirmAsync(warning, isForced, "use 'doozer rm --force'", cancellationToken);
         }
     }
 

@@ -16,6 +16,9 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
     /// <summary>Gets the only provider to search, or null.</summary>
     public string? Provider { get; init; }
 
+    /// <summary>Gets the only queue to search, or null. A file that was not published need not have a unique name.</summary>
+    public int? Queue { get; init; }
+
     /// <summary>Gets a glob that matches at least the selected batches and their records.</summary>
     public string Glob => $"{OrleansFiles.Streams}/{GlobOf(Service)}/{GlobOf(Provider)}/**";
 
@@ -24,7 +27,8 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
     {
         if (StreamPath.TryParse(text) is { } path)
         {
-            return new(BatchReport.IdOf(path.Name)) { Service = path.Files.Service, Provider = path.Files.Provider };
+            var files = path.Files;
+            return new(BatchReport.IdOf(path.Name)) { Service = files.Service, Provider = files.Provider, Queue = path.Queue };
         }
 
         if (StreamName.TryParse(text) is { } stream)
@@ -73,5 +77,6 @@ internal sealed record StreamSelector(string? Batch = null, string? Stream = nul
 
     private static string GlobOf(string? name) => string.IsNullOrEmpty(name) ? "*" : DoozerPath.Escape(name);
 
-    private bool Matches(BatchReport batch) => Batch is null || batch.Id == Batch;
+    private bool Matches(BatchReport batch) =>
+        (Batch is null || batch.Id == Batch) && (Queue is null || batch.Location.Queue == Queue);
 }

@@ -105,6 +105,18 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         _ => 2,
     };
 
+    private static Failure Summarize(Failure failure)
+    {
+        var reason = failure.Reason;
+        if (reason.Length > MaxReasonLength)
+        {
+            var length = char.IsLowSurrogate(reason[MaxReasonLength]) ? MaxReasonLength - 1 : MaxReasonLength;
+            reason = reason[..length] + "...";
+        }
+
+        return failure with { Reason = reason, StackTrace = null };
+    }
+
     private void AddRecord(StreamPath path, DoozerEntry file)
     {
         ref var records = ref CollectionsMarshal.GetValueRefOrAddDefault(_records, path.Batch, out _);
@@ -118,12 +130,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         records.Paths.Add(file.Path);
         var record = ReadRecord(file, decode);
         records.Published = record?.Published;
-        records.Failure = record?.Failures is [var first, ..] ? first : null;
-        if (records.Failure is { Reason.Length: > MaxReasonLength } failure)
-        {
-            var length = char.IsLowSurrogate(failure.Reason[MaxReasonLength]) ? MaxReasonLength - 1 : MaxReasonLength;
-            records.Failure = failure with { Reason = failure.Reason[..length] + "..." };
-        }
+        records.Failure = record?.Failures is [var first, ..] ? Summarize(first) : null;
     }
 
     private void AttachRecords(BatchReport batch)

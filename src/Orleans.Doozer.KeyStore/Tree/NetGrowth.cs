@@ -10,6 +10,10 @@ public static class NetGrowth
     public static bool EnlargesSize(StoreView view, DoozerTransaction transaction) =>
         IsPositive(transaction, write => SizeChange(view, write));
 
+    /// <summary>Determines whether a transaction can raise the size of the files below a directory.</summary>
+    public static bool EnlargesSize(StoreView view, DoozerTransaction transaction, string directory) =>
+        IsPositive(transaction, write => DoozerPath.IsAtOrBelow(write.Path, directory) ? SizeChange(view, write) : 0);
+
     /// <summary>Sums the <paramref name="change"/> of the writes that determine the final state of each file.</summary>
     internal static bool IsPositive(DoozerTransaction transaction, Func<DoozerWrite, long> change) =>
         FinalWrites(transaction.Then).Sum(change) > 0 || FinalWrites(transaction.Else).Sum(change) > 0;

@@ -24,11 +24,11 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
         // A backlog of stream events grows while a consumer fails. It must leave room for state, also that of access tokens.
-        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full)
+        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full && AddsEvents(transaction))
         {
             return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
-                + $"{full.WarningPercent}%; nothing was changed; repair the consumers or delete failed events "
-                + $"('doozer du {OrleansFiles.Streams}' shows both), or {full.Enlargement}";
+                + $"{full.WarningPercent}%; nothing was changed; repair the consumers and retry or discard failed events "
+                + $"('doozer streams' lists the contents of {OrleansFiles.Streams}), or {full.Enlargement}";
         }
 
         if (!await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
@@ -85,6 +85,10 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
         var own = _status.ReadUsage();
         return (leader?.Usage.WithUseOfAtLeast(own) ?? own).NearlyFull;
     }
+
+    // A retry only moves failed events back to their queue, and is the way out of a store that they have filled.
+    private bool AddsEvents(DoozerTransaction transaction) =>
+        host.Machine is not { } machine || NetGrowth.EnlargesSize(machine.Current, transaction, OrleansFiles.Streams);
 
     private bool KeepsSize(DoozerTransaction transaction) =>
         host.Machine is { } machine && !WritesTombstone(transaction) && !NetGrowth.EnlargesSize(machine.Current, transaction);

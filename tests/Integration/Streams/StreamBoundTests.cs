@@ -129,6 +129,32 @@ public sealed class StreamBoundTests
         Assert.Equal($"{Root}/failed/0/1", Assert.Single(await cluster.Client.WalkAsync($"{Root}/**").ToListAsync()).Path);
     }
 
+    [Theory]
+    [InlineData(80_000)]
+    [InlineData(95_000)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Retry_FailedEventsFillTheStore_IsAdmittedButNoPublicationBesideIt(int bytes)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        var doozer = cluster.Client;
+        var failed = DoozerWrite.AppendedPath(Batches.Files.FailedOf(0), new(1));
+        await doozer.CreateAsync("/state", new byte[1000]);
+        await doozer.CreateAsync(failed, new byte[bytes]);
+        var survey = new StreamSurvey(file => file.Value, default);
+        survey.Add((await doozer.GetAsync(failed))!);
+        var repair = new StreamRepair(
+            (path, token) => doozer.GetAsync(path, default, token),
+            async (transaction, token) => (await doozer.CommitAsync(transaction, null, token)).Succeeded);
+
+        await repair.RetryAsync(StreamSelector.All.FindToRetry(survey.Finish()), default);
+        var error = await Assert.ThrowsAnyAsync<DoozerException>(
+            () => doozer.Transaction().Delete("/state").Append(Batches.Queue, new byte[10]).CommitAsync());
+
+        Assert.Equal(Batches.Queue, DoozerPath.Parent(Assert.Single(await doozer.WalkAsync($"{Root}/**").ToListAsync()).Path));
+        Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
+    }
+
     [Fact]
     public async Task Batch_AboveOneMiB_IsRejectedWithoutAWrite()
     {

@@ -23,7 +23,7 @@ public sealed partial class LayerTests
     private static readonly string[] CliLayers =
     [
         "Bench", "Calls", "CommandLine", "Completion", "Locks", "Cluster", "Copies", "Secrets", "Checks", "Importing", "Jobs",
-        "Verbs",
+        "Streams", "Verbs",
     ];
 
     private static readonly List<Source> CliSources =

@@ -132,16 +132,6 @@ internal static class Snippets
         builder.Services.AddHealthChecks().AddDoozerStreams();
     }
 
-    public static async Task PrintFailedEventsAsync(IDoozer doozer, Serializer serializer, TextWriter output)
-    {
-        await foreach (var file in doozer.WalkAsync("/orleans-stream/*/events/failed/*/*"))
-        {
-            var batch = DoozerStreamBatch.Parse(file, serializer);
-            var events = batch.GetEvents<object>().Select(item => item.Item1);
-            await output.WriteLineAsync($"{file.Path} {batch.StreamId} {JsonSerializer.Serialize(events)}");
-        }
-    }
-
     public static void AddWatcher(IHostApplicationBuilder builder)
     {
         builder.Services.AddLeaderElectedService<OrderWatcher>("shop/orders");

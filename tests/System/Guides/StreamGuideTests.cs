@@ -5,7 +5,6 @@ using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Doozer.SystemTests.Documentation;
 using Orleans.Doozer.SystemTests.Embedded;
-using Orleans.Serialization;
 using Orleans.Streams;
 
 namespace Orleans.Doozer.SystemTests.Guides;
@@ -17,7 +16,7 @@ public sealed class StreamGuideTests
     private const string Page = "docs/guides/streams.md";
 
     [UnixFact("sh")]
-    public async Task FailedEvent_RunbookIsFollowed_IsShownToOperatorsReadAndDeliveredAgain()
+    public async Task FailedEvent_RunbookIsFollowed_IsReadAndThenDiscardedOrDeliveredAgain()
     {
         using var root = new ScratchDirectory();
         var port = HostedSilo.TakePorts(1)[0];
@@ -52,32 +51,37 @@ public sealed class StreamGuideTests
         Assert.NotEmpty(names);
         await Wait.UntilAsync(
             async () => names.TrueForAll((await http.GetStringAsync(metrics)).Contains), "the gauges are exported");
-        Assert.Contains("/orleans-stream/default/events/failed", await FollowAsync("Monitor the backlog"));
-        var reasons = await FollowAsync("Find failed events");
-        Assert.Contains("north", reasons);
-        Assert.Contains("the subscriber fails", reasons);
-        using var printed = new StringWriter();
-        await Snippets.PrintFailedEventsAsync(silo.Doozer, silo.Services.GetRequiredService<Serializer>(), printed);
-        Assert.Contains("notes/north [\"sold out\"]", printed.ToString());
+        Assert.Contains("'doozer streams'", health.Entries["doozer-streams"].Description);
+        var status = await Programs.RunAsync(Programs.Doozer, ["status"], uri: silo.Uri);
+        Assert.Contains("1 batch of stream events has failed", status.Output);
+        Assert.Matches("notes/north +failed .*the subscriber fails", await FollowAsync("Monitor the backlog"));
+        var batch = await FindFailedAsync();
+        Assert.Matches("(?s)Reason: .*the subscriber fails.*sold out", await FollowAsync("Find failed events", batch));
+        await FollowAsync("Discard an event", batch);
+        await stream.OnNextAsync("in stock");
+        await Wait.UntilAsync(async () => await FindFailedAsync() is not null, "the second event has failed");
 
         Volatile.Write(ref isRepaired, true);
-        await FollowAsync("Deliver failed events again");
+        batch = await FindFailedAsync();
+        await FollowAsync("Deliver failed events again", batch);
         await Wait.UntilAsync(async () => !await HasFilesAsync(), "no file remains");
-        await FollowAsync("Deliver failed events again");
-        Assert.Equal(["sold out"], received);
+        await FollowAsync("Deliver failed events again", batch);
+        Assert.Equal(["in stock"], received);
         Assert.False(await HasFilesAsync());
         await client.StopAsync();
 
         ValueTask<bool> HasFilesAsync() =>
             silo.Doozer.WalkAsync("/orleans-stream/**").AnyAsync(file => !file.Path.Contains("/subscribers/"));
 
-        async Task<string> FollowAsync(string heading)
+        async Task<string?> FindFailedAsync() =>
+            (await silo.Doozer.WalkAsync("/orleans-stream/*/*/failed/*/*").FirstOrDefaultAsync())?.Path.Split('/')[^1];
+
+        async Task<string> FollowAsync(string heading, string? id = null)
         {
-            var script = string.Concat(Manual.Blocks(Manual.Section(Page, heading), "sh"));
+            var script = string.Concat(Manual.Blocks(Manual.Section(Page, heading), "sh")).Replace("4711", id);
             var variables = new Dictionary<string, string>
             {
                 ["PATH"] = $"{Path.GetDirectoryName(Programs.Doozer)}:/usr/bin:/bin",
-                ["STREAMS"] = "/orleans-stream/default/events",
             };
             var result =
                 await Programs.RunAsync("/bin/sh", ["-c", $"cd {root.Path}\n{script}"], uri: silo.Uri, environment: variables);

@@ -41,6 +41,26 @@ public sealed class AccessCommandTests(PrivateNode shared)
     }
 
     [Fact]
+    public async Task Member_OperatesStreams_SeesAndChangesOnlyThoseOfItsService()
+    {
+        var writer = (await AsOperatorAsync("access", "add", "mine", "--write", "/orleans-stream/mine/**")).Output.Trim();
+        var reader = (await AsOperatorAsync("access", "add", "viewer", "--read", "/orleans-stream/mine/**")).Output.Trim();
+        var stranger = (await AsOperatorAsync("access", "add", "streamless", "--read", "/config/**")).Output.Trim();
+        await AsOperatorAsync("put", "/orleans-stream/mine/events/failed/0/1", "batch/1 orders a 0\nx");
+        await AsOperatorAsync("put", "/orleans-stream/theirs/events/failed/0/2", "batch/1 orders b 0\nx");
+
+        var list = await AsMemberAsync(reader, "streams");
+        Assert.Matches("^PROVIDER.*\nmine/events +orders/a +failed .*\n$", list.Output);
+        Assert.Matches("^PROVIDER.*\n$", (await AsMemberAsync(stranger, "streams")).Output);
+        Assert.Equal(2, (await AsMemberAsync(reader, "streams", "discard", "1")).ExitCode);
+        Assert.Equal(3, (await AsMemberAsync(writer, "streams", "show", "2")).ExitCode);
+        Assert.Equal("retried 1 batch of orders/a\n", (await AsMemberAsync(writer, "streams", "retry", "--all")).Output);
+        Assert.Equal(0, (await AsMemberAsync(writer, "streams", "discard", "--all", "--queued", "--force")).ExitCode);
+        Assert.Matches("^PROVIDER.*\ntheirs/events +orders/b +failed .*\n$", (await AsOperatorAsync("streams")).Output);
+        await AsOperatorAsync("streams", "discard", "2");
+    }
+
+    [Fact]
     public async Task Secret_IsChanged_ReportsExpiringTokensAndARenewedOneStillWorks()
     {
         const string Ending = "these access tokens expire with the old secret: ";
