@@ -57,7 +57,8 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
 
         public async Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken)
         {
-            ReadAnswer page = await ReadAsync(new() { Kind = ReadKind.Files, Path = $"{directory}/*", Limit = 1 }, cancellationToken);
+            var call = new ReadCall { Kind = ReadKind.Files, Path = $"{directory}/*", Limit = 1 };
+            ReadAnswer page = await ReadAsync(call, cancellationToken);
             return page.Files.Count > 0 ? StoreTime.FromMs(page.Files[0].TimeMs) : null;
         }
 

@@ -31,7 +31,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         await RunAsync("retry", "retried", batches, repair.RetryAsync, cancellationToken);
         if (repair.Done.Count > 0)
         {
-            context.Console.WriteError($"{StreamRepair.RetryWarning} If it fails again, 'doozer streams' lists it with a new ID.");
+            context.Console.WriteError($"{StreamRepair.RetryWarning} If it fails again, it gets a new ID.");
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
             context.Console.WriteError($"the backlog of {StreamText.Count(kept)} is kept for delivery{release}");
         }
 
-        if (repair.Done.Select(each => StreamAdvice.DescribeHang(each.Batch)).FirstOrDefault(text => text is not null) is { } hang)
+        if (repair.Done.Select(each => StreamAdvice.DescribeHang(each.Batch)).OfType<string>().FirstOrDefault() is { } hang)
         {
             context.Console.WriteError(hang);
         }
@@ -79,8 +79,8 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
     }
 
     private async Task RunAsync(
-        string action, string past, List<SelectedBatch> batches, Func<IEnumerable<SelectedBatch>, CancellationToken, Task> runAsync,
-        CancellationToken cancellationToken)
+        string action, string past, List<SelectedBatch> batches,
+        Func<IEnumerable<SelectedBatch>, CancellationToken, Task> runAsync, CancellationToken cancellationToken)
     {
         try
         {

@@ -5,7 +5,7 @@ namespace Doozer.Cli.Streams;
 /// <summary>Decides which command to suggest next, and which discard needs the operator's consent.</summary>
 internal static class StreamAdvice
 {
-    /// <summary>Suggests the batch that explains a stream's problem. Its ID needs no provider, unlike the stream's name.</summary>
+    /// <summary>Suggests the batch that explains a stream's problem. Unlike a stream's name, its ID is unique.</summary>
     internal static string? AfterList(StreamReport stream, string program)
     {
         BatchReport? cause = stream.Blocker ?? stream.Batches.LastOrDefault(batch => batch.IsFailed);
@@ -34,8 +34,8 @@ internal static class StreamAdvice
     internal static string? DescribeHang(BatchReport batch)
     {
         // The record has no separate cause for a timeout, so this hint relies on the exception's name.
-        bool isUnanswered = batch.Failure is { } failure
-            && (failure.Cause == FailureCause.Slow || failure.Reason.Contains(nameof(TimeoutException), StringComparison.Ordinal));
+        bool isUnanswered = batch.Failure?.Cause == FailureCause.Slow
+            || batch.Failure?.Reason.Contains(nameof(TimeoutException), StringComparison.Ordinal) == true;
         return isUnanswered && batch.IsBlocking
             ? "a discard does not interrupt a running handler; if the subscriber hangs, restart its process"
             : null;
@@ -59,7 +59,8 @@ internal static class StreamAdvice
         AddPart("failed", batches.Count(each => each.Batch.IsFailed));
         AddPart("blocking", batches.Count(each => each.Batch.IsBlocking));
         AddPart("healthy queued", batches.Count(each => each.Batch is { IsFailed: false, IsBlocking: false }));
-        return $"this deletes {string.Join(" and ", parts)} of {DescribeStreams(batches)} for all subscribers, with all their events";
+        string counts = string.Join(" and ", parts);
+        return $"this deletes {counts} of {DescribeStreams(batches)}; no subscriber will get their events";
 
         void AddPart(string state, int count)
         {

@@ -82,7 +82,8 @@ internal sealed class StreamScanner(IDoozer doozer, VerbContext context)
         try
         {
             IReadOnlyList<string> names = await doozer.ListAsync(directory, default, cancellationToken);
-            return [.. names.Where(name => only is null || DoozerPath.Unescape(name) == only).Select(name => $"{directory}/{name}")];
+            IEnumerable<string> selected = names.Where(name => only is null || DoozerPath.Unescape(name) == only);
+            return [.. selected.Select(name => $"{directory}/{name}")];
         }
         catch (DoozerException exception) when (exception.Code is DoozerErrorCode.NoEntry or DoozerErrorCode.NotDirectory)
         {

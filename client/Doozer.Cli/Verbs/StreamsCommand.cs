@@ -112,7 +112,7 @@ internal sealed class StreamsCommand : Verb
         StreamQuery query, StreamScanner scanner, SelectedBatch selected, CancellationToken cancellationToken)
     {
         BatchDetails details = await scanner.ReadAsync(selected, cancellationToken) ?? throw new ExitException(
-            $"batch {selected.Batch.Id} was delivered, has failed or was removed just now; run the command again", ExitCode.NoFile);
+            $"batch {selected.Batch.Id} has just failed or been removed; run the command again", ExitCode.NoFile);
         await query.ShowAsync(selected, details, cancellationToken);
     }
 
@@ -122,7 +122,7 @@ internal sealed class StreamsCommand : Verb
         if (hidden > 0)
         {
             context.Console.WriteWarning(
-                $"{StreamName.Encrypted} stands for the unknown streams of {StreamText.Count(hidden)}: {scanner.DecodingProblem}");
+                $"{StreamName.Encrypted} stands for the streams of {StreamText.Count(hidden)}: {scanner.DecodingProblem}");
         }
 
         if (scanner.Providers == 0)

@@ -15,7 +15,8 @@ internal sealed class BacklogReader(IDoozer doozer) : IStreamDirectories
         try
         {
             // The age uses this process's clock, because reading the store's clock costs a write.
-            return await StreamTotals.ReadAsync(new BacklogReader(store.Client), store.Files, store.Time.GetUtcNow(), either.Token)
+            var now = store.Time.GetUtcNow();
+            return await StreamTotals.ReadAsync(new BacklogReader(store.Client), store.Files, now, either.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

@@ -88,6 +88,7 @@ internal sealed class BatchDetails
             return null;
         }
 
-        return parent.GetString()!.Split('-') is [_, { Length: TraceIdLength } id, _, ..] && id.All(char.IsAsciiHexDigit) ? id : null;
+        var parts = parent.GetString()!.Split('-');
+        return parts is [_, { Length: TraceIdLength } id, _, ..] && id.All(char.IsAsciiHexDigit) ? id : null;
     }
 }

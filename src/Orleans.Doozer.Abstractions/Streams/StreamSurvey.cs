@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Orleans.Doozer;
 
-/// <summary>Removes a stored value's encryption and compression. Returns null if that fails, as it does without the key.</summary>
+/// <summary>Removes a stored value's encryption and compression. Returns null if that fails, as without the key.</summary>
 internal delegate ReadOnlyMemory<byte>? StreamValueDecoder(DoozerEntry file);
 
 /// <summary>

@@ -34,7 +34,8 @@ public sealed class StreamsCommandTests : EncryptionTest
                 + @"\nshop/events +orders/bad +failed +0 +1 +- +billing +no tax rate\nshop/events +orders/fine +queued ",
             text.Output);
         Assert.EndsWith($" streams show {IdOf(blocker)}\n", text.Error, StringComparison.Ordinal);
-        Assert.Equal(["orders/stuck", "orders/bad", "orders/fine"], json["streams"]!.AsArray().Select(each => (string?)each!["stream"]));
+        Assert.Equal(
+            ["orders/stuck", "orders/bad", "orders/fine"], json["streams"]!.AsArray().Select(each => (string?)each!["stream"]));
         Assert.Equal(IdOf(blocker), (string?)json["streams"]![0]!["blockedBy"]);
         Assert.Single((await JsonAsync("streams", "--limit", "1"))["streams"]!.AsArray());
     }
@@ -86,7 +87,8 @@ public sealed class StreamsCommandTests : EncryptionTest
     [Fact]
     public async Task Retry_All_QueuesEachBatchOnceInOrderAndDeletesItsRecord()
     {
-        List<byte[]> batches = [.. Enumerable.Range(0, 70).Select(index => Batch("a", [index, new byte[index == 40 ? 1_040_000 : 0]]))];
+        List<byte[]> batches =
+            [.. Enumerable.Range(0, 70).Select(index => Batch("a", [index, new byte[index == 40 ? 1_040_000 : 0]]))];
         foreach (byte[] batch in batches)
         {
             await FailAsync(await AppendAsync(Files.QueueOf(3), batch), "no tax rate");
@@ -129,7 +131,7 @@ public sealed class StreamsCommandTests : EncryptionTest
     [InlineData("healthy", null, 2, "failed blocking healthy pair")]
     [InlineData("pair", null, 2, "failed blocking healthy pair")]
     [InlineData("pair --force", null, 0, "failed blocking healthy")]
-    public async Task Discard_Target_KeepsWhatTheOperatorHasNotAgreedToLose(string target, string? answer, int exitCode, string kept)
+    public async Task Discard_Target_KeepsWhatWasNotAgreedTo(string target, string? answer, int exitCode, string kept)
     {
         OrderedDictionary<string, string> paths = new()
         {
@@ -242,7 +244,8 @@ public sealed class StreamsCommandTests : EncryptionTest
 
     private static byte[] Record(string reason, int events) => new FailureRecord(
         "orders", null, null, [new(FailureCause.Error, reason, "billing", 5, reason)],
-        [.. Enumerable.Repeat(new EventText("Order", JsonSerializer.SerializeToElement(new { Amount = reason })), events)]).ToJson();
+        [.. Enumerable.Repeat(new EventText("Order", JsonSerializer.SerializeToElement(new { Amount = reason })), events)])
+        .ToJson();
 
     private List<DoozerEntry> ListFiles() => [.. Store.Current.Walk(Glob.Parse($"{Files.Root}/**"))];
 

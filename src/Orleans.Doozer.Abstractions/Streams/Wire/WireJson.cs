@@ -41,7 +41,12 @@ internal sealed class WireJson
             events.Add(new(TypeOf(items[events.Count].Resolved), value));
         }
 
-        return (events, problem ?? (hasOmitted ? "parts of the events are omitted, because they are too large or too deep" : null));
+        if (hasOmitted)
+        {
+            problem ??= "parts of the events are omitted, because they are too large or too deep";
+        }
+
+        return (events, problem);
     }
 
     /// <summary>Determines whether JSON from the store can be written again, which fails for invalid Unicode.</summary>
@@ -87,7 +92,7 @@ internal sealed class WireJson
         IsJson(field) ? WireReader.ReadTypeName(field!.Fields![0].Bytes.Span) : field?.Type;
 
     private static bool IsCollection(string type) =>
-        type.EndsWith(']') && (type.EndsWith("[]", StringComparison.Ordinal) || type.StartsWith("System.", StringComparison.Ordinal));
+        type.EndsWith("[]", StringComparison.Ordinal) || type.StartsWith("System.Collections.", StringComparison.Ordinal);
 
     /// <summary>
     /// Returns the elements of a collection, or null for another object. A collection has an optional comparer, its length, and
@@ -103,7 +108,8 @@ internal sealed class WireJson
         }
 
         var start = fields.FindIndex(each => each.Id == last.Id);
-        if (start is not (1 or 2) || fields[start - 1] is not { Kind: WireKind.VarInt, Type: null } length || length.Id != last.Id - 1)
+        if (start is not (1 or 2) || fields[start - 1] is not { Kind: WireKind.VarInt, Type: null } length
+            || length.Id != last.Id - 1)
         {
             return null;
         }

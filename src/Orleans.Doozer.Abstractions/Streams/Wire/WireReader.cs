@@ -19,9 +19,10 @@ internal sealed class WireReader
     // The indexes are the IDs of Orleans' well-known types.
     private static readonly string[] WellKnownTypes =
     [
-        "void", "int", "string", "bool", "short", "long", "sbyte", "uint", "ushort", "ulong", "byte", "float", "double", "decimal",
-        "char", "Guid", "DateTime", "TimeSpan", "DateTimeOffset", "object", "ISerializable", "Exception", "byte[]", "object[]",
-        "char[]", "int[]", "string[]", "Type", "DateOnly", "TimeOnly", "DayOfWeek", "Uri", "Version", "IPAddress", "IPEndPoint",
+        "void", "int", "string", "bool", "short", "long", "sbyte", "uint", "ushort", "ulong", "byte", "float", "double",
+        "decimal", "char", "Guid", "DateTime", "TimeSpan", "DateTimeOffset", "object", "ISerializable", "Exception", "byte[]",
+        "object[]", "char[]", "int[]", "string[]", "Type", "DateOnly", "TimeOnly", "DayOfWeek", "Uri", "Version", "IPAddress",
+        "IPEndPoint",
     ];
 
     private readonly ReadOnlyMemory<byte> _input;

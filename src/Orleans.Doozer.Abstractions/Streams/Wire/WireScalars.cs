@@ -51,7 +51,9 @@ internal static class WireScalars
 
     /// <summary>Returns a field's text, or null if it is probably no string.</summary>
     public static string? FindText(WireField? field) =>
-        field is { Kind: WireKind.Bytes } && IsText(field.Bytes.Span, field.Type) ? Encoding.UTF8.GetString(field.Bytes.Span) : null;
+        field is { Kind: WireKind.Bytes } && IsText(field.Bytes.Span, field.Type)
+            ? Encoding.UTF8.GetString(field.Bytes.Span)
+            : null;
 
     /// <summary>Returns the text of an object that has the two fields of a <see cref="DateTimeOffset"/>, or null.</summary>
     public static string? FindDateTimeOffset(WireField field)

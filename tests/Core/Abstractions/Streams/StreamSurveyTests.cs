@@ -25,8 +25,8 @@ public sealed class StreamSurveyTests
                     "orders/stuck blocked 2 0 9 7 new", "orders/bad failed 0 1   no tax rate", "orders/idle delayed 1 0 61 5 ",
                     "orders/busy queued 1 0 60  ",
                 ],
-                Survey(shuffled).Select(each =>
-                    $"{each.Stream} {each.Status} {each.Backlog} {each.Failed} {each.AgeSeconds} {each.BlockedBy} {each.LastError}")),
+                Survey(shuffled).Select(each => string.Join(
+                    ' ', each.Stream, each.Status, each.Backlog, each.Failed, each.AgeSeconds, each.BlockedBy, each.LastError))),
             threads: 1);
     }
 
@@ -70,7 +70,9 @@ public sealed class StreamSurveyTests
             File("failed/3/08", [.. "doozer:jwe:x"u8]));
         var selector = target is null ? StreamSelector.All : StreamSelector.TryParse(target)!;
 
-        Assert.Equal(ids, string.Join(' ', selector.FindToDiscard(streams, includesQueued).Select(each => each.Batch.Id).Order()));
+        var selected = selector.FindToDiscard(streams, includesQueued);
+
+        Assert.Equal(ids, string.Join(' ', selected.Select(each => each.Batch.Id).Order()));
     }
 
     [Fact]

@@ -221,7 +221,8 @@ public sealed class WireJsonTests
     private static string InField<T>(T value) => Decode(new Box<T>(value)).Json["{\"0\":".Length..^1];
 
     [GenerateSerializer, Alias("order-placed")]
-    public sealed record OrderPlaced([property: Id(0)] Guid Id, [property: Id(1)] List<Line> Lines, [property: Id(20)] decimal Total);
+    public sealed record OrderPlaced(
+        [property: Id(0)] Guid Id, [property: Id(1)] List<Line> Lines, [property: Id(20)] decimal Total);
 
     [GenerateSerializer]
     public sealed record Line(string Article, int Count);
