@@ -67,6 +67,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
                 "The events were not published, because Doozer assigns their sequence tokens. Pass no token.", nameof(token));
         }
 
+        using var span = StreamTracing.StartSend(Name, streamId);
         await AppendAsync(CreateBatch(streamId, [.. events.Cast<object>()], requestContext)).ConfigureAwait(false);
     }
 
@@ -74,7 +75,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
     public OutgoingBatch CreateBatch(StreamId stream, List<object> events, Dictionary<string, object>? requestContext)
     {
         var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(stream).GetNumericId());
-        return new(this, queue, BatchFile.Write(stream, events, requestContext, _serializer));
+        return new(this, queue, BatchFile.Write(stream, events, StreamTracing.AddCurrentSpan(requestContext), _serializer));
     }
 
     /// <summary>Does what must precede each append, and returns the marker for which its batches must be encoded.</summary>
