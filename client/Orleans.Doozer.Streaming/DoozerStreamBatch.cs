@@ -60,6 +60,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(7)]
     internal string? Path { get; set; }
 
+    /// <summary>Gets or sets the revision of that file when these events were read from it.</summary>
+    [Id(8)]
+    internal long FileRevision { get; set; }
+
     internal Revision Revision => new(_revision);
 
     /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
@@ -140,5 +144,6 @@ public sealed class DoozerStreamBatch : IBatchContainer
             Delivery = delivery,
             IsImplicit = isImplicit,
             Path = Path,
+            FileRevision = FileRevision,
         };
 }

@@ -5,11 +5,17 @@ using System.Text;
 
 namespace Orleans.Doozer.Streaming;
 
+/// <summary>The place of a delivered event.</summary>
+/// <param name="Batch">The path of its batch.</param>
+/// <param name="Revision">The revision of that file when the event was read from it.</param>
+/// <param name="Index">Its position in the batch.</param>
+internal readonly record struct QueuedEvent(string Batch, Revision Revision, int Index);
+
 /// <summary>The parts of a state's transaction that mark one event as applied.</summary>
-/// <param name="Batch">The event's queued file.</param>
-/// <param name="Conditions">That the batch is still queued, and that its marks are as they were read.</param>
+/// <param name="Event">The event.</param>
+/// <param name="Conditions">That its batch and its marks are as they were read.</param>
 /// <param name="Write">The new marks.</param>
-internal sealed record MarkChange(string Batch, DoozerCompare[] Conditions, DoozerWrite Write);
+internal sealed record MarkChange(QueuedEvent Event, DoozerCompare[] Conditions, DoozerWrite Write);
 
 /// <summary>
 /// Decides whether a state has applied an event. It performs no I/O. The file <c>ROOT/applied/QUEUE/NAME/STATE</c> has one bit,
@@ -17,10 +23,10 @@ internal sealed record MarkChange(string Batch, DoozerCompare[] Conditions, Dooz
 /// </summary>
 /// <remarks>
 /// The invariant: while a batch stays in its queue, a bit is set if and only if the state has applied that event. A bit is set
-/// only in the transaction that writes the state, which requires the batch to be queued. The file is deleted only in a
-/// transaction that requires the batch to be missing. No order of deliveries is assumed, so none can skip an event, and the
-/// marks need no more files than the backlog has batches for each state. A backup has the state, the marks and the batch of one
-/// moment, and neither a restore nor <c>doozer encrypt</c> changes a path.
+/// only in the transaction that writes the state, which requires the queued file to be the one that the event was read from. The
+/// marks are deleted only in a transaction that requires the batch to be missing. No order of deliveries is assumed, so none can
+/// skip an event, and a state has marks only for the backlog. A backup has the state, the marks and the batch of one moment, and
+/// neither a restore nor <c>doozer encrypt</c> changes a path.
 /// </remarks>
 internal static class AppliedMarks
 {
@@ -40,30 +46,23 @@ internal static class AppliedMarks
     public static string BatchOf(StreamFiles files, string marks) => files.Root + DoozerPath.Parent(marks)[RootOf(files).Length..];
 
     /// <summary>Returns the change that marks an event, or null if the state has already applied it.</summary>
-    /// <param name="batch">The path of the batch.</param>
-    /// <param name="queued">What is at that path.</param>
+    /// <param name="item">The event.</param>
+    /// <param name="queued">The current revision of its batch's file.</param>
     /// <param name="path">The path of the state's marks.</param>
-    /// <param name="marks">What is at that path.</param>
-    /// <param name="index">The event's position in its batch.</param>
+    /// <param name="marks">The file at that path.</param>
     /// <param name="codec">The provider's codec, because <c>doozer encrypt</c> also rewrites marks.</param>
     /// <exception cref="InvalidOperationException">The answer is unknown.</exception>
-    public static MarkChange? Decide(
-        string batch, DoozerStat queued, string path, DoozerEntry? marks, int index, ValueCodec codec)
+    public static MarkChange? Decide(QueuedEvent item, Revision queued, string path, DoozerEntry? marks, ValueCodec codec)
     {
-        // A late call cannot be told from a repetition whose marks are gone. A failed batch still has the event.
-        if (!queued.IsFile)
-        {
-            throw CreateLateException(batch);
-        }
-
+        RequireQueued(item, queued);
         byte[] bits = [];
-        if (marks is not null && marks.Revision >= FindPublication(batch, queued))
+        if (marks is not null && marks.Revision >= FindPublication(item))
         {
             bits = Parse(marks, codec);
         }
 
-        var offset = index / 8;
-        var bit = (byte)(1 << (index % 8));
+        var offset = item.Index / 8;
+        var bit = (byte)(1 << (item.Index % 8));
         Array.Resize(ref bits, Math.Max(bits.Length, offset + 1));
         if ((bits[offset] & bit) != 0)
         {
@@ -72,8 +71,8 @@ internal static class AppliedMarks
 
         bits[offset] |= bit;
         return new(
-            batch,
-            [new(batch, CompareKind.Exists), new(path, CompareKind.At, marks?.Revision ?? Revision.Missing)],
+            item,
+            [new(item.Batch, CompareKind.At, item.Revision), new(path, CompareKind.At, marks?.Revision ?? Revision.Missing)],
             new(WriteKind.Set, path, Encoding.ASCII.GetBytes(Convert.ToHexStringLower(bits))));
     }
 
@@ -83,22 +82,32 @@ internal static class AppliedMarks
         [.. marks.Select(static path => new DoozerWrite(WriteKind.Delete, path))],
         []);
 
-    public static InvalidOperationException CreateLateException(string batch) => new(
-        $"The event was not applied by this call, because its batch {batch} has left the queue: it was delivered, has failed or "
-        + "was discarded. Await WriteStateOnceAsync in the handler. 'doozer streams' lists failed batches.");
+    /// <summary>
+    /// Rejects a late call, which cannot be told from a repetition whose marks are gone. That loses nothing: a failed batch still
+    /// has the event, and the reader repeats the call with a rewritten file.
+    /// </summary>
+    public static void RequireQueued(QueuedEvent item, Revision queued)
+    {
+        if (queued != item.Revision)
+        {
+            throw new InvalidOperationException(
+                $"The event was not applied by this call, because its batch {item.Batch} has left the queue or was rewritten. "
+                + "Await WriteStateOnceAsync in the handler. A batch that is still queued is delivered again.");
+        }
+    }
 
     // Files that were copied to a new store can include marks whose batch is gone, and a later batch can get that name. Such
     // marks are older than the batch. Its name is the revision of its publication, unless it was copied too.
-    private static Revision FindPublication(string batch, DoozerStat queued)
+    private static Revision FindPublication(QueuedEvent item)
     {
-        var name = batch.AsSpan(batch.LastIndexOf('/') + 1);
+        var name = item.Batch.AsSpan(item.Batch.LastIndexOf('/') + 1);
         var digits = name[..Math.Min(name.Length, NameDigits)];
         if (!long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var published))
         {
             return Revision.Missing;
         }
 
-        return new(Math.Min(published, queued.Revision.Value));
+        return new(Math.Min(published, item.Revision.Value));
     }
 
     private static byte[] Parse(DoozerEntry marks, ValueCodec codec)

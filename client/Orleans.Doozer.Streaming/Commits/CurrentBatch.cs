@@ -11,12 +11,13 @@ internal static class CurrentBatch
     private static readonly AsyncLocal<Origin?> Current = new();
 
     /// <summary>Sets the batch for the rest of the calling asynchronous method.</summary>
-    public static void Set(DoozerStreamBatch batch) => Current.Value = new(batch.Provider, batch.Path, batch.Revision);
+    public static void Set(DoozerStreamBatch batch) =>
+        Current.Value = new(batch.Provider, batch.Path, new(batch.FileRevision), batch.Revision.Value);
 
-    /// <summary>Returns the provider, the file and the position of the event with a token.</summary>
-    public static (string Provider, string Path, int Index) Locate(StreamSequenceToken? token)
+    /// <summary>Returns the provider and the place of the event with a token.</summary>
+    public static (string Provider, QueuedEvent Event) Locate(StreamSequenceToken? token)
     {
-        if (token is null || Current.Value is not { } origin || origin.Revision.Value != token.SequenceNumber)
+        if (token is null || Current.Value is not { } origin || origin.SequenceNumber != token.SequenceNumber)
         {
             throw new InvalidOperationException(
                 "Nothing was written, because the token is not that of an event which a Doozer stream provider is delivering. "
@@ -30,8 +31,8 @@ internal static class CurrentBatch
                 + "delivery is repeated meanwhile.");
         }
 
-        return (provider, path, token.EventIndex);
+        return (provider, new(path, origin.Revision, token.EventIndex));
     }
 
-    private sealed record Origin(string? Provider, string? Path, Revision Revision);
+    private sealed record Origin(string? Provider, string? Path, Revision Revision, long SequenceNumber);
 }

@@ -132,9 +132,10 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
 
     private async Task CheckMarkAsync(IDoozer doozer, CancellationToken cancellationToken)
     {
-        if (FindMark() is { } mark && !(await doozer.StatAsync(mark.Batch, default, cancellationToken).ConfigureAwait(false)).IsFile)
+        if (FindMark() is { } mark)
         {
-            throw AppliedMarks.CreateLateException(mark.Batch);
+            var queued = await doozer.StatAsync(mark.Event.Batch, default, cancellationToken).ConfigureAwait(false);
+            AppliedMarks.RequireQueued(mark.Event, queued.Revision);
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class StateCommitter : IJointState
 
     public async Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change, Func<Task> write)
     {
-        var (provider, batch, index) = CurrentBatch.Locate(token);
+        var (provider, item) = CurrentBatch.Locate(token);
         var store = _activation.ActivationServices.GetRequiredKeyedService<StreamStore>(provider);
         await RequireSameStoreAsync(store);
 
@@ -61,8 +61,8 @@ internal sealed class StateCommitter : IJointState
         await _events.WaitAsync();
         try
         {
-            var path = AppliedMarks.PathOf(store.Files, batch, _activation.GrainId, _name);
-            if (await ReadMarksAsync(store, batch, path, index) is not { } mark)
+            var path = AppliedMarks.PathOf(store.Files, item.Batch, _activation.GrainId, _name);
+            if (await ReadMarksAsync(store, item, path) is not { } mark)
             {
                 return false;
             }
@@ -112,12 +112,12 @@ internal sealed class StateCommitter : IJointState
         }
     }
 
-    private static async Task<MarkChange?> ReadMarksAsync(StreamStore store, string batch, string path, int index)
+    private static async Task<MarkChange?> ReadMarksAsync(StreamStore store, QueuedEvent item, string path)
     {
-        var queued = store.Client.StatAsync(batch);
+        var queued = store.Client.StatAsync(item.Batch);
         var marks = store.Client.GetAsync(path);
         await Task.WhenAll(queued, marks).ConfigureAwait(false);
-        return AppliedMarks.Decide(batch, await queued, path, await marks, index, store.Keys.Codec);
+        return AppliedMarks.Decide(item, (await queued).Revision, path, await marks, store.Keys.Codec);
     }
 
     private async Task CommitAsync(Action<StateCommit> change, MarkChange? mark, Func<Task> write)

@@ -33,6 +33,7 @@ internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
         {
             batch = BatchFile.TryRead(codec.Decode(file.Path, file.Value), FindSequenceNumber(file), serializer);
             batch?.Path = file.Path;
+            batch?.FileRevision = file.Revision.Value;
             problem = batch is null ? $"{file.Path} lacks a batch's header; inspect it with 'doozer get'" : null;
         }
         catch (ValueCodecException exception)

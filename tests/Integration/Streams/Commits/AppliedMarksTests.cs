@@ -31,10 +31,11 @@ public sealed class AppliedMarksTests
     {
         var batch = Batches.File(1, Batches.Stream(0));
         var path = AppliedMarks.PathOf(Batches.Files, batch.Path, GrainId.Create("ledger", "a"), "state");
+        var item = new QueuedEvent(batch.Path, batch.Revision, 0);
         var marks = new DoozerEntry(path, "no bits"u8.ToArray(), new(2));
 
         var error = Assert.Throws<InvalidOperationException>(
-            () => AppliedMarks.Decide(batch.Path, new(batch.Revision, 1), path, marks, 0, ValueCodec.Create(Batches.Keys)));
+            () => AppliedMarks.Decide(item, batch.Revision, path, marks, ValueCodec.Create(Batches.Keys)));
 
         Assert.Contains(path, error.Message);
     }

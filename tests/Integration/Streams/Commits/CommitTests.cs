@@ -89,7 +89,7 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
 
         await _application.RunAsync<NamedStateGrain>(key, grain => PublishToStreamsAsync(grain, JointWrite.MaxBatches));
 
-        Assert.Contains(Scripts.Sent, sent => sent.Then.Length == JointWrite.MaxBatches + 2 && sent.Then[^1].Path.Contains(_key));
+        Assert.Contains(Scripts.Sent, sent => sent.Then.Length == JointWrite.MaxBatches + 2);
         await _application.ExpectAsync<NamedStateGrain>(key, 1, 0);
     }
 

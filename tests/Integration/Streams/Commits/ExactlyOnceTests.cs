@@ -152,6 +152,20 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Batch_RewrittenDuringItsDelivery_IsAppliedOnce()
+    {
+        Scripts.BeforeNextCommit(async () =>
+        {
+            var file = await Store.WalkAsync(Queued).SingleAsync();
+            await Store.SetAsync(file.Path, ValueCodec.Create(Batches.Keys).Encrypt(file.Path, file.Value), file.Revision);
+        });
+
+        await Stream.OnNextBatchAsync([new(1), new(2)]);
+
+        await ExpectAppliedAsync(1, 2);
+    }
+
+    [Fact]
     public async Task Event_ReaderStopsBeforeItsBatchHasMovedToFailed_IsAppliedByTheNextReader()
     {
         var attempts = 0;

@@ -112,7 +112,12 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         if (Pick(_store.Removed) is { } path)
         {
             string[] names = [path, path.Replace(".again", "", StringComparison.Ordinal) + ".again", NextName()];
-            Enqueue(names[_random.Next(names.Length)], _store.Queued[path].Batch);
+            var name = names[_random.Next(names.Length)];
+            Enqueue(name, _store.Queued[path].Batch);
+            if (_store.Copied.Contains(path))
+            {
+                _store.Copied.Add(name);
+            }
         }
     }
 
@@ -124,13 +129,13 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         }
     }
 
-    // An operator runs the silos between a copy and a rewrite. They delete the copied marks, and deliver the copied batches.
+    // Files from another store are outside the guarantee once they are rewritten, because their revisions then prove nothing.
     private bool IsOfThisStore(string path) => !_store.Copied.Contains(IsMarks(path) ? AppliedMarks.BatchOf(Files, path) : path);
 
     // The applications are stopped first. Revisions continue above all earlier ones.
     private void Restore()
     {
-        if (_backup is null || _backup.Files.Keys.Any(path => _backup.Copied.Count > 0))
+        if (_backup is null || _backup.Copied.Count > 0)
         {
             return;
         }
@@ -181,37 +186,38 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
 
         var grain = Grains[_random.Next(Grains.Length)];
         var index = _random.Next(2) * (EventsPerBatch - 1);
+        var item = new QueuedEvent(batch, _store.RevisionOf(batch), index);
         var path = AppliedMarks.PathOf(Files, batch, grain, "state");
         var id = _store.Queued[batch].Batch;
         yield return true;
 
         // The two reads are concurrent, so either can be older.
-        var queued = _store.Stat(batch);
+        var queued = _store.RevisionOf(batch);
         var marks = _store.Files.GetValueOrDefault(path);
         yield return true;
 
         if (_random.Next(2) == 0)
         {
-            queued = _store.Stat(batch);
+            queued = _store.RevisionOf(batch);
         }
         else
         {
             marks = _store.Files.GetValueOrDefault(path);
         }
 
-        if (!queued.IsFile)
+        if (queued != item.Revision)
         {
-            Assert.Throws<InvalidOperationException>(() => AppliedMarks.Decide(batch, queued, path, marks, index, Codec));
+            Assert.Throws<InvalidOperationException>(() => AppliedMarks.Decide(item, queued, path, marks, Codec));
             LateCalls++;
             yield break;
         }
 
         if (bug == MarkBug.CopiedMarksCount && marks is not null)
         {
-            queued = queued with { Revision = marks.Revision };
+            marks = marks with { Revision = Revision.Max(marks.Revision, queued) };
         }
 
-        if (AppliedMarks.Decide(batch, queued, path, marks, index, Codec) is not { } change)
+        if (AppliedMarks.Decide(item, queued, path, marks, Codec) is not { } change)
         {
             Assert.True(_store.Effects.Exists(each => each.Event == (grain, id, index)), $"{batch} was skipped");
             Repetitions++;
@@ -280,7 +286,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
             Copied = [.. Copied],
         };
 
-        public DoozerStat Stat(string path) => new(Files.GetValueOrDefault(path)?.Revision ?? Doozer.Revision.Missing, 0);
+        public Revision RevisionOf(string path) => Files.GetValueOrDefault(path)?.Revision ?? Doozer.Revision.Missing;
 
         public void Set(string path, ReadOnlyMemory<byte> value)
         {
@@ -307,8 +313,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
             return true;
         }
 
-        private bool Holds(DoozerCompare condition) => condition.Kind == CompareKind.Exists
-            ? Stat(condition.Path).IsFile
-            : Stat(condition.Path).Revision == condition.Revision;
+        private bool Holds(DoozerCompare condition) =>
+            condition.Kind == CompareKind.At && RevisionOf(condition.Path) == condition.Revision;
     }
 }

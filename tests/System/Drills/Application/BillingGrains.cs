@@ -9,7 +9,7 @@ internal interface IDrillTallyGrain : IGrainWithStringKey
     Task<DrillTally> ReadAsync();
 }
 
-internal interface IDrillShopGrain : IDrillTallyGrain
+internal interface IDrillSalesGrain : IDrillTallyGrain
 {
     Task PlaceAsync(int amount);
 }
@@ -42,8 +42,8 @@ internal sealed class DrillTally
 
 /// <summary>Saves orders and publishes them. It is reentrant, so that Orleans merges its writes.</summary>
 [Reentrant]
-internal sealed class DrillShopGrain([PersistentState("state")] IPersistentState<DrillTally> state, BillingLoad load)
-    : Grain, IDrillShopGrain
+internal sealed class DrillSalesGrain([PersistentState("state")] IPersistentState<DrillTally> state, BillingLoad load)
+    : Grain, IDrillSalesGrain
 {
     public async Task PlaceAsync(int amount)
     {

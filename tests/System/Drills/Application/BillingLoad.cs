@@ -64,7 +64,7 @@ internal sealed class BillingLoad(NodePlan plan, IGrainFactory grains)
             for (var count = 0; count < OrdersPerReport; count++)
             {
                 var amount = count == 0 ? RefusedAmount : Random.Shared.Next(2, 1_000_000);
-                await grains.GetGrain<IDrillShopGrain>(shop).PlaceAsync(amount);
+                await grains.GetGrain<IDrillSalesGrain>(shop).PlaceAsync(amount);
             }
 
             DrillEvent.Print(new(DrillEventKind.Published, shop));
@@ -86,6 +86,6 @@ internal sealed class BillingLoad(NodePlan plan, IGrainFactory grains)
 
     private IDrillTallyGrain[] GrainsOf(string shop) =>
     [
-        grains.GetGrain<IDrillShopGrain>(shop), grains.GetGrain<IDrillBillingGrain>(shop), grains.GetGrain<IDrillLedgerGrain>(shop),
+        grains.GetGrain<IDrillSalesGrain>(shop), grains.GetGrain<IDrillBillingGrain>(shop), grains.GetGrain<IDrillLedgerGrain>(shop),
     ];
 }
