@@ -9,6 +9,7 @@ internal enum Calls
 {
     TwoCalls,
     OneCommit,
+    StateOnly,
 }
 
 internal interface ICommitGrain : IGrainWithIntegerKey
@@ -39,7 +40,10 @@ internal sealed class CommitGrain([PersistentState("state")] IPersistentState<Pa
 
         Change();
         await state.WriteStateAsync();
-        await Stream.OnNextAsync(Text);
+        if (calls == Calls.TwoCalls)
+        {
+            await Stream.OnNextAsync(Text);
+        }
     }
 
     private void Change()

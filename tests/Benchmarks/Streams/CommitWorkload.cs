@@ -22,9 +22,9 @@ internal sealed class CommitWorkload(string directory, TimeSpan duration, Cancel
     {
         await _silos.StartAsync(cancellationToken);
         var samples = new Samples();
+        var order = Enum.GetValues<Calls>();
         for (var round = -WarmUpRounds; round < rounds; round++)
         {
-            Calls[] order = round % 2 == 0 ? [Calls.TwoCalls, Calls.OneCommit] : [Calls.OneCommit, Calls.TwoCalls];
             foreach (var calls in order)
             {
                 var rate = (await MeasureAsync(calls, Callers)).Length / duration.TotalSeconds;
@@ -35,6 +35,8 @@ internal sealed class CommitWorkload(string directory, TimeSpan duration, Cancel
                     samples.Add(new($"{calls}", "One caller, p50 (ms)", latencies[latencies.Length / 2]));
                 }
             }
+
+            Array.Reverse(order);
         }
 
         return samples;
