@@ -43,7 +43,8 @@ internal static class AppliedMarks
     }
 
     /// <summary>Returns the queued file that a file of marks belongs to.</summary>
-    public static string BatchOf(StreamFiles files, string marks) => files.Root + DoozerPath.Parent(marks)[RootOf(files).Length..];
+    public static string BatchOf(StreamFiles files, string marks) =>
+        files.Root + DoozerPath.Parent(marks)[RootOf(files).Length..];
 
     /// <summary>Returns the change that marks an event, or null if the state has already applied it.</summary>
     /// <param name="item">The event.</param>

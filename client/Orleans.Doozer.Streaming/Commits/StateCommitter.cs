@@ -99,7 +99,7 @@ internal sealed class StateCommitter : IJointState
 
     public void OnReplaced() => Interlocked.Increment(ref _generation);
 
-    /// <summary>Rejects all further writes at once, because the next one can start before a caller has seen the failure.</summary>
+    /// <summary>Rejects all further writes at once, because the next one can start before a caller sees the failure.</summary>
     public void OnWriteFailed() => _hasFailed = true;
 
     public async ValueTask RequireSameStoreAsync(StreamStore store)

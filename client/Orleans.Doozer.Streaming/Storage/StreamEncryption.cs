@@ -19,7 +19,7 @@ internal sealed record EncryptionMarker(Revision Revision, string? KeyId)
 /// <param name="logger">The log.</param>
 internal sealed partial class StreamEncryption(StreamStore store, SiloSurvey? survey, ILogger logger)
 {
-    /// <summary>The tries of a publication. The file changes a few times in a provider's life, so more indicate a fault.</summary>
+    /// <summary>The tries of a publication. The file rarely changes, so more would indicate a fault.</summary>
     public const int MaxTries = 5;
 
     private static readonly byte[] Content = "The publishers of this stream provider encrypt their events.\n"u8.ToArray();

@@ -35,5 +35,6 @@ public sealed class RatingGrain : PublishingGrain<int>, IRatingGrain
     public Task<int> TotalAsync() => Task.FromResult(State);
 
     // An event can arrive again after a crash, but the callback's change is saved only once.
-    private Task ReceiveAsync(Review review, StreamSequenceToken? token) => WriteStateOnceAsync(token, _ => State += review.Stars);
+    private Task ReceiveAsync(Review review, StreamSequenceToken? token) =>
+        WriteStateOnceAsync(token, _ => State += review.Stars);
 }

@@ -65,7 +65,8 @@ internal sealed class CommitApplication : IAsyncDisposable
     public async Task<Box> ReadAsync(Type grain, string key, string storage = "Default")
     {
         var state = new GrainState<Box>(new());
-        await Silo.GetRequiredKeyedService<IGrainStorage>(storage).ReadStateAsync("state", GrainOf(grain, key).GetGrainId(), state);
+        await Silo.GetRequiredKeyedService<IGrainStorage>(storage)
+            .ReadStateAsync("state", GrainOf(grain, key).GetGrainId(), state);
         return state.State!;
     }
 

@@ -5,7 +5,7 @@ using Orleans.Storage;
 
 namespace Orleans.Doozer.Streaming.Tests;
 
-/// <summary>An application with storages and stream providers in its own store, in a second one, and in another cluster.</summary>
+/// <summary>An application with storages and stream providers in its own store, a second store and another cluster.</summary>
 public sealed class CommitFixture : IAsyncLifetime
 {
     public const int FarStoreBytes = 4 << 20;

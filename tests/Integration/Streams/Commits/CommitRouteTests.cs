@@ -33,7 +33,8 @@ public sealed class CommitRouteTests : IsolatedStoreTest
     [Fact]
     public async Task Commit_ProviderBeginsToEncryptWhileItIsSent_IsRepeatedWithEncryptedEvents()
     {
-        await using var application = await CommitApplication.StartAsync(streams: streams => streams.EncryptionKeys = Batches.Keys);
+        await using var application =
+            await CommitApplication.StartAsync(streams: streams => streams.EncryptionKeys = Batches.Keys);
         var marker = Batches.Files.EncryptionMarker;
         application.Scripts.BeforeNextCommit(
             () => application.Store.CreateAsync(marker, ValueCodec.Create(Batches.Keys).Encrypt(marker, new byte[1])));

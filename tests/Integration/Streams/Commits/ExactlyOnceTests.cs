@@ -169,7 +169,8 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     public async Task Event_ReaderStopsBeforeItsBatchHasMovedToFailed_IsAppliedByTheNextReader()
     {
         var attempts = 0;
-        Scripts.Handler = (_, _, _) => throw new InvalidOperationException($"Attempt {Interlocked.Increment(ref attempts)} fails.");
+        Scripts.Handler = (_, _, _) =>
+            throw new InvalidOperationException($"Attempt {Interlocked.Increment(ref attempts)} fails.");
         await _application.Streams.PublishAsync([Key], [1, 2], OnceGrain.First);
         await Wait.UntilAsync(() => attempts > 0, "the first event has been tried");
         await CommandAsync(PersistentStreamProviderCommand.StopAgents);

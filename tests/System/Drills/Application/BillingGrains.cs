@@ -111,7 +111,7 @@ internal sealed class DrillLedgerGrain([PersistentState("state")] IPersistentSta
     }
 }
 
-/// <summary>A second subscriber of the bills. While it fails, the bills that the ledger has booked stay in their queues.</summary>
+/// <summary>A second subscriber of the bills. While it fails, booked bills stay in their queues.</summary>
 [ImplicitStreamSubscription(BillingLoad.Bills)]
 internal sealed class DrillMailGrain : Grain, IDrillMailGrain
 {

@@ -86,6 +86,8 @@ internal sealed class BillingLoad(NodePlan plan, IGrainFactory grains)
 
     private IDrillTallyGrain[] GrainsOf(string shop) =>
     [
-        grains.GetGrain<IDrillSalesGrain>(shop), grains.GetGrain<IDrillBillingGrain>(shop), grains.GetGrain<IDrillLedgerGrain>(shop),
+        grains.GetGrain<IDrillSalesGrain>(shop),
+        grains.GetGrain<IDrillBillingGrain>(shop),
+        grains.GetGrain<IDrillLedgerGrain>(shop),
     ];
 }

@@ -23,7 +23,7 @@ internal sealed class BilledOrders(bool usesTwoCalls) : Workload
     {
         var shops = (await DrainAsync()).Chunk(6).ToList();
         Placed = shops.Sum(shop => shop[0]);
-        var wrong = shops.Count(shop => shop.Chunk(2).Any(tally => !tally.SequenceEqual(shop[..2])));
+        var wrong = shops.Count(shop => shop.Chunk(2).Any(tally => !tally.SequenceEqual(shop.AsSpan(0, 2))));
         var summary = $"{Placed} placed, {shops.Sum(shop => shop[2])} billed, {shops.Sum(shop => shop[4])} booked";
         Require.That(wrong == 0, $"the orders, bills and bookings of {wrong} shops differ: {summary}");
         Run.Print($"  {summary}");
@@ -81,6 +81,7 @@ internal sealed class BilledOrders(bool usesTwoCalls) : Workload
         await Run.PollAsync(() => silos.TrueForAll(silo => FindAudit(silo) is not null), "the silos have read the tallies");
         return FindAudit(silos[0])!.Numbers;
 
-        DrillEvent? FindAudit(Member silo) => silo.Events(DrillEventKind.Audited, since).LastOrDefault(each => each.Began >= since);
+        DrillEvent? FindAudit(Member silo) =>
+            silo.Events(DrillEventKind.Audited, since).LastOrDefault(each => each.Began >= since);
     }
 }
