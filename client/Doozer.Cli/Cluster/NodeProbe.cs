@@ -74,7 +74,7 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
 
     /// <summary>Reads the totals of the stream providers. The node must have just responded.</summary>
     internal Task<List<StreamBacklog>> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
-        StreamBacklog.ReadAsync(SendAsync, store, time.GetUtcNow(), cancellationToken);
+        StreamBacklog.ReadAsync(SendAsync, store, Report!.Revision, time.GetUtcNow(), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)

@@ -26,13 +26,13 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
     internal string? Problem =>
         totals.Problem is { } problem ? $"provider {files.Root[(OrleansFiles.Streams.Length + 1)..]}: {problem}" : null;
 
-    /// <summary>Reads the providers that the caller may see from one node's own state, which needs no quorum.</summary>
+    /// <summary>Reads the providers that the caller may see at a revision that the node has, which needs no quorum.</summary>
     /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<List<StreamBacklog>> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> sendAsync, string store, DateTimeOffset now,
+        Func<Request, CancellationToken, Task<Response>> sendAsync, string store, long revision, DateTimeOffset now,
         CancellationToken cancellationToken)
     {
-        var directories = new Directories(sendAsync);
+        var directories = new Directories(sendAsync, revision);
         List<StreamBacklog> providers = [];
         foreach (string service in await directories.ListAsync(OrleansFiles.Streams, cancellationToken))
         {
@@ -47,7 +47,8 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
         return providers;
     }
 
-    private sealed class Directories(Func<Request, CancellationToken, Task<Response>> sendAsync) : IStreamDirectories
+    private sealed class Directories(Func<Request, CancellationToken, Task<Response>> sendAsync, long revision)
+        : IStreamDirectories
     {
         public async Task<int> CountAsync(string directory, CancellationToken cancellationToken)
         {
@@ -81,8 +82,9 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
 
         private async Task<ReadAnswer> ReadAsync(ReadCall call, CancellationToken cancellationToken)
         {
-            call.Consistency = (int)ReadConsistency.Local;
-            var request = new Request { Verb = DoozerVerb.Read, Value = call.ToByteString() };
+            call.Consistency = (int)ReadConsistency.At;
+            call.Revision = revision;
+            var request = new Request { Verb = DoozerVerb.Read, Rev = revision, Value = call.ToByteString() };
             Response response = await sendAsync(request, cancellationToken);
 
             // A token that may only operate the cluster sees no streams, and a node without READ has none.

@@ -31,15 +31,9 @@ internal static class StreamAdvice
     }
 
     /// <summary>Explains why discarding a blocking batch may not release its stream, or returns null.</summary>
-    internal static string? DescribeHang(BatchReport batch)
-    {
-        // The record has no separate cause for a timeout, so this hint relies on the exception's name.
-        bool isUnanswered = batch.Failure?.Cause == FailureCause.Slow
-            || batch.Failure?.Reason.Contains(nameof(TimeoutException), StringComparison.Ordinal) == true;
-        return isUnanswered && batch.IsBlocking
-            ? "a discard does not interrupt a running handler; if the subscriber hangs, restart its process"
-            : null;
-    }
+    internal static string? DescribeHang(BatchReport batch) => batch.IsBlocking && batch.Failure?.IsUnanswered() == true
+        ? "a discard does not interrupt a running handler; if the subscriber hangs, restart its process"
+        : null;
 
     /// <summary>Returns the warning before a batch that was named is discarded, or null if that holds no surprise.</summary>
     internal static string? WarnOfDiscard(BatchReport batch, int events)

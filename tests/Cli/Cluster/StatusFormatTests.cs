@@ -193,7 +193,8 @@ public sealed class StatusFormatTests
                   "voterMayFailReason": "there is only 1 voter",
                   "capacity": null
                 }
-              ]
+              ],
+              "streams": null
             }
 
             """,

@@ -211,7 +211,7 @@ public sealed class StreamsCommandTests : EncryptionTest
     [InlineData(true, 0)]
     public async Task Status_EventsAreDelayedOrFailed_AddsALineAndKeepsItsVerdict(bool hasFailed, int age)
     {
-        CommandResult before = await RunAsync("status");
+        CommandResult before = await StatusAsync(DateTimeOffset.UnixEpoch.AddYears(31));
         string path = await PublishAsync("a");
         DateTimeOffset published = Store.Current.GetEntry(path)!.Time!.Value;
         if (hasFailed)
@@ -219,17 +219,18 @@ public sealed class StreamsCommandTests : EncryptionTest
             await FailAsync(path, "no tax rate");
         }
 
-        CommandResult text = await StatusAsync();
-        JsonNode provider = JsonNode.Parse((await StatusAsync("--json")).Output)!["streams"]![0]!;
+        CommandResult text = await StatusAsync(published.AddSeconds(age));
+        JsonNode provider = JsonNode.Parse((await StatusAsync(published.AddSeconds(age), "--json")).Output)!["streams"]![0]!;
 
         Assert.Equal(hasFailed || age > 60, text.Output.Contains("'doozer streams'", StringComparison.Ordinal));
         Assert.Equal((before.ExitCode, before.Output.Split('\n')[^2]), (text.ExitCode, text.Output.Split('\n')[^2]));
         Assert.Equal((hasFailed ? 1 : 0, age > 60), ((int)provider["failed"]!, (bool)provider["delayed"]!));
 
-        Task<CommandResult> StatusAsync(params string[] options)
+        Task<CommandResult> StatusAsync(DateTimeOffset now, params string[] options)
         {
+            Store.Status = Store.Status with { Leader = Store.Self, Voters = [Store.Self], Revision = Store.Current.Revision };
             var run = new CommandRun();
-            run.Time.Advance(published.AddSeconds(age) - run.Time.GetUtcNow());
+            run.Time.Advance(now - run.Time.GetUtcNow());
             return run.RunAsync(["-a", Uri, "status", .. options], []);
         }
     }
