@@ -54,7 +54,7 @@ internal static class StreamAdvice
         AddPart("blocking", batches.Count(each => each.Batch.IsBlocking));
         AddPart("healthy queued", batches.Count(each => each.Batch is { IsFailed: false, IsBlocking: false }));
         string counts = string.Join(" and ", parts);
-        return $"this deletes {counts} of {DescribeStreams(batches)}; no subscriber will get their events";
+        return $"this deletes {counts} of {DescribeStreams(batches)}; no subscriber will get those events";
 
         void AddPart(string state, int count)
         {

@@ -68,13 +68,26 @@ internal sealed class StreamScanner(IDoozer doozer, VerbContext context)
         catch (ValueCodecException exception)
         {
             DecodingProblem ??= exception.Message;
-            if (keyId is not null && !context.Codec.HasKey(keyId))
+            if (keyId is not null && LacksKey(keyId))
             {
                 missingKeys.Add(keyId);
             }
         }
 
         return null;
+    }
+
+    private bool LacksKey(string id)
+    {
+        try
+        {
+            return !context.Codec.HasKey(id);
+        }
+        catch (ValueCodecException)
+        {
+            // The key file is unreadable, which DecodingProblem reports.
+            return true;
+        }
     }
 
     private async Task<List<string>> ListAsync(string directory, string? only, CancellationToken cancellationToken)

@@ -171,6 +171,8 @@ public sealed class StreamsCommandTests : EncryptionTest
         Assert.Matches(@"\(encrypted\) +failed +0 +2 ", list.Output);
         Assert.Contains(FirstKeyId, list.Error, StringComparison.Ordinal);
         Assert.NotNull((string?)(await JsonAsync("streams", "show", IdOf(first)))["problem"]);
+        var mistyped = new CommandRun { Environment = { [EncryptionKeys.FileVariable] = "no-such-key-file" } };
+        Assert.Contains("(encrypted)", (await mistyped.RunAsync(["-a", Uri, "streams"], [])).Output, StringComparison.Ordinal);
 
         Assert.Equal(0, (await RunAsync("streams", "discard", IdOf(second))).ExitCode);
         Assert.Equal(0, (await RunAsync("streams", "retry", "(encrypted)")).ExitCode);
