@@ -51,7 +51,7 @@ public sealed class AccessCommandTests(PrivateNode shared)
 
         var list = await AsMemberAsync(reader, "streams");
         Assert.Matches("^PROVIDER.*\nmine/events +orders/a +failed .*\n$", list.Output);
-        Assert.Matches("^PROVIDER.*\n$", (await AsMemberAsync(stranger, "streams")).Output);
+        Assert.Contains("permission", (await AsMemberAsync(stranger, "streams")).Error, StringComparison.Ordinal);
         Assert.Equal(2, (await AsMemberAsync(reader, "streams", "discard", "1")).ExitCode);
         Assert.Equal(3, (await AsMemberAsync(writer, "streams", "show", "2")).ExitCode);
         Assert.Equal("retried 1 batch of orders/a\n", (await AsMemberAsync(writer, "streams", "retry", "--all")).Output);
