@@ -56,25 +56,38 @@ internal sealed class StreamScanner(IDoozer doozer, VerbContext context)
         }
 
         // An exception for each batch of a large backlog would take seconds.
-        string? keyId = null;
+        if (missingKeys.Count > 0 && FindKeyId(file) is { } known && missingKeys.Contains(known))
+        {
+            return null;
+        }
+
         try
         {
-            keyId = ValueCodec.FindKeyId(file.Path, file.Value.Span);
-            if (keyId is null || !missingKeys.Contains(keyId))
-            {
-                return context.Codec.Decode(file.Path, file.Value);
-            }
+            return context.Codec.Decode(file.Path, file.Value);
         }
         catch (ValueCodecException exception)
         {
             DecodingProblem ??= exception.Message;
-            if (keyId is not null && LacksKey(keyId))
+            if (FindKeyId(file) is { } id && LacksKey(id))
             {
-                missingKeys.Add(keyId);
+                missingKeys.Add(id);
             }
-        }
 
-        return null;
+            return null;
+        }
+    }
+
+    private static string? FindKeyId(DoozerEntry file)
+    {
+        try
+        {
+            return ValueCodec.FindKeyId(file.Path, file.Value.Span);
+        }
+        catch (ValueCodecException)
+        {
+            // The file is damaged, which decoding it reports.
+            return null;
+        }
     }
 
     private bool LacksKey(string id)
