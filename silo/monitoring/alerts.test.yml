@@ -298,14 +298,14 @@ tests:
           - exp_labels: { severity: warning, job: doozer, doozer_stream_provider: events }
             exp_annotations:
               summary: "The stream provider events has an event that is older than a minute."
-              description: "Look for a failing subscriber in the silos' logs, and check that every silo adds the provider."
+              description: "Run 'doozer streams', which names the stream and the cause. If it names no cause, check that every silo adds the provider."
       - eval_time: 5m
         alertname: DoozerStreamEventsFailed
         exp_alerts:
           - exp_labels: { severity: warning, job: doozer, doozer_stream_provider: audit }
             exp_annotations:
               summary: "The stream provider audit keeps events that were not delivered."
-              description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."
+              description: "Run 'doozer streams', which names the error. Repair the subscriber, and run 'doozer streams retry'."
   # Each namespace is named after its backups. That of "foreign" belongs to another product.
   - interval: 1h
     input_series:

@@ -154,13 +154,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The stream provider {{ $labels.doozer_stream_provider }} has an event that is older than a minute."
-          description: "Look for a failing subscriber in the silos' logs, and check that every silo adds the provider."
+          description: "Run 'doozer streams', which names the stream and the cause. If it names no cause, check that every silo adds the provider."
       - alert: DoozerStreamEventsFailed
         expr: max by (job, doozer_stream_provider) (doozer_stream_failed) > 0
         labels: { severity: warning }
         annotations:
           summary: "The stream provider {{ $labels.doozer_stream_provider }} keeps events that were not delivered."
-          description: "Repair the subscriber, and deliver them again as docs/guides/streams.md describes."
+          description: "Run 'doozer streams', which names the error. Repair the subscriber, and run 'doozer streams retry'."
       # This needs kube-state-metrics, and allows for one backup a day. The CronJob "maintenance" identifies Doozer's namespaces.
       - alert: DoozerBackupOverdue
         expr: |-
