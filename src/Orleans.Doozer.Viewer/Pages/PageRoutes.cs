@@ -9,8 +9,8 @@ internal sealed class PageRoutes(EmbeddedFiles files)
 {
     private static readonly string[] Views =
     [
-        "/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos",
-        "/space", "/charts", "/signin",
+        "/", "/tree/{**path}", "/events", "/history/{**path}", "/locks", "/jobs", "/streams", "/services", "/tokens", "/cluster",
+        "/paxos", "/space", "/charts", "/signin",
     ];
 
     public void Map(IEndpointRouteBuilder routes)

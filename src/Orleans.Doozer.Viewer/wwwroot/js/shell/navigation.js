@@ -8,7 +8,7 @@ import { canOpen } from './pages.js';
 const GROUPS = [
     { title: '', pages: ['Overview'] },
     { title: 'Data', pages: ['Tree', 'Events', 'Space'] },
-    { title: 'Coordination', pages: ['Locks', 'Jobs', 'Services'] },
+    { title: 'Coordination', pages: ['Locks', 'Jobs', 'Streams', 'Services'] },
     { title: 'Operations', pages: ['Cluster', 'Paxos', 'Charts', 'Tokens'] },
 ];
 

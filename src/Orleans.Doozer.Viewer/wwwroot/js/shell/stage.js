@@ -17,6 +17,7 @@ const VIEWS = {
     events: () => import('../views/events/events-view.js'),
     locks: () => import('../views/locks/locks-view.js'),
     jobs: () => import('../views/jobs/jobs-view.js'),
+    streams: () => import('../views/streams/streams-view.js'),
     services: () => import('../views/services/services-view.js'),
     tokens: () => import('../views/tokens/tokens-view.js'),
     space: () => import('../views/space/space-view.js'),
