@@ -22,6 +22,7 @@ using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.Viewer.Access;
 using Orleans.Doozer.Viewer.Api;
+using Orleans.Doozer.Viewer.Api.Streams;
 using Orleans.Doozer.Viewer.Feeds;
 using Orleans.Doozer.Viewer.Health;
 using Orleans.Doozer.Viewer.Live;
@@ -174,6 +175,7 @@ public sealed class ViewerHost : IAsyncDisposable
         services.AddSingleton<ReadRoutes>().AddSingleton<RecentChanges>().AddSingleton<HistoryRoutes>();
         services.AddSingleton<WriteRoutes>().AddSingleton<LeaseRoutes>().AddSingleton<CompareRoutes>();
         services.AddSingleton<RollbackRoutes>().AddSingleton<TokenRoutes>().AddSingleton<JobRoutes>();
+        services.AddSingleton<StreamRoutes>().AddSingleton<StreamRepairRoutes>();
         services.AddSingleton<ClusterFeed>().AddSingleton<LockFeed>().AddSingleton<PaxosFeed>().AddSingleton<Series>();
         services.AddSingleton<FeedRoutes>().AddSingleton<LiveRoutes>();
         services.AddSingleton<EmbeddedFiles>().AddSingleton<PageRoutes>();
@@ -204,6 +206,8 @@ public sealed class ViewerHost : IAsyncDisposable
         services.GetRequiredService<LeaseRoutes>().Map(app);
         services.GetRequiredService<TokenRoutes>().Map(app);
         services.GetRequiredService<JobRoutes>().Map(app);
+        services.GetRequiredService<StreamRoutes>().Map(app);
+        services.GetRequiredService<StreamRepairRoutes>().Map(app);
         services.GetRequiredService<CompareRoutes>().Map(app);
         services.GetRequiredService<RollbackRoutes>().Map(app);
         services.GetRequiredService<FeedRoutes>().Map(app);

@@ -41,7 +41,8 @@ internal sealed class AccessGuard(
         {
             throw ViewerException.Forbidden(
                 "token",
-                "access tokens are accepted only for files, transactions, leases, jobs and metrics; this route needs a secret");
+                "access tokens are accepted only for files, transactions, leases, jobs, streams and metrics; "
+                + "this route needs a secret");
         }
 
         RequireLevel(caller, requirement?.Level ?? AccessLevel.None);

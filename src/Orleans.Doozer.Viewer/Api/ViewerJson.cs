@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Orleans.Doozer.Operations.Space;
+using Orleans.Doozer.Viewer.Api.Streams;
 using Orleans.Doozer.Viewer.Feeds;
 using Orleans.Doozer.Viewer.Live;
 
@@ -30,6 +31,11 @@ namespace Orleans.Doozer.Viewer.Api;
 [JsonSerializable(typeof(LeaseResult))]
 [JsonSerializable(typeof(TokensReply))]
 [JsonSerializable(typeof(JobsReply))]
+[JsonSerializable(typeof(StreamTotalsReply))]
+[JsonSerializable(typeof(StreamsReply))]
+[JsonSerializable(typeof(StreamReply))]
+[JsonSerializable(typeof(BatchReply))]
+[JsonSerializable(typeof(RepairResult))]
 [JsonSerializable(typeof(CompareReply))]
 [JsonSerializable(typeof(WriteBody))]
 [JsonSerializable(typeof(WriteResult))]

@@ -16,6 +16,7 @@ public sealed class PageTests(OneNode one)
     [InlineData("/events")]
     [InlineData("/locks")]
     [InlineData("/jobs")]
+    [InlineData("/streams")]
     [InlineData("/services")]
     [InlineData("/tokens")]
     [InlineData("/space")]

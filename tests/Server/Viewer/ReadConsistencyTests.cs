@@ -31,6 +31,10 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
         "/api/events?glob=/app/**", "/api/changes?limit=9", "/api/changes?glob=/app/**", "/api/compare?path=/app&revision=6",
         "/api/locks?",
         "/api/jobs?",
+        "/api/stream-totals?",
+        "/api/streams?",
+        "/api/stream?service=shop&provider=events&stream=orders/1",
+        "/api/batch?path=/orleans-stream/shop/events/0/1",
         "/api/log?path=/app",
         "/api/space?path=/app",
         "/api/tokens?",
@@ -39,6 +43,7 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         _store.Set("/app/x", "old");
+        _store.Set("/orleans-stream/shop/events/0/1", "batch/1 orders 1 0\nevents");
         _store.Status = _store.Status with { OldestRevision = new(1) };
         _node.Serve(new ServiceCollection().AddSingleton<IStoreNodes>(_store)
             .AddSingleton<IStoreInspectors>(_store)
@@ -348,6 +353,9 @@ public sealed class ReadConsistencyTests : IAsyncLifetime, IDisposable
             _store.Set($"/lock/{Marker}/0000000000000001", "");
             _store.Set(AccessEntry.PathOf(Marker), new AccessEntry("key", ["/app/**"], [], Operates: false).ToString());
             _store.Set(JobFiles.StateOf(Marker), """{"plan":{"cron":"0 2 * * *","zone":"UTC"}}""");
+            _store.Set($"/orleans-stream/shop/{Marker}/0/2", "batch/1 orders 1 0\nevents");
+            _store.Set(
+                "/orleans-stream/shop/events/blocked/0/1/3", $$"""{"failures":[{"cause":"Error","reason":"{{Marker}}"}]}""");
         }
 
         return Task.CompletedTask;

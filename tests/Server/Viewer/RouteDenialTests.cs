@@ -19,11 +19,11 @@ public sealed class RouteDenialTests : TenantSiteTest
     private static readonly string[] PublicRoutes =
     [
         "/livez", "/readyz", "/api", "/api/session", "/api/{**name}", "/{**name}", "/", "/tree/{**path}", "/history/{**path}",
-        "/events", "/locks", "/jobs", "/services", "/tokens", "/cluster", "/paxos", "/space", "/charts", "/signin",
+        "/events", "/locks", "/jobs", "/streams", "/services", "/tokens", "/cluster", "/paxos", "/space", "/charts", "/signin",
     ];
 
     // A row has a method, an address and a body. DIR is a tenant's directory, REV its file's revision, and LEASE its lease.
-    // NEW is a change that the token may make.
+    // TENANT is its service, and NEW is a change that the token may make.
     private static readonly Dictionary<string, Rule> Rows = new()
     {
         ["GET /api/file?path=DIR/a"] = Rule.OwnFiles,
@@ -46,6 +46,11 @@ public sealed class RouteDenialTests : TenantSiteTest
         ["GET /api/changes"] = Rule.Search,
         ["GET /api/events"] = Rule.Search,
         ["GET /api/jobs"] = Rule.Search,
+        ["GET /api/stream-totals"] = Rule.Search,
+        ["GET /api/streams"] = Rule.Search,
+        ["GET /api/streams?service=TENANT"] = Rule.Search,
+        ["GET /api/stream?service=TENANT&provider=events&stream=orders/1"] = Rule.OwnFiles,
+        ["GET /api/batch?path=/orleans-stream/TENANT/events/failed/0/1"] = Rule.OwnFiles,
         ["GET /api/tree"] = Rule.Filtered,
         ["GET /api/tree?offset=1&revision=REV"] = Rule.Filtered,
         ["GET /api/tree?after=d"] = Rule.Filtered,
@@ -71,6 +76,12 @@ public sealed class RouteDenialTests : TenantSiteTest
 
         // The job is not paused, so this command writes nothing.
         ["POST /api/job?path=/jobDIR/state&command=resume"] = Rule.OwnFiles,
+        ["POST /api/batch?path=/orleans-stream/TENANT/events/failed/0/1&command=retry"] = Rule.OwnFiles,
+        ["POST /api/batch?path=/orleans-stream/TENANT/events/failed/0/1&command=discard"] = Rule.OwnFiles,
+        ["POST /api/stream?service=TENANT&provider=events&stream=orders/1&command=retry"] = Rule.OwnFiles,
+        ["POST /api/stream?service=TENANT&provider=events&stream=orders/1&command=discard"] = Rule.OwnFiles,
+        ["POST /api/streams?service=TENANT&command=retry"] = Rule.OwnFiles,
+        ["POST /api/streams?service=TENANT&command=discard"] = Rule.OwnFiles,
         ["POST /api/lease"] = Rule.AnyToken,
         ["PUT /api/lease?lease=LEASE"] = Rule.AnyToken,
         ["DELETE /api/lease?lease=LEASE"] = Rule.OwnFiles,
@@ -80,6 +91,9 @@ public sealed class RouteDenialTests : TenantSiteTest
     {
         Store.Set(OwnLease.Path, "60000 worker [token shop]");
         Store.Set(OtherLease.Path, "60000 worker [token other]");
+        Store.Set("/orleans-stream/own/events/failed/0/1", "batch/1 orders 1 0\nvisible");
+        Store.Set("/orleans-stream/owner/events/failed/0/1", $"batch/1 orders 1 0\n{Hidden}");
+        Store.Set($"/orleans-stream/owner/{Hidden}/failed/0/2", "batch/1 orders 2 0\nevents");
     }
 
     /// <summary>The way in which a route treats an access token.</summary>
@@ -459,6 +473,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         var parts = new StringBuilder(row)
             .Replace("NEW", "{'path':'/own/new','revision':0,'value':''}")
             .Replace("DIR", directory)
+            .Replace("TENANT", directory.TrimStart('/').Replace('/', '-'))
             .Replace("REV", Store.Current.Stat($"{directory}/a").Revision.ToString())
             .Replace("LEASE", (directory == "/own" ? OwnLease : OtherLease).ToString())
             .Replace('\'', '"')

@@ -10,8 +10,8 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Viewer.Tests.Support;
 
 /// <summary>
-/// Gives each test a web server with both passwords and two stores. The token may write <c>/own</c> and the job of that
-/// name, and must never see the word <see cref="Hidden"/>.
+/// Gives each test a web server with both passwords and two stores. The token may write <c>/own</c> and the job and
+/// the streams' service of that name, and must never see the word <see cref="Hidden"/>.
 /// </summary>
 public abstract class TenantSiteTest : IAsyncLifetime
 {
@@ -31,7 +31,7 @@ public abstract class TenantSiteTest : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Store.Status = Store.Status with { OldestRevision = new(1) };
-        Permit(reads: [], writes: ["/own/**", JobFiles.AllOf("own")]);
+        Permit(reads: [], writes: ["/own/**", JobFiles.AllOf("own"), "/orleans-stream/own/**"]);
         Store.Set(AccessEntry.PathOf(Hidden), new AccessEntry("key", [], ["/owner/**"], false).ToString());
         foreach (var path in new[] { $"/{Hidden}/a", $"/owner/{Hidden}", "/owner/a", "/ctl/own/a" })
         {
