@@ -7,8 +7,8 @@ public sealed class AccessibilityTests(Browser browser, SharedNode node)
 {
     private static readonly string[] Views =
     [
-        "/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/services", "/tokens", "/space", "/cluster", "/paxos",
-        "/charts", "/signin",
+        "/", "/tree/app/x", "/history/app/x", "/events", "/locks", "/jobs", "/streams", "/services", "/tokens", "/space",
+        "/cluster", "/paxos", "/charts", "/signin",
     ];
 
     [SkippableFact]

@@ -23,6 +23,8 @@ public sealed class LayoutTests(Browser browser, SharedCluster cluster)
         await site.Client.SetAsync("/lock/layout-nightly-report/0000000000000002", "2026-12-17T21:00:01Z web-2 ./report.sh");
         await site.Client.SetAsync(
             "/job/layout/state", """{"plan":{"cron":"0 2 * * *","zone":"UTC"},"next":"2020-01-01T02:00:00Z"}""");
+        var stream = await site.AddFailedBatchAsync(
+            "layout", 1, $"orders-of-the-northern-warehouse {Guid.Empty:N}{Guid.Empty:N}", $"Shop.Billing.{new string('X', 90)}");
         await site.Client.SetAsync("/service/layout/1", "https://shop-1.internal.example.com:8443/", "shop@web-1");
         await site.Client.SetAsync("/layout/config/shop/ConnectionTimeout", "00:00:30", "deploy@build-agent-12");
         var page = await site.OpenLiveAsync(
@@ -34,6 +36,8 @@ public sealed class LayoutTests(Browser browser, SharedCluster cluster)
             ("paxos", "/paxos", ".slots tbody th"),
             ("locks", "/locks", ".lock h2, .place-owner"),
             ("jobs", "/jobs?job=layout", ".job-name, .job-note"),
+            ("streams", "/streams", ".stream-name, .stream-text, .stream-bar p"),
+            ("stream", stream, ".stream-name, .batch h2, .batch-details p, .batch-details > div > pre"),
             ("services", "/services", ".instances td"),
             ("events", "/events?filter=/layout/**", ".event-path, .event-stamp"),
             ("space", "/space", ".space td"),

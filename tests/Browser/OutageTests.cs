@@ -22,12 +22,13 @@ public sealed class OutageTests(Browser browser, HostedCluster hosted)
         {
             await hosted.Client.SetAsync("/outage/db", "host=new", Revision.Clobber);
             await user.Expect("first-waiting").ToContainTextAsync(Unknown);
-            await user.Expect("first-soon").ToContainTextAsync("The state of the jobs is unknown");
+            await user.Expect("first-soon").ToContainTextAsync("The state of the jobs and streams is unknown");
             await user.Expect("first-changes").ToContainTextAsync("Later changes may be missing");
             await page.SaveScreenshotAsync("partitioned-overview");
             (string View, string Verdict)[] views =
             [
                 ("Locks", "locks-summary"), ("Jobs", "jobs-summary"), ("Services", "summary"), ("Space", "summary"),
+                ("Streams", "streams-summary"),
                 ("Tokens", "summary"), ("Events", "events-note"), ("Charts", "charts-summary"), ("Paxos", "paxos-summary"),
             ];
             foreach (var (view, verdict) in views)

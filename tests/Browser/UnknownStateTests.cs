@@ -8,7 +8,9 @@ namespace Orleans.Doozer.Viewer.BrowserTests;
 public sealed class UnknownStateTests(Browser browser)
 {
     [SkippableTheory]
-    [InlineData("/", "first-soon", "Loading the jobs.", "unknown", "No job has failed")]
+    [InlineData("/", "first-soon", "Loading the jobs.Loading the streams.", "unknown", "No job or stream event has failed")]
+    [InlineData("/streams", "streams-summary", "Loading the streams.", "unknown", "No stream has")]
+    [InlineData("/streams?service=a&provider=b&stream=c/d", "stream-summary", "Loading the batches.", "unknown", "has no queued")]
     [InlineData("/jobs", "jobs-summary", "Loading the jobs.", "unknown", "There are no jobs.")]
     [InlineData("/services", "summary", "Loading.", "unknown", "No service is announced.")]
     public async Task Page_WhileItsRequestIsPendingOrFails_StatesNoAbsenceAndRetries(
@@ -17,7 +19,7 @@ public sealed class UnknownStateTests(Browser browser)
         await using var site = await Site.StartAsync(browser);
         var page = await site.OpenLiveAsync("/cluster");
         var failure = new TaskCompletionSource();
-        await page.RouteAsync("**/api/{find,jobs}?*", async route =>
+        await page.RouteAsync("**/api/{find,jobs,stream-totals,streams,stream}?*", async route =>
         {
             await failure.Task;
             await route.AbortAsync();

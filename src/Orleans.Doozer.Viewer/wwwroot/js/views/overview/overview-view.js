@@ -10,6 +10,8 @@ import { visible } from '../../lib/visible.js';
 import { JobFeed } from '../jobs/job-feed.js';
 import { describeUnexamined } from '../locks/unexamined.js';
 import { describeCapacity, drawCapacity } from '../space/capacity.js';
+import { createTotalsFeed } from '../streams/stream-feeds.js';
+import { describeProvider } from '../streams/stream-words.js';
 import { describeUnknown } from '../summary.js';
 
 /**
@@ -60,6 +62,7 @@ class OverviewView {
     constructor(app) {
         this.app = app;
         this.jobs = new JobFeed(app.http, () => ({ limit: JOBS, problems: true }), () => this.#drawWarnings());
+        this.streams = createTotalsFeed(app.http, () => this.#drawWarnings());
         app.health.current.follow(() => this.#draw());
         app.health.outdated.follow(() => this.#draw());
     }
@@ -76,6 +79,7 @@ class OverviewView {
             this.#drawWaiting();
         });
         this.jobs.start();
+        this.streams.start();
         this.#draw();
         this.#asked = -1;
         this.#timer = setInterval(() => void this.#ask(), ASK_MS);
@@ -86,6 +90,7 @@ class OverviewView {
         this.#shown = false;
         this.#unfollow();
         this.jobs.stop();
+        this.streams.stop();
         clearInterval(this.#timer);
     }
 
@@ -153,17 +158,21 @@ class OverviewView {
         const list = outdated.value === '' ? this.jobs.list : { jobs: [], problems: 0 };
         const jobs = list.jobs.map(({ name, problem = '' }) => [name, problem]);
         const more = list.problems - jobs.length;
-        const unknownJobs = outdated.value === '' ? this.jobs.unknown : `The state of the jobs is unknown, because ${outdated.value}.`;
-        const unknown = [unknownJobs, describeSilentNodes(frame)].filter((text) => text !== '');
+        const unknownJobs = outdated.value === '' ? this.jobs.unknown : `The state of the jobs and streams is unknown, because ${outdated.value}.`;
+        const providers = outdated.value === '' ? this.streams.list.providers.filter(({ problem }) => problem !== undefined) : [];
+        const unknownStreams = outdated.value === '' ? this.streams.outdated : '';
+        const unknown = [unknownJobs, unknownStreams, describeSilentNodes(frame)].filter((text) => text !== '');
         if (this.app.session.current.value?.token) {
-            unknown.push('Only the jobs that this access token may read are examined.');
+            unknown.push('Only the jobs and streams that this access token may read are examined.');
         }
-        this.#put(this.soon, JSON.stringify([soon, jobs, more, unknown]), () => (soon.length + jobs.length + unknown.length === 0
-            ? [h('p', { class: 'quiet' }, 'No job has failed or is late, and no certificate expires within two weeks.')]
+        this.#put(this.soon, JSON.stringify([soon, jobs, more, providers, unknown]), () => (soon.length + jobs.length + providers.length + unknown.length === 0
+            ? [h('p', { class: 'quiet' }, 'No job or stream event has failed or is late, and no certificate expires within two weeks.')]
             : [h('ul', { class: 'plain-list' }, ...soon.map(([name, notice]) => h('li', {}, ...(notice.includes(name) ? [] : [h('strong', {}, visible(name)), ': ']), visible(notice))),
                 ...jobs.map(([name, problem]) => h('li', { class: 'notice warning' },
                     'Job ', h('a', { href: `/jobs?job=${encodeURIComponent(name)}` }, visible(name)), ' ', visible(problem))),
                 more > 0 && h('li', {}, h('a', { href: '/jobs' }, plural(more, 'more job'))),
+                ...providers.map((provider) => h('li', { class: 'notice warning' },
+                    h('a', { href: '/streams' }, 'Streams'), ' of the provider ', describeProvider(provider), ': ', provider.problem)),
                 ...unknown.map((text) => h('li', { class: 'quiet' }, visible(text))))]));
     }
 

@@ -1,0 +1,161 @@
+// @ts-check
+// One stream: its queued and failed batches, and the commands for them.
+
+import { arrange } from '../../lib/arrange.js';
+import { fill, h, set } from '../../lib/dom.js';
+import { about, integer } from '../../lib/format.js';
+import { ListFilter } from '../../lib/list-filter.js';
+import { readable } from '../../lib/readable.js';
+import { visible } from '../../lib/visible.js';
+import { Summary } from '../summary.js';
+import { BatchCard } from './batch-card.js';
+import { redraw } from './redraw.js';
+import { DISCARD_WARNING, Repairs } from './repair.js';
+import { createBatchFeed, ENTRIES_MAX } from './stream-feeds.js';
+import { countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined } from './stream-words.js';
+
+/**
+ * @typedef {import('./stream-feeds.js').StreamName} StreamName
+ * @typedef {Omit<import('./repair.js').Request, 'command'>} Request
+ */
+
+export class BatchList {
+    /** @type {Map<string, BatchCard>} */
+    #cards = new Map();
+    /** @type {StreamName} */
+    #name = { service: '', provider: '', stream: '' };
+    #hasOpenedFirst = false;
+
+    heading = h('h1', { class: 'stream-name' });
+    badge = h('span');
+    provider = h('p');
+    encryption = h('p', { class: 'notice', hidden: true }, ...describeEncryption());
+    cards = h('div', { class: 'stream-batches dated' });
+
+    /** @param {import('../../main.js').App} app */
+    constructor(app) {
+        this.app = app;
+        this.filter = new ListFilter('Search by batch ID', 'Only blocking and failed batches', () => this.feed.refresh());
+        this.feed = this.#createFeed();
+        this.repairs = new Repairs(app.http, () => this.feed.refresh());
+        this.summary = new Summary(app.health, { 'data-testid': 'stream-summary' });
+        this.retryFailed = this.repairs.createButton('Retry failed', 'retry',
+            () => this.#describeFailed(this.feed.list.retryWarning));
+        this.discardFailed = this.repairs.createButton('Discard failed', 'discard', () => this.#describeFailed(DISCARD_WARNING));
+        this.discardAll = this.repairs.createButton('Discard all', 'discard', () => this.#describeAll());
+        const buttons = h('div', { class: 'stream-actions' }, this.retryFailed, this.discardFailed, this.discardAll);
+        this.element = h('div', { class: 'page streams' },
+            h('p', {}, h('a', { href: '/streams' }, 'All streams')),
+            h('div', { class: 'page-head' }, this.heading, this.badge, this.provider),
+            h('div', { class: 'card stream-bar' }, this.summary.element, buttons),
+            this.repairs.element, this.encryption, this.filter.element, this.cards, this.filter.rest);
+    }
+
+    /**
+     * Replaces everything that belongs to the previous stream.
+     * @param {StreamName} name
+     */
+    select(name) {
+        if (JSON.stringify(name) === JSON.stringify(this.#name)) {
+            return;
+        }
+        this.#name = name;
+        this.#hasOpenedFirst = false;
+        this.filter.clear();
+        this.repairs.clear();
+        this.feed.stop();
+        this.feed = this.#createFeed();
+        fill(this.heading, readable(name.stream));
+        fill(this.provider, 'Provider ', describeProvider(name));
+    }
+
+    #createFeed() {
+        return createBatchFeed(this.app.http, this.#name, this.filter, () => this.#draw());
+    }
+
+    #draw() {
+        const report = this.feed.list;
+        const { stream, batches, matching, writable } = report;
+        const { backlog = 0, failed = 0, encrypted = false } = stream ?? {};
+        const unknown = this.feed.outdated || describeUnexamined(report.unexamined);
+        this.summary.show(describeStream(stream, unknown), visible(unknown));
+        redraw(this.badge, [stream?.status], () => [stream && createBadge(stream.status)]);
+        set(this.encryption, 'hidden', !encrypted);
+        set(this.retryFailed, 'hidden', !writable || failed === 0);
+        set(this.discardFailed, 'hidden', !writable || failed === 0);
+        set(this.discardAll, 'hidden', !writable || backlog === 0);
+        this.filter.isPartial = unknown !== '';
+        this.filter.count(batches.length, matching, batches.length < ENTRIES_MAX);
+        arrange(this.cards, this.#cards, batches, (batch) => batch.id, () => new BatchCard(this.app.http, this.repairs),
+            (card, batch) => card.draw(batch, report));
+
+        // The first batch is the one that needs attention, if any does.
+        if (!this.#hasOpenedFirst && batches.length > 0) {
+            this.#hasOpenedFirst = true;
+            this.#cards.get(batches[0].id)?.toggle();
+        }
+    }
+
+    /**
+     * @param {string} warning
+     * @returns {Request}
+     */
+    #describeFailed(warning) {
+        const { stream, at } = this.feed.list;
+        return {
+            subject: countBatches(stream?.failed ?? 0, 'failed'),
+            scope: ['This takes all failed batches of ', this.#describeName(), '. Queued batches stay.',
+                this.#describeUncounted()],
+            warning,
+            route: '/api/stream',
+            parameters: { ...this.#name, batches: 'failed', at },
+        };
+    }
+
+    /** @returns {Request} */
+    #describeAll() {
+        const { stream, at } = this.feed.list;
+        const { backlog = 0, failed = 0 } = stream ?? {};
+        return {
+            subject: countBatches(backlog + failed),
+            scope: [
+                `This takes ${integer(backlog)} queued and ${integer(failed)} failed batches of `, this.#describeName(), ', ',
+                h('strong', {}, 'including healthy ones that only wait for their turn'),
+                '. To keep those, cancel, and discard only the blocking batch. Batches that are published from now on stay.',
+                this.#describeUncounted(),
+            ],
+            warning: DISCARD_WARNING,
+            route: '/api/stream',
+            parameters: { ...this.#name, batches: 'all', at },
+        };
+    }
+
+    /** @returns {HTMLElement | false} */
+    #describeUncounted() {
+        return this.feed.list.unexamined > 0
+            && h('strong', {}, ' The node did not examine all batches, so this may take more than it has counted.');
+    }
+
+    /** @returns {HTMLElement} */
+    #describeName() {
+        if (this.feed.list.stream?.encrypted) {
+            return h('span', {}, h('strong', {}, 'all encrypted streams'), ' of the provider ', describeProvider(this.#name));
+        }
+        return h('span', {}, 'the stream ', h('strong', {}, readable(this.#name.stream)));
+    }
+}
+
+/**
+ * @param {import('./stream-feeds.js').Stream | undefined} stream
+ * @param {string} unknown
+ * @returns {string}
+ */
+function describeStream(stream, unknown) {
+    if (stream === undefined) {
+        return unknown === '' ? 'This stream has no queued or failed events.' : '';
+    }
+    const { backlog, failed, age, blockedBy } = stream;
+    const oldest = age === undefined ? '' : ` The oldest has been queued for ${about(age)}.`;
+    const blocker = blockedBy === undefined ? '' : ` Batch ${blockedBy} blocks the later events of its stream.`;
+    return `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.${oldest}${blocker} `;
+}

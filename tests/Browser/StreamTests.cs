@@ -1,0 +1,192 @@
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace Orleans.Doozer.Viewer.BrowserTests;
+
+/// <summary>The page for streams, on files that the tests write. Each test has a service of its own.</summary>
+[Collection(OneBrowser.Name)]
+public sealed class StreamTests(Browser browser, SharedWritableNode node)
+{
+    [SkippableFact]
+    public async Task Discard_OfTheBlockingBatch_SaysWhatStaysAndADoubleClickSendsOneCommand()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var address = await site.AddBlockingBatchAsync("blocked", 1, "orders 1", "no paper");
+        await site.AddBatchAsync("blocked", 2, "orders 1");
+        await site.AddBatchAsync("blocked", 3, "orders 1");
+        var page = await site.OpenAsAsync(address);
+        var commands = 0;
+        page.Request += (_, request) => commands += request.Method == "POST" ? 1 : 0;
+        await Expect(page.GetByTestId("batch-event")).ToContainTextAsync("9007199254740993");
+        await Expect(page.Batch("Blocking").ExactButton("Retry")).ToBeHiddenAsync();
+
+        await page.Button("Discard all").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("including healthy ones");
+        await page.SaveScreenshotAsync("streams-discard-all");
+        await page.Button("Cancel").ClickAsync();
+        await page.Batch("Blocking").ExactButton("Discard").DblClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("The 2 other queued batches will still be delivered");
+        await page.ShowOnAPhoneAsync("streams-discard");
+        await page.GetByTestId("agree").DblClickAsync();
+
+        await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("Discarded 1 batch.");
+        await Expect(page.GetByTestId("repair-result")).ToBeFocusedAsync();
+        await Expect(page.GetByTestId("batch").GetByRole(AriaRole.Heading, new() { Level = 2 }))
+            .ToHaveTextAsync(["Batch 2", "Batch 3"]);
+        Assert.Equal(1, commands);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task DiscardAllFailed_ABatchFailsDuringTheConfirmation_KeepsItAndTheQueuedOnes()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.AddFailedBatchAsync("seen", 1, "seen 1", "no paper");
+        await site.AddBlockingBatchAsync("seen", 2, "seen 2", "no paper");
+        await site.AddFailedBatchAsync("neighbor", 3, "seen 3", "no paper");
+        var page = await site.OpenAsAsync("/streams");
+        await page.GetByTestId("provider").Filter(new() { HasText = "seen" }).ExactButton("Discard all failed").ClickAsync();
+        await site.AddFailedBatchAsync("seen", 4, "seen 4", "no paper");
+        await Expect(page.Stream("seen/4")).ToBeVisibleAsync();
+
+        await page.Button("Discard 1 failed batch").ClickAsync();
+
+        await Expect(page.Stream("seen/").GetByRole(AriaRole.Link)).ToHaveTextAsync(["seen/2", "seen/3", "seen/4"]);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Retry_IsSlowAndFails_ReportsBothEvenIfTheDialogIsClosed()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var page = await site.OpenAsAsync(await site.AddFailedBatchAsync("refused", 1, "orders 1", "no paper"));
+        var failure = new TaskCompletionSource();
+        await page.RouteAsync("**/api/stream?*command=retry", async route =>
+        {
+            await failure.Task;
+            await route.FulfillAsync(new() { Status = 503, Json = new { error = new { message = "no quorum" } } });
+        });
+        var dialog = Expect(page.GetByRole(AriaRole.Dialog));
+        await page.Button("Retry failed").ClickAsync();
+        await dialog.ToContainTextAsync("A retried batch is a new event");
+
+        await page.GetByTestId("agree").ClickAsync();
+        await dialog.ToContainTextAsync("Retrying...");
+        await page.Keyboard.PressAsync("Escape");
+        failure.SetResult();
+        await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("The retry did not complete: no quorum");
+        await page.Button("Retry failed").ClickAsync();
+        await page.GetByTestId("agree").ClickAsync();
+        await dialog.ToContainTextAsync("The retry did not complete: no quorum");
+        await page.UnrouteAllAsync();
+        await page.GetByTestId("agree").ClickAsync();
+
+        await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("Retried 1 batch.");
+        await Expect(page.GetByTestId("batch").GetByTestId("stream-state")).ToHaveTextAsync("Queued");
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task DiscardAll_MoreBatchesThanOneRequestTakes_DiscardsAll()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetManyAsync(
+            5100, 200, i => ($"/orleans-stream/many/events/0/{i + 2:D16}", "batch/1 orders 1 0\nevents"));
+        var page = await site.OpenAsAsync(await site.AddBatchAsync("many", 1, "orders 1"));
+        await Expect(page.GetByTestId("list-count")).ToHaveTextAsync("Showing 100 of 5,101.");
+
+        await page.Button("Discard all").ClickAsync();
+        await page.Button("Discard 5,101 batches").ClickAsync();
+
+        await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("Discarded 5,101 batches.");
+        await Expect(page.GetByTestId("stream-summary")).ToContainTextAsync("no queued or failed events");
+    }
+
+    [SkippableTheory]
+    [InlineData("createStreamFeed(http, filter, () => {})")]
+    [InlineData("createBatchFeed(http, {}, filter, () => {})")]
+    public async Task Feed_BacklogIsLarge_PollsLessOften(string feed)
+    {
+        await using var site = await node.VisitAsync(browser);
+        var page = await site.OpenAsync("/signin");
+        var measurePause = $$"""
+            async (backlog) => {
+                const feeds = await import('/js/views/streams/stream-feeds.js');
+                const http = { get: async () => ({ providers: [{ backlog, failed: 0 }], examined: backlog }) };
+                const filter = { limit: 100, search: '', onlyProblems: false };
+                const original = setTimeout;
+                const pause = await new Promise((resolve) => {
+                    window.setTimeout = (_, delay) => resolve(delay);
+                    feeds.{{feed}}.start();
+                });
+                window.setTimeout = original;
+                return pause;
+            }
+            """;
+
+        var small = await page.EvaluateAsync<double>(measurePause, 10);
+        var large = await page.EvaluateAsync<double>(measurePause, 100_000);
+
+        Assert.True(large > small, $"the pause was {small} ms for a small backlog, and {large} ms for a large one");
+    }
+
+    [SkippableFact]
+    public async Task Pages_StoredTextIsMarkupOrInvisible_ShowItAsText()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.AddFailedBatchAsync("markup", 1, "%3Cimg%3E %E2%80%AE%26x%3D1", "<img src=x>\u202e");
+        var page = await site.OpenAsAsync("/streams");
+
+        await page.Stream("<img src=x>U+202E").GetByRole(AriaRole.Link, new() { Name = "<img>/U+202E&x=1" }).ClickAsync();
+
+        await Expect(page.GetByTestId("batch-failure")).ToContainTextAsync("<img src=x>U+202E");
+        await page.Button("Discard failed").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("<img>/U+202E&x=1");
+        await Expect(page.Locator("img")).ToHaveCountAsync(0);
+        Assert.DoesNotContain('\u202e', (await page.Locator("body").TextContentAsync())!);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Batch_IsEncrypted_NamesTheCommandThatReadsItAndCanBeDiscarded()
+    {
+        const string Path = "/orleans-stream/secret/events/failed/0/0000000000000001";
+        await using var site = await node.VisitAsync(browser);
+        await site.Client.SetAsync(Path, "doozer:jwe:ciphertext");
+        var page = await site.OpenAsAsync("/streams");
+
+        await page.Stream("(encrypted)").GetByRole(AriaRole.Link).ClickAsync();
+
+        await Expect(page.GetByTestId("batch")).ToContainTextAsync($"doozer streams show {Path}");
+        await page.ShowOnAPhoneAsync("streams-encrypted");
+        await page.Button("Discard failed").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("all encrypted streams");
+        await page.GetByTestId("agree").ClickAsync();
+        await Expect(page.GetByTestId("batch")).ToHaveCountAsync(0);
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Streams_TokenMayWriteOneServiceAndReadAnother_OfferCommandsOnlyForTheFirst()
+    {
+        await using var site = await node.VisitAsync(browser);
+        await site.AddFailedBatchAsync("writable", 1, "orders 1", "no paper");
+        await site.AddFailedBatchAsync("denied", 2, "orders 1", "no paper");
+        var readable = await site.AddFailedBatchAsync("readable", 3, "orders 1", "no paper");
+        var token = await site.PermitAsync("streams", ["/orleans-stream/readable/**"], ["/orleans-stream/writable/**"]);
+
+        var page = await site.OpenAsAsync("/streams", token.ToString());
+
+        var providers = page.GetByTestId("provider");
+        await Expect(providers).ToHaveCountAsync(2);
+        await Expect(providers.ExactButton("Retry all failed")).ToHaveCountAsync(1);
+        await Expect(providers.Filter(new() { HasText = "writable" }).ExactButton("Retry all failed")).ToBeVisibleAsync();
+        await page.NavigateAsync(readable);
+        await Expect(page.GetByTestId("batch-event")).ToBeVisibleAsync();
+        await Expect(page.Locator("main").GetByRole(AriaRole.Button)).ToHaveTextAsync(["Batch 3"]);
+        await page.NavigateAsync(readable.Replace("readable", "denied", StringComparison.Ordinal));
+        await Expect(page.GetByTestId("stream-summary")).ToContainTextAsync("lacks permission");
+        await Expect(page.GetByTestId("batch")).ToHaveCountAsync(0);
+        Assert.Empty(site.Faults);
+    }
+}
