@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
 using Orleans.Streams;
@@ -134,7 +135,21 @@ public sealed class DoozerStreamBatch : IBatchContainer
     internal Dictionary<string, object>? ReadContext() =>
         _context.IsEmpty ? null : _serializer.Deserialize<Dictionary<string, object>>(_context.Span);
 
-    internal List<object?> ReadEvents() => _serializer.Deserialize<List<object?>>(_events.Span)!;
+    internal List<object?> ReadEvents()
+    {
+        try
+        {
+            return _serializer.Deserialize<List<object?>>(_events.Span)!;
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // Orleans' own message for an unknown class names neither the class nor the cause.
+            throw new SerializationException(
+                "The events cannot be deserialized, usually because a deployment has renamed, removed or changed their class. "
+                + "'doozer streams show' prints the stored class name; deploy that class again.",
+                exception);
+        }
+    }
 
     /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>
     internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision, bool isImplicit) =>

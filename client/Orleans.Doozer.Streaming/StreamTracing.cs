@@ -17,6 +17,10 @@ internal static class StreamTracing
     public static Activity? StartSend(string provider, StreamId stream) =>
         Start("send", "send", ActivityKind.Producer, provider, stream);
 
+    /// <summary>Starts the span of a batch that the write of a grain's state will carry.</summary>
+    public static Activity? StartCreate(string provider, StreamId stream) =>
+        Start("create", "create", ActivityKind.Producer, provider, stream);
+
     /// <summary>Returns a copy of a request context that also has the current span, if streams are traced.</summary>
     public static Dictionary<string, object>? AddCurrentSpan(Dictionary<string, object>? context)
     {

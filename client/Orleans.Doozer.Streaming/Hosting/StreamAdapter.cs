@@ -68,7 +68,15 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
         }
 
         using var span = StreamTracing.StartSend(Name, streamId);
-        await AppendAsync(CreateBatch(streamId, [.. events.Cast<object>()], requestContext)).ConfigureAwait(false);
+        try
+        {
+            await AppendAsync(CreateBatch(streamId, [.. events.Cast<object>()], requestContext)).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            span?.SetFailed(exception);
+            throw;
+        }
     }
 
     /// <summary>Serializes the batch of a plain publication or of a commit.</summary>

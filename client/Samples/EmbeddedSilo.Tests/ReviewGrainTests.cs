@@ -18,7 +18,8 @@ public sealed class ReviewGrainTests
         await cluster.ClusterClient.GetGrain<IReviewGrain>(Guid.NewGuid()).SubmitAsync("north", stars: 4);
         await cluster.ClusterClient.GetGrain<IReviewGrain>(Guid.NewGuid()).SubmitAsync("north", stars: 5);
 
-        var rating = cluster.ClusterClient.GetGrain<IRatingGrain>("north");
-        await cluster.DefaultStore.UntilAsync(async () => await rating.TotalAsync() == 9);
+        // If a subscriber fails, this throws with its exception.
+        await cluster.DefaultStore.WaitForStreamsAsync();
+        Assert.Equal(9, await cluster.ClusterClient.GetGrain<IRatingGrain>("north").TotalAsync());
     }
 }

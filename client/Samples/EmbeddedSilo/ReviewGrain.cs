@@ -2,7 +2,7 @@ using Orleans.Streams;
 
 namespace Orders;
 
-[GenerateSerializer]
+[GenerateSerializer, Alias("review")]
 public sealed record Review([property: Id(0)] int Stars);
 
 public interface IReviewGrain : IGrainWithGuidKey

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using System.Text.Json;
 using Orleans.Doozer.Integration.Tests;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
@@ -113,6 +114,18 @@ public sealed class StreamFailureRecordTests
         Assert.Null(Describe(new string('x', EventTexts.MaxBytes)));
         Assert.Null(Describe(new Undecodable()));
         Assert.Null(Describe([cycle]));
+    }
+
+    [Fact]
+    public void Events_CannotBeDeserialized_FailWithTheLikelyCause()
+    {
+        var file = Batches.File(1, BatchFile.Write(Batches.Stream(0), [new Undecodable()], null, Batches.Serializer));
+
+        var error = Assert.Throws<SerializationException>(
+            () => DoozerStreamBatch.Parse(file, Batches.Serializer).GetEvents<object>().ToList());
+
+        Assert.Contains("renamed", error.Message);
+        Assert.IsType<FormatException>(error.InnerException);
     }
 
     private static List<EventText>? Describe(params List<object> events)

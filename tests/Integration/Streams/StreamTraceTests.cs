@@ -5,26 +5,34 @@ using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 namespace Orleans.Doozer.Streaming.Tests;
 
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class StreamTraceTests
+public sealed class StreamTraceTests : IDisposable
 {
+    private readonly ActivityTraceId _trace = ActivityTraceId.CreateRandom();
+    private readonly ConcurrentQueue<Activity> _spans = [];
+    private readonly ActivityListener _listener;
+
+    public StreamTraceTests()
+    {
+        _listener = new()
+        {
+            ShouldListenTo = source => source.Name.Contains("Orleans", StringComparison.Ordinal),
+
+            // Other traces belong to concurrent tests.
+            Sample = (ref options) =>
+                options.Parent.TraceId == _trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            ActivityStopped = _spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(_listener);
+    }
+
+    public void Dispose() => _listener.Dispose();
+
     [Theory]
     [InlineData("never")]
     [InlineData("before")]
     [InlineData("after")]
     public async Task Event_IsPublishedInATrace_ItsSubscribersRunInThatTrace(string orleansPropagates)
     {
-        var trace = ActivityTraceId.CreateRandom();
-        var spans = new ConcurrentQueue<Activity>();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name.Contains("Orleans", StringComparison.Ordinal),
-
-            // Other traces belong to concurrent tests.
-            Sample = (ref options) =>
-                options.Parent.TraceId == trace ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
-            ActivityStopped = spans.Enqueue,
-        };
-        ActivitySource.AddActivityListener(listener);
         await using var application = new StreamApplication
         {
             AddToSilo = silo => _ = orleansPropagates switch
@@ -43,10 +51,8 @@ public sealed class StreamTraceTests
         };
         await application.StreamOf("key").SubscribeAsync(application.Inbox.ObserverOf("client"));
 
-        using (var request = new Activity("request"))
+        using (StartRequest())
         {
-            request.SetParentId(trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).AddBaggage("tenant", "north");
-            request.Start();
             await application.PublishAsync(["key"], [0]);
         }
 
@@ -57,8 +63,28 @@ public sealed class StreamTraceTests
         Assert.Equal([send.SpanId, send.SpanId], Named($"deliver {Implicit}").Select(span => span.ParentSpanId));
         Assert.Equal([send.SpanId, send.SpanId], processes.Select(span => Assert.Single(span.Links).Context.SpanId));
         Assert.Equal([ActivityStatusCode.Unset, ActivityStatusCode.Error], processes.Select(span => span.Status).Order());
-        Assert.Equal([(trace, "north"), (trace, "north")], handlers.Select(span => (span!.TraceId, span.GetBaggageItem("tenant"))));
-
-        List<Activity> Named(string name) => [.. spans.Where(span => span.TraceId == trace && span.DisplayName == name)];
+        Assert.Equal([_trace, _trace], handlers.Select(span => span!.TraceId));
+        Assert.All(handlers, span => Assert.Equal("north", span!.GetBaggageItem("tenant")));
     }
+
+    [Fact]
+    public async Task Event_IsCommittedInATrace_ItsSubscriberLinksToItsCreation()
+    {
+        await using var application = await CommitApplication.StartAsync();
+
+        await application.RunAsync<NamedStateGrain>("key", async grain =>
+        {
+            using var request = StartRequest();
+            await grain.StepAsync(Provider);
+        });
+
+        await application.Streams.UntilFilesAsync(queued: 0);
+        var link = Assert.Single(Assert.Single(Named($"process {Implicit}")).Links);
+        Assert.Equal(Assert.Single(Named($"create {Implicit}")).SpanId, link.Context.SpanId);
+    }
+
+    private Activity StartRequest() => new Activity("request")
+        .SetParentId(_trace, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded).AddBaggage("tenant", "north").Start();
+
+    private List<Activity> Named(string name) => [.. _spans.Where(span => span.TraceId == _trace && span.DisplayName == name)];
 }
