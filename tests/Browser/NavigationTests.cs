@@ -28,7 +28,7 @@ public sealed class NavigationTests(Browser browser, NavigationTests.NamedNode n
         Assert.Equal(width < 1024, await page.Locator(".nav").EvaluateAsync<bool>("row => row.scrollWidth > row.clientWidth"));
         await page.SaveScreenshotAsync($"navigation-{width}");
 
-        await Assertions.Expect(links).ToHaveCountAsync(11);
+        await Assertions.Expect(links).ToHaveCountAsync(12);
         foreach (var link in await links.AllAsync())
         {
             var title = await link.InnerTextAsync();
