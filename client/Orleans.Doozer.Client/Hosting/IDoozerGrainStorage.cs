@@ -9,6 +9,9 @@ internal interface IDoozerGrainStorage
     /// <summary>Reads at least the states of the grains whose ID has a prefix. They may change meanwhile.</summary>
     IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken);
 
+    /// <summary>Returns the path of a state's file.</summary>
+    string PathOf(GrainId grain, string stateName);
+
     /// <summary>Makes each later write of an activation's state ask for further changes.</summary>
     void Attach(IGrainContext activation, string stateName, IJointState state);
 

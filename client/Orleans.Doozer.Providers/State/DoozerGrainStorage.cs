@@ -69,6 +69,8 @@ internal sealed class DoozerGrainStorage(
         }
     }
 
+    public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
+
     public void Attach(IGrainContext activation, string stateName, IJointState state) => _joint.Add(activation, stateName, state);
 
     public async ValueTask<bool> SharesStoreAsync(IDoozer client)

@@ -33,18 +33,12 @@ internal static class AppliedMarks
     private const int NameDigits = 16;
     private const int HashBytes = 16;
 
-    public static string RootOf(StreamFiles files) => $"{files.Root}/applied";
-
-    /// <summary>Returns the path of a state's marks for a queued batch. A grain's ID can be too long for a name.</summary>
-    public static string PathOf(StreamFiles files, string batch, GrainId grain, string state)
+    /// <summary>Returns the path of a state's marks for a queued batch. The path of the state's file identifies it.</summary>
+    public static string PathOf(StreamFiles files, string batch, string statePath)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{state.Length}/{state}/{grain}"));
-        return $"{RootOf(files)}{batch[files.Root.Length..]}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(statePath));
+        return $"{files.Marks}{batch[files.Root.Length..]}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
     }
-
-    /// <summary>Returns the queued file that a file of marks belongs to.</summary>
-    public static string BatchOf(StreamFiles files, string marks) =>
-        files.Root + DoozerPath.Parent(marks)[RootOf(files).Length..];
 
     /// <summary>Returns the change that marks an event, or null if the state has already applied it.</summary>
     /// <param name="item">The event.</param>
@@ -78,8 +72,8 @@ internal static class AppliedMarks
     }
 
     /// <summary>Returns the transaction that deletes files of marks, unless one of their batches is queued.</summary>
-    public static DoozerTransaction CreateDeletion(StreamFiles files, IReadOnlyList<string> marks) => new(
-        [.. marks.Select(path => new DoozerCompare(BatchOf(files, path), CompareKind.At, Revision.Missing))],
+    public static DoozerTransaction CreateDeletion(IReadOnlyList<string> marks) => new(
+        [.. marks.Select(static path => new DoozerCompare(StreamFiles.FindMarkedBatch(path)!, CompareKind.At, Revision.Missing))],
         [.. marks.Select(static path => new DoozerWrite(WriteKind.Delete, path))],
         []);
 

@@ -9,9 +9,11 @@ internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
     private readonly Dictionary<string, HashSet<string>> _queues = new(StringComparer.Ordinal);
 
     /// <summary>Makes one pass. If a batch returns to its queue meanwhile, some marks remain for the next pass.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <returns>Whether it has found marks to delete.</returns>
+    public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
-        var glob = $"{AppliedMarks.RootOf(files)}/*/*/*";
+        var hasFound = false;
+        var glob = $"{files.Marks}/*/*/*";
         string? after = null;
         Revision? start = null;
         DoozerPage page;
@@ -31,16 +33,19 @@ internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
                 }
             }
 
+            hasFound |= orphans.Count > 0;
             var deletions = orphans.Chunk(FilesPerDeletion)
-                .Select(paths => doozer.CommitAsync(AppliedMarks.CreateDeletion(files, paths), null, cancellationToken));
+                .Select(paths => doozer.CommitAsync(AppliedMarks.CreateDeletion(paths), null, cancellationToken));
             await Task.WhenAll(deletions).ConfigureAwait(false);
         }
         while (page.HasMore);
+
+        return hasFound;
     }
 
     private async ValueTask<bool> IsQueuedAsync(string marks, CancellationToken cancellationToken)
     {
-        var batch = AppliedMarks.BatchOf(files, marks);
+        var batch = StreamFiles.FindMarkedBatch(marks)!;
         var queue = DoozerPath.Parent(batch);
         if (!_queues.TryGetValue(queue, out var names))
         {

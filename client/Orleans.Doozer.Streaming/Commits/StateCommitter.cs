@@ -61,7 +61,7 @@ internal sealed class StateCommitter : IJointState
         await _events.WaitAsync();
         try
         {
-            var path = AppliedMarks.PathOf(store.Files, item.Batch, _activation.GrainId, _name);
+            var path = AppliedMarks.PathOf(store.Files, item.Batch, _storage.PathOf(_activation.GrainId, _name));
             if (await ReadMarksAsync(store, item, path) is not { } mark)
             {
                 return false;

@@ -15,6 +15,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(OrleansInternals.FindRecordStorage(services, store.Provider), store.Provider, store.Time);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
+    private readonly SubscriberLocator _locator = new(services.GetRequiredService<IGrainFactory>(), store.Time);
     private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys, decoder);
     private readonly BacklogMeter _meter = services.GetRequiredService<BacklogMeter>();
 
@@ -75,6 +76,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         }
 
         // The file may have moved in an earlier try, whose reply was lost.
+        move = move with { Failures = await _locator.LocateAsync(move.Failures) };
         var revision = await _failed.MoveAsync(move, cancellationToken);
         var target = store.Files.FailedPathOf(move.Path);
         if (revision is not null || (await store.Client.StatAsync(target, default, cancellationToken)).Exists)
@@ -90,7 +92,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         using var scope = UnsampledScope.Start();
         try
         {
-            await _failed.RecordAsync(blockage, stopping);
+            await _failed.RecordAsync(blockage with { Failures = await _locator.LocateAsync(blockage.Failures) }, stopping);
             return true;
         }
         catch (Exception exception)

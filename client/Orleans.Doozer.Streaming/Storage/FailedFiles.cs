@@ -60,7 +60,9 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
     private ReadOnlyMemory<byte> CreateRecord(DoozerEntry file, StreamId? stream, IReadOnlyList<Failure> failures)
     {
         var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
-        var events = decoder.TryRead(file, out var batch, out _) ? EventTexts.TryDescribe(batch) : null;
+
+        // The record of a file that was unreadable is plaintext, so it must not get the events if their key has arrived since.
+        var events = stream is not null && decoder.TryRead(file, out var batch, out _) ? EventTexts.TryDescribe(batch) : null;
         var record = new FailureRecord(
             stream?.GetNamespace(), key, file.Time, [.. failures.Take(FailureRecord.MaxFailures)], events);
         var isSecret = stream is not null && (keys.Encrypts || ValueCodec.IsEncrypted(file.Value.Span));

@@ -9,6 +9,9 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
+    // Marks arrive as fast as events, and take room from them.
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
+
     // Subscription records can be many, so one that cannot be read must not have all of them scanned every few seconds.
     private static readonly TimeSpan CleanupRetryInterval = TimeSpan.FromMinutes(1);
 
@@ -47,9 +50,10 @@ internal sealed partial class ProviderUpkeep(IServiceProvider services, string p
 
     private async Task CleanMarksAsync()
     {
-        if (Survey.GetRoles().IsCleaner(Survey.Self))
+        while (Survey.GetRoles().IsCleaner(Survey.Self)
+            && await new MarkCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false))
         {
-            await new MarkCleanup(Store.Client, Store.Files).RunAsync(_stopping.Token).ConfigureAwait(false);
+            await Task.Delay(BusyInterval, Store.Time, _stopping.Token).ConfigureAwait(false);
         }
     }
 

@@ -10,6 +10,8 @@ internal sealed class StreamFiles
     /// <summary>The number of queues. It is fixed, because another number would strand files and reorder streams.</summary>
     public const int QueueCount = 8;
 
+    private const string MarksName = "applied";
+
     public StreamFiles(string serviceId, string provider)
         : this($"{OrleansFiles.Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}")
     {
@@ -29,6 +31,8 @@ internal sealed class StreamFiles
 
     public string Blocked => $"{Root}/blocked";
 
+    public string Marks => $"{Root}/{MarksName}";
+
     public string Subscribers => $"{Root}/subscribers";
 
     public string EncryptionMarker => field ??= $"{Root}/encrypted";
@@ -38,6 +42,18 @@ internal sealed class StreamFiles
 
     /// <summary>Returns the grain class of a path from <see cref="SubscriberOf"/>.</summary>
     public static GrainType ClassOf(string subscriber) => GrainType.Create(DoozerPath.Unescape(subscriber.Split('/')[^2]));
+
+    /// <summary>Returns the queued file of a path <c>ROOT/applied/QUEUE/NAME/STATE</c>, or null for another path.</summary>
+    public static string? FindMarkedBatch(string path)
+    {
+        if (DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams)
+            && path.Split('/') is [_, _, var service, var provider, MarksName, var queue, var name, _])
+        {
+            return $"{OrleansFiles.Streams}/{service}/{provider}/{queue}/{name}";
+        }
+
+        return null;
+    }
 
     public string QueueOf(int queue) => $"{Root}/{queue}";
 

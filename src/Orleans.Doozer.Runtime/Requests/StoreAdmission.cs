@@ -31,6 +31,14 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
                 + $"('doozer streams' lists the contents of {OrleansFiles.Streams}), or {full.Enlargement}";
         }
 
+        if (host.Machine?.Current is { } view && MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Early
+            && await FindNearlyFullAsync().ConfigureAwait(false) is { } marked
+            && marked.Percent >= marked.WarningPercent + MarkRoom.EarlyPercent)
+        {
+            return $"the store is too full to apply this event before the older ones: it uses {marked.Description}; nothing was "
+                + $"changed; repair the subscriber that lags ('doozer streams' names it), or {marked.Enlargement}";
+        }
+
         if (!await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
         {
             if (await GetLeaderStatusAsync().ConfigureAwait(false) is { NeedsDiskSpace: true })

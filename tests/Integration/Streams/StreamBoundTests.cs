@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Providers.Tests;
+using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
@@ -155,6 +156,41 @@ public sealed class StreamBoundTests
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
     }
 
+    [Theory]
+    [InlineData(82_000, true)]
+    [InlineData(86_000, false)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Marks_StoreIsNearlyFull_LeaveTheRestToTheFirstBatchesOfAQueue(int bytes, bool admitsEarlyMarks)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        var store = cluster.Node(0).Store;
+        var marks = await QueueForMarksAsync(cluster.Client);
+        await cluster.Client.CreateAsync("/state", new byte[bytes]);
+
+        var urgent = await store.WriteAsync(new(store.NewRequestId(), marks[^2]), default);
+        var early = await store.WriteAsync(new(store.NewRequestId(), marks[^1]), default);
+
+        Assert.Equal((DoozerErrorCode.None, admitsEarlyMarks), (urgent.Error, early.Error == DoozerErrorCode.None));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Marks_QuotaIsExhausted_AreAdmittedOnlyForTheFirstBatchesOfAQueue()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        var store = cluster.Node(0).Store;
+        var marks = await QueueForMarksAsync(cluster.Client);
+        await WriteAsync(new([], [new(WriteKind.Set, "/state", new byte[10_000])], []));
+        await cluster.Client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(10_000).Encode());
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, await WriteAsync(marks[^1]));
+        Assert.Equal(DoozerErrorCode.None, await WriteAsync(marks[^2]));
+
+        async Task<DoozerErrorCode> WriteAsync(DoozerTransaction transaction) =>
+            (await store.WriteAsTokenAsync("shop", new(store.NewRequestId(), transaction))).Error;
+    }
+
     [Fact]
     public async Task Batch_AboveOneMiB_IsRejectedWithoutAWrite()
     {
@@ -190,6 +226,20 @@ public sealed class StreamBoundTests
         await Task.WhenAll(calls[..2]);
         await publisher.TryAppendAsync("/queue", file, Plain);
         Assert.Equal(3, store.Count);
+    }
+
+    /// <summary>Queues one batch more than the urgent ones, and returns the transaction that marks each.</summary>
+    private static async Task<List<DoozerTransaction>> QueueForMarksAsync(IDoozer doozer)
+    {
+        List<DoozerTransaction> marks = [];
+        for (var index = 0; index <= MarkRoom.UrgentBatches; index++)
+        {
+            var queued = await doozer.Transaction().Append(Batches.Queue, new byte[1]).CommitAsync();
+            var path = AppliedMarks.PathOf(Batches.Files, DoozerWrite.AppendedPath(Batches.Queue, queued.Revision), "/state");
+            marks.Add(new([], [new(WriteKind.Set, path, "01"u8.ToArray())], []));
+        }
+
+        return marks;
     }
 
     /// <summary>A client whose commits wait for one reply.</summary>

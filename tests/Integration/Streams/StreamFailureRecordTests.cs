@@ -95,6 +95,38 @@ public sealed class StreamFailureRecordTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Move_KeyOfAnUnreadableFileHasArrived_StoresNoPlaintextEvent()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        var codec = ValueCodec.Create(Batches.Keys);
+        var plain = BatchFile.Write(Batches.Stream(0), ["card-4111"], null, Batches.Serializer);
+        var queued = $"{Batches.Queue}/1";
+        await cluster.Client.CreateAsync(queued, codec.Encrypt(queued, plain));
+
+        await new FailedFiles(cluster.Client, Batches.Files, new(Encrypts: true, codec), Batches.Decoder)
+            .MoveAsync(new(queued, Batch: null, [new(FailureCause.Unreadable, "no key")]), default);
+
+        var record = await cluster.Client.WalkAsync($"{Batches.Files.Reasons}/**").SingleAsync();
+        Assert.DoesNotContain("card-4111", record.Text);
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Subscriber_Hangs_ItsRecordNamesItsSilo()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+        application.Inbox.Work = (_, _) => application.Inbox.Gate.Task;
+
+        await application.PublishAsync(["key"], [0]);
+
+        var records = application.Store.WalkAsync($"{Root}/blocked/**");
+        await Wait.UntilAsync(async () => await records.AnyAsync(), "the batch has a record");
+        Assert.Contains($"its silo is {application.Cluster.Node(0).Silo.SiloAddress.Endpoint}", (await records.FirstAsync()).Text);
+    }
+
+    [Fact]
     public void Events_HaveAJsonForm_AreDescribedWithTheirTypes()
     {
         var events = Describe(new Numbered(7), (DayOfWeek.Monday, double.NaN), null!);

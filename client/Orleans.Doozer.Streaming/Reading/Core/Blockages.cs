@@ -6,8 +6,11 @@ namespace Orleans.Doozer.Streaming;
 /// </summary>
 internal sealed class Blockages
 {
-    /// <summary>The most batches with a record. An outage can block all streams for the same reason.</summary>
-    public const int MaxRecorded = 500;
+    /// <summary>
+    /// The most batches with a record for each class of subscriber. One bug can block all of its streams, and a record is larger
+    /// than most batches.
+    /// </summary>
+    public const int MaxRecorded = 16;
 
     /// <summary>The time for which a subscriber must have had a batch. A brief failure costs no write.</summary>
     public static readonly TimeSpan Delay = TimeSpan.FromSeconds(5);
@@ -34,19 +37,13 @@ internal sealed class Blockages
             _due.Enqueue(new(batch, []));
         }
 
-        var room = MaxRecorded - _recorded.Count;
-        foreach (var group in blocked)
+        // The batches that have a record keep their places.
+        var recordable = blocked.OrderByDescending(group => _recorded.ContainsKey(group.Key))
+            .GroupBy(static group => group.First().Subscription.Subscriber.Type)
+            .SelectMany(groups => groups.Where((group, index) => index < MaxRecorded || _recorded.ContainsKey(group.Key)));
+        foreach (var group in recordable)
         {
-            if (!_recorded.TryGetValue(group.Key, out var recorded) && room == 0)
-            {
-                continue;
-            }
-
-            if (recorded is null)
-            {
-                room--;
-            }
-
+            var recorded = _recorded.GetValueOrDefault(group.Key);
             List<Failure> failures = [.. group.Select(static lane => lane.Trouble), .. group.Key.FindFailures()];
             if (recorded is null || !recorded.Select(EssenceOf).SequenceEqual(failures.Select(EssenceOf)))
             {
@@ -83,6 +80,7 @@ internal sealed class Blockages
         }
     }
 
-    // A message can differ in each call, by a time or an ID.
-    private static (FailureCause, string?, int) EssenceOf(Failure failure) => (failure.Cause, failure.Subscriber, failure.Attempts);
+    // A message can differ in each call, by a time or an ID. The exception's type precedes it.
+    private static (FailureCause, string?, int, string) EssenceOf(Failure failure) =>
+        (failure.Cause, failure.Subscriber, failure.Attempts, failure.Reason.Split(':')[0]);
 }

@@ -191,6 +191,12 @@ internal sealed class TokenLimiter(
             return null;
         }
 
+        if (used + growth - Math.Min(quota, MarkRoom.QuotaBytes) <= quota
+            && MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Urgent)
+        {
+            return null;
+        }
+
         var (dataBytes, isCurrent) = reserve > 0 ? MeasureData(view, used) : (0, true);
         if (used + growth - reserve <= dataBytes)
         {

@@ -30,7 +30,7 @@ public sealed class AppliedMarksTests
     public void Marks_Damaged_AreAnErrorThatNamesTheFile()
     {
         var batch = Batches.File(1, Batches.Stream(0));
-        var path = AppliedMarks.PathOf(Batches.Files, batch.Path, GrainId.Create("ledger", "a"), "state");
+        var path = AppliedMarks.PathOf(Batches.Files, batch.Path, "/grain/shop/Default/ledger%2Fa/state");
         var item = new QueuedEvent(batch.Path, batch.Revision, 0);
         var marks = new DoozerEntry(path, "no bits"u8.ToArray(), new(2));
 
@@ -43,8 +43,8 @@ public sealed class AppliedMarksTests
     // Marks are stored data: another path would apply the backlog of an upgrade again.
     [Fact]
     public void PathOf_AState_IsStable() => Assert.Equal(
-        "/orleans-stream/shop/events/applied/0/0000000000000007/844daede6fc302b404a7ebb172747502",
-        AppliedMarks.PathOf(Batches.Files, Batches.File(7, Batches.Stream(0)).Path, GrainId.Create("ledger", "a"), "state"));
+        "/orleans-stream/shop/events/applied/0/0000000000000007/742218238d2d93e670dd002ccb5ff8fd",
+        AppliedMarks.PathOf(Batches.Files, Batches.File(7, Batches.Stream(0)).Path, "/grain/shop/Default/ledger%2Fa/state"));
 
     private static void Run(int first, int count)
     {

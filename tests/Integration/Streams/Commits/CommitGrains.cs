@@ -123,11 +123,14 @@ public sealed class SkippingDerivedGrain : DerivedStateGrain
 
 /// <summary>Receives two streams with its key, and passes each event to the test's handler.</summary>
 [Reentrant, ImplicitStreamSubscription(First), ImplicitStreamSubscription(Second)]
-public sealed class OnceGrain([PersistentState("state")] IPersistentState<Box> state)
+public sealed class OnceGrain(
+    [PersistentState("state")] IPersistentState<Box> state, [PersistentState("state", "PubSubStore")] IPersistentState<Box> archive)
     : StateGrain(state), IStreamSubscriptionObserver
 {
     public const string First = "once-first";
     public const string Second = "once-second";
+
+    public IPersistentState<Box> Archive => archive;
 
     public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) => handleFactory.Create<Numbered>()
         .ResumeAsync((item, token) => Scripts.Of(ServiceProvider).Handler(this, item.Number, token));

@@ -29,6 +29,21 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     public async Task DisposeAsync() => await _application.DisposeAsync();
 
     [Fact]
+    public async Task Event_GoesToStatesOfOneNameInTwoStorages_IsAppliedToBoth()
+    {
+        var applied = new TaskCompletionSource<(bool, bool)>();
+        Scripts.Handler = async (grain, _, token) =>
+        {
+            var first = await grain.CommitOnceAsync(token, _ => { });
+            applied.TrySetResult((first, await ((OnceGrain)grain).Archive.WriteStateOnceAsync(token, _ => { })));
+        };
+
+        await Stream.OnNextAsync(new(1));
+
+        Assert.Equal((true, true), await applied.Task.WaitAsync(TestTimes.Hang));
+    }
+
+    [Fact]
     public async Task Batch_FailsInItsMiddle_AppliesAndPublishesEachEventOnce()
     {
         var failures = 0;
@@ -198,8 +213,8 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
 
         // In the old store, a batch with the name of a future revision was applied.
         var future = DoozerWrite.AppendedPath(DoozerPath.Parent(batch.Path), new(batch.Revision.Value + 1_000));
-        await Store.Transaction().Set(AppliedMarks.PathOf(Batches.Files, future, grain, "state"), "01").Set(future, batch.Value)
-            .CommitAsync();
+        var marks = AppliedMarks.PathOf(Batches.Files, future, new StateFiles("shop", "Default").Of(grain, "state"));
+        await Store.Transaction().Set(marks, "01").Set(future, batch.Value).CommitAsync();
         await CommandAsync(PersistentStreamProviderCommand.StartAgents);
 
         await ExpectAppliedAsync(1);
@@ -240,7 +255,7 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
         }
     }
 
-    private Task CleanAsync() => new MarkCleanup(Store, Batches.Files).RunAsync(CancellationToken.None);
+    private Task<bool> CleanAsync() => new MarkCleanup(Store, Batches.Files).RunAsync(CancellationToken.None);
 
     private Task<object?[]> CommandAsync(PersistentStreamProviderCommand command) => _application.Streams.Cluster.ClusterClient
         .GetGrain<IManagementGrain>(0).SendControlCommandToProvider<PersistentStreamProvider>(Provider, (int)command);

@@ -63,7 +63,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         Assert.Empty(_store.Files);
     }
 
-    private static bool IsMarks(string path) => DoozerPath.IsAtOrBelow(path, AppliedMarks.RootOf(Files));
+    private static bool IsMarks(string path) => DoozerPath.IsAtOrBelow(path, Files.Marks);
 
     private List<string> ListQueued() => [.. _store.Files.Keys.Where(path => !IsMarks(path))];
 
@@ -130,7 +130,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
     }
 
     // Files from another store are outside the guarantee once they are rewritten, because their revisions then prove nothing.
-    private bool IsOfThisStore(string path) => !_store.Copied.Contains(IsMarks(path) ? AppliedMarks.BatchOf(Files, path) : path);
+    private bool IsOfThisStore(string path) => !_store.Copied.Contains(IsMarks(path) ? StreamFiles.FindMarkedBatch(path)! : path);
 
     // The applications are stopped first. Revisions continue above all earlier ones.
     private void Restore()
@@ -169,11 +169,11 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
             }
 
             _store.Set(file.Path, file.Value);
-            _store.Copied.Add(IsMarks(file.Path) ? AppliedMarks.BatchOf(Files, file.Path) : file.Path);
+            _store.Copied.Add(IsMarks(file.Path) ? StreamFiles.FindMarkedBatch(file.Path)! : file.Path);
         }
 
         static bool IsStale(Store old, DoozerEntry file) => IsMarks(file.Path)
-            && old.Files.TryGetValue(AppliedMarks.BatchOf(Files, file.Path), out var batch)
+            && old.Files.TryGetValue(StreamFiles.FindMarkedBatch(file.Path)!, out var batch)
             && old.Copied.Contains(batch.Path) && file.Revision < batch.Revision;
     }
 
@@ -187,7 +187,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         var grain = Grains[_random.Next(Grains.Length)];
         var index = _random.Next(2) * (EventsPerBatch - 1);
         var item = new QueuedEvent(batch, _store.RevisionOf(batch), index);
-        var path = AppliedMarks.PathOf(Files, batch, grain, "state");
+        var path = AppliedMarks.PathOf(Files, batch, $"{grain}");
         var id = _store.Queued[batch].Batch;
         yield return true;
 
@@ -248,7 +248,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         {
             yield return true;
 
-            var deletion = AppliedMarks.CreateDeletion(Files, [path]);
+            var deletion = AppliedMarks.CreateDeletion([path]);
             _store.Commit(bug == MarkBug.CleanupIgnoresTheBatch ? deletion with { If = [] } : deletion);
         }
     }
