@@ -145,8 +145,8 @@ public sealed class DoozerStreamBatch : IBatchContainer
         {
             // Orleans' own message for an unknown class names neither the class nor the cause.
             throw new SerializationException(
-                "The events cannot be deserialized, usually because a deployment has renamed, removed or changed their class. "
-                + "'doozer streams show' prints the stored class name; deploy that class again.",
+                "An event's class was probably renamed or removed, or has changed, so the batch cannot be deserialized. Keep a "
+                + "class with the stored name beside the new one, and let the subscriber take both.",
                 exception);
         }
     }

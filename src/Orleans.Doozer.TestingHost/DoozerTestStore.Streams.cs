@@ -56,7 +56,8 @@ public sealed partial class DoozerTestStore
         var path = stream.Batches.First(batch => batch.Failure == failure).Records[^1];
         var file = await Client.GetAsync(path, default, cancellationToken);
         var record = file is null ? null : StreamSurvey.ReadRecord(file, each => TryDecode(each, keys));
-        return $"{state}; its subscriber {failure.Subscriber}: {record?.Failures[0].StackTrace ?? failure.Reason}";
+        var trace = record?.Failures.FirstOrDefault(each => each.Subscriber == failure.Subscriber)?.StackTrace;
+        return $"{state}; its subscriber {failure.Subscriber}: {trace ?? failure.Reason}";
     }
 
     // A handler publishes before its own batch is deleted, so one read cannot fall between the links of a chain.

@@ -20,7 +20,7 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await Expect(page.GetByTestId("batch-event")).ToContainTextAsync("9007199254740993");
         await Expect(page.Batch("Blocking").ExactButton("Retry")).ToBeHiddenAsync();
 
-        await page.Button("Discard all").ClickAsync();
+        await page.Button("Discard all, including healthy").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("including healthy ones");
         await page.SaveScreenshotAsync("streams-discard-all");
         await page.Button("Cancel").ClickAsync();
@@ -95,7 +95,7 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         var page = await site.OpenAsAsync(await site.AddBatchAsync("many", 1, "orders 1"));
         await Expect(page.GetByTestId("list-count")).ToHaveTextAsync("Showing 100 of 5,101.");
 
-        await page.Button("Discard all").ClickAsync();
+        await page.Button("Discard all, including healthy").ClickAsync();
         await page.Button("Discard 5,101 batches").ClickAsync();
 
         await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("Discarded 5,101 batches.");
@@ -145,6 +145,17 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await Expect(page.Locator("img")).ToHaveCountAsync(0);
         Assert.DoesNotContain('\u202e', (await page.Locator("body").TextContentAsync())!);
         Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
+    public async Task Event_IsStoredWithEscapes_IsShownWithOnlyThoseThatJsonNeeds()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var address = await site.AddFailedBatchAsync("escapes", 1, "orders 1", "Zoë +1 \U0001F600 \" \\u0041");
+
+        var page = await site.OpenAsAsync(address);
+
+        await Expect(page.GetByTestId("batch-event")).ToContainTextAsync("\"note\": \"Zoë +1 \U0001F600 \\\" \\\\u0041\"");
     }
 
     [SkippableFact]

@@ -6,15 +6,16 @@ namespace Doozer.Cli.Streams;
 /// <summary>Retries or discards the selected batches, and reports the result.</summary>
 internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamScanner scanner, StreamSelector selector)
 {
-    private readonly StreamRepair repair = new(
-        (path, cancellationToken) => doozer.GetAsync(path, default, cancellationToken),
-        async (transaction, cancellationToken) => (await doozer.CommitAsync(transaction, null, cancellationToken)).Succeeded);
+    private Revision lastCommit;
 
     internal bool IsJson { get; init; }
 
     internal bool IsDryRun { get; init; }
 
     internal bool IsForced { get; init; }
+
+    private StreamRepair Repair =>
+        field ??= new((path, cancellationToken) => doozer.GetAsync(path, default, cancellationToken), CommitAsync);
 
     private bool IsAll => selector is { Batch: null, Stream: null };
 
@@ -28,10 +29,16 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
                 ExitCode.RevisionMismatch);
         }
 
-        await RunAsync("retry", "retried", batches, repair.RetryAsync, cancellationToken);
-        if (repair.Done.Count > 0)
+        if (batches.Count > 0)
         {
-            context.Console.WriteError($"{StreamRepair.RetryWarning} If it fails again, it gets a new ID.");
+            context.Console.WriteWarning(StreamRepair.RetryWarning);
+        }
+
+        await RunAsync("retry", "retried", batches, Repair.RetryAsync, cancellationToken);
+        if (Repair.Done is [var (stream, batch)])
+        {
+            string path = DoozerWrite.AppendedPath(stream.Files.QueueOf(batch.Location.Queue), lastCommit);
+            context.Console.WriteError($"its new ID is {BatchReport.IdOf(StreamPath.TryParse(path)!.Value.Name)}");
         }
     }
 
@@ -40,9 +47,11 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         List<SelectedBatch> batches = selector.FindToDiscard(streams, includesQueued);
         if (batches.Count == 0 && !IsAll)
         {
+            string remedy = StreamAdvice.DescribeHang(streams[0].Stuck)
+                ?? "name a batch, or add --queued to delete the whole backlog";
             throw new ExitException(
-                $"nothing was discarded, because {selector.Stream} has no failed batch, and none that is known to block it; name "
-                    + "a batch, or add --queued to delete the whole backlog",
+                $"nothing was discarded, because {selector.Stream} has no failed batch, and none that is known to block it; "
+                    + remedy,
                 ExitCode.RevisionMismatch);
         }
 
@@ -51,7 +60,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
             await context.ConfirmAsync(warning, IsForced, "add --force, or list them with --dry-run", cancellationToken);
         }
 
-        await RunAsync("discard", "discarded", batches, repair.DiscardAsync, cancellationToken);
+        await RunAsync("discard", "discarded", batches, Repair.DiscardAsync, cancellationToken);
         int kept = streams.Sum(stream => stream.Backlog) - batches.Count(each => !each.Batch.IsFailed);
         if (kept > 0)
         {
@@ -61,10 +70,21 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
             context.Console.WriteError($"the backlog of {StreamText.Count(kept)} is kept for delivery{release}");
         }
 
-        if (repair.Done.Select(each => StreamAdvice.DescribeHang(each.Batch)).OfType<string>().FirstOrDefault() is { } hang)
+        if (streams.Find(stream => stream.Stuck is { IsWaiting: true }) is { } waiting)
         {
-            context.Console.WriteError(hang);
+            context.Console.WriteError(StreamAdvice.DescribeWait(waiting));
         }
+    }
+
+    private async Task<bool> CommitAsync(DoozerTransaction transaction, CancellationToken cancellationToken)
+    {
+        TransactionResult result = await doozer.CommitAsync(transaction, null, cancellationToken);
+        if (result.Succeeded)
+        {
+            lastCommit = result.Revision;
+        }
+
+        return result.Succeeded;
     }
 
     private async Task<string?> FindWarningAsync(List<SelectedBatch> batches, CancellationToken cancellationToken)
@@ -90,15 +110,15 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         {
             string cause = exception is DoozerException ? exception.Message : "the command was interrupted or has timed out";
             throw new ExitException(
-                $"{cause}; {repair.Done.Count} of {StreamText.Count(batches.Count)} are known to be {past}; 'doozer streams' "
+                $"{cause}; {Repair.Done.Count} of {StreamText.Count(batches.Count)} are known to be {past}; 'doozer streams' "
                     + "lists the rest",
                 ExitCode.Failure);
         }
 
-        List<SelectedBatch> taken = IsDryRun ? batches : repair.Done;
+        List<SelectedBatch> taken = IsDryRun ? batches : Repair.Done;
         if (IsJson)
         {
-            var change = new StreamChange(action, IsDryRun, [.. taken.Select(each => each.Batch)], repair.Gone.Count);
+            var change = new StreamChange(action, IsDryRun, [.. taken.Select(each => each.Batch)], Repair.Gone.Count);
             context.Output.Write(StreamJson.Format(change));
         }
         else if (IsDryRun)
@@ -108,7 +128,7 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         else
         {
             string streams = taken.Count > 0 ? $" of {StreamAdvice.DescribeStreams(taken)}" : "";
-            string gone = repair.Gone.Count > 0 ? $"; {repair.Gone.Count} had been delivered or removed meanwhile" : "";
+            string gone = Repair.Gone.Count > 0 ? $"; {Repair.Gone.Count} had been delivered or removed meanwhile" : "";
             context.Output.Write($"{past} {StreamText.Count(taken.Count)}{streams}{gone}\n");
         }
 

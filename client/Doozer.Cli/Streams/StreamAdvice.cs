@@ -5,17 +5,39 @@ namespace Doozer.Cli.Streams;
 /// <summary>Decides which command to suggest next, and which discard needs the operator's consent.</summary>
 internal static class StreamAdvice
 {
+    private const string Hang =
+        "if the handler hangs, restarting its silo releases it; a discard does not, because it interrupts no running handler";
+
     /// <summary>Suggests the batch that explains a stream's problem. Unlike a stream's name, its ID is unique.</summary>
     internal static string? AfterList(StreamReport stream, string program)
     {
-        BatchReport? cause = stream.Blocker ?? stream.Batches.LastOrDefault(batch => batch.IsFailed);
-        return cause is null ? null : $"to see why {stream.Stream} is {stream.Status}: {Command(program, "show", cause)}";
+        if (stream.Stuck is { IsWaiting: true })
+        {
+            return DescribeWait(stream);
+        }
+
+        if ((stream.Blocker ?? stream.Batches.LastOrDefault(batch => batch.IsFailed)) is { } cause)
+        {
+            return $"to see why {stream.Stream} is {stream.Status}: {Command(program, "show", cause)}";
+        }
+
+        return stream.IsDelayed
+            ? $"no cause is recorded for the delay of {stream.Stream}; if its backlog does not shrink, check that the "
+                + "application's silos run and add this provider, and read their logs"
+            : null;
     }
 
-    internal static IEnumerable<string> AfterShow(BatchReport batch, string program)
+    internal static IEnumerable<string?> AfterShow(BatchReport batch, string program)
     {
+        if (batch.IsWaiting)
+        {
+            yield return "the batch waits for its subscriber, whose handler may be busy with an earlier batch";
+        }
+
+        yield return DescribeHang(batch);
         if (batch.IsFailed)
         {
+            yield return StreamRepair.RetryWarning;
             yield return $"to deliver it again, once the cause is repaired: {Command(program, "retry", batch)}";
             yield return $"to delete it: {Command(program, "discard", batch)}";
         }
@@ -23,17 +45,13 @@ internal static class StreamAdvice
         {
             yield return $"its delivery is repeated automatically; to delete it, so that its stream continues: "
                 + Command(program, "discard", batch);
-            if (DescribeHang(batch) is { } hang)
-            {
-                yield return hang;
-            }
         }
     }
 
-    /// <summary>Explains why discarding a blocking batch may not release its stream, or returns null.</summary>
-    internal static string? DescribeHang(BatchReport batch) => batch.IsBlocking && batch.Failure?.IsUnanswered() == true
-        ? "a discard does not interrupt a running handler; if the subscriber hangs, restart its process"
-        : null;
+    internal static string DescribeWait(StreamReport stream) => $"a subscriber of {stream.Stream} does not answer; {Hang}";
+
+    /// <summary>Explains how to release a subscriber that has not answered for a batch, or returns null.</summary>
+    internal static string? DescribeHang(BatchReport? batch) => batch?.Failure?.IsUnanswered() == true ? Hang : null;
 
     /// <summary>Returns the warning before a batch that was named is discarded, or null if that holds no surprise.</summary>
     internal static string? WarnOfDiscard(BatchReport batch, int events)

@@ -13,7 +13,9 @@ internal sealed class StreamQuery(VerbContext context, bool isJson, int limit)
     {
         List<StreamReport> shown = [.. streams.Take(limit)];
         context.Output.Write(isJson ? StreamJson.Format(new StreamList(shown)) : StreamText.List(shown));
-        string? advice = streams.Count > 0 ? StreamAdvice.AfterList(streams[0], context.Options.Program) : null;
+        string? advice = streams.Count > 0
+            ? StreamAdvice.AfterList(streams[0], context.Options.Program)
+            : "no stream with queued or failed batches was found";
         return FinishAsync(streams.Count, "streams", [advice], cancellationToken);
     }
 

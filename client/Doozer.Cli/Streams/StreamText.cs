@@ -106,11 +106,7 @@ internal static class StreamText
     private static string Indent(string? text) =>
         text is null ? "" : string.Concat(text.ReplaceLineEndings("\n").Split('\n').Select(line => $"  {Line(line)}\n"));
 
-    private static string Column(string? error)
-    {
-        string line = Line(error);
-        return line.Length > MaxErrorColumn ? line[..MaxErrorColumn] + "..." : line;
-    }
+    private static string Column(string? error) => Failure.Shorten(Line(error), MaxErrorColumn);
 
     private static string Line(string? text) => TerminalText.Escape(Encoding.UTF8.GetBytes(text?.ReplaceLineEndings(" ") ?? ""));
 }

@@ -38,10 +38,10 @@ internal sealed class StreamsCommand : Verb
           doozer streams retry 4711
 
           show     prints a stream's batches, or a batch with its failures and its events
-          retry    queues failed batches again. Each reaches all current subscribers after
-                   newer events, and a part that was applied may be applied again
-          discard  deletes a batch, or a stream's failed batches and those that block it.
-                   The stream continues within 10 s, with the batches behind them. It asks
+          retry    queues failed batches again, under new IDs. Subscribers that have already
+                   handled one get it again, after newer events, and may apply it twice
+          discard  deletes a batch, or a stream's failed batches and those that block it,
+                   but not one that only waits for a slow or hanging subscriber. It asks
                    first, unless you name a failed or blocking batch with one event
 
           --all            with 'retry' or 'discard': take the failed batches of all streams
@@ -137,8 +137,9 @@ internal sealed class StreamsCommand : Verb
         if (streams.Count == 0)
         {
             string problem = selector.Batch is null
-                ? $"the stream {selector.Stream} has no queued or failed batch"
-                : $"there is no batch {target}; it may have been delivered, and a stream is written as NAMESPACE/KEY";
+                ? $"the stream {selector.Stream} has no queued or failed batch; the store cannot tell an idle stream from a "
+                    + "mistyped name"
+                : $"{FailureHints.DescribeMissing(target)}; a stream is written as NAMESPACE/KEY";
             throw new ExitException($"{problem}; 'doozer streams' lists the streams", ExitCode.NoFile);
         }
 

@@ -8,11 +8,12 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     public string Path { get; } = file.Path;
 
-    /// <summary>Gets <c>failed</c>, <c>blocking</c>, or <c>queued</c> for a batch that is not known to have a problem.</summary>
+    /// <summary>Gets <c>failed</c>, <c>blocking</c>, <c>waiting</c>, or <c>queued</c> for a batch without a known problem.</summary>
     public string State => this switch
     {
         { IsFailed: true } => "failed",
         { IsBlocking: true } => "blocking",
+        { IsWaiting: true } => "waiting",
         _ => "queued",
     };
 
@@ -21,7 +22,7 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     public int Bytes { get; } = file.Value.Length;
 
-    /// <summary>Gets the first failure of the newest record, or null if no record can be read.</summary>
+    /// <summary>Gets the newest record's first unanswered failure, or else its first. It is null without a readable record.</summary>
     public Failure? Failure { get; internal set; }
 
     internal StreamPath Location => location;
@@ -30,8 +31,14 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 
     internal bool IsFailed => location.IsFailed;
 
-    /// <summary>Gets whether the batch is queued, and later events of its stream wait for it.</summary>
-    internal bool IsBlocking { get; set; }
+    /// <summary>Gets whether the batch is queued, and a silo has recorded that a subscriber fails to handle it.</summary>
+    internal bool IsBlocking => !IsFailed && Records.Count > 0 && !IsWaiting;
+
+    /// <summary>
+    /// Gets whether the batch is queued for a subscriber that does not answer. That says nothing against the batch, because the
+    /// handler may be slow, or hang on an earlier one.
+    /// </summary>
+    internal bool IsWaiting => !IsFailed && Failure?.IsUnanswered() == true;
 
     /// <summary>Gets the paths of the batch's records, from the oldest to the newest.</summary>
     internal IReadOnlyList<string> Records { get; set; } = [];

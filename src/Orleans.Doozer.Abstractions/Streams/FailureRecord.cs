@@ -7,7 +7,7 @@ namespace Orleans.Doozer;
 /// <summary>Why a batch has failed. The names are stored.</summary>
 internal enum FailureCause
 {
-    /// <summary>The subscriber has thrown or timed out in all attempts.</summary>
+    /// <summary>The subscriber has thrown, or the call has failed.</summary>
     Error,
 
     /// <summary>The subscriber has rejected the batch, or the events' type or the stream's key does not fit it.</summary>
@@ -24,6 +24,9 @@ internal enum FailureCause
 
     /// <summary>The subscriber has not answered yet. Only a batch that is still queued has this cause.</summary>
     Slow,
+
+    /// <summary>The subscriber has not answered within the response timeout. Its handler may still be running.</summary>
+    TimedOut,
 }
 
 /// <summary>The failure of one subscriber, or of a file that has none.</summary>
@@ -31,10 +34,23 @@ internal sealed record Failure(
     FailureCause Cause, string Reason, string? Subscriber = null, int Attempts = 0, string? StackTrace = null)
 {
     private const int MaxTextLength = 1000;
+    private const string Ellipsis = "...";
 
-    // Encoding replaces the half of a surrogate pair that the cut may leave.
-    public static string Shorten(string text) =>
-        Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text[..Math.Min(text.Length, MaxTextLength)]));
+    /// <summary>Limits a text's length, and marks a cut with an ellipsis.</summary>
+    public static string Shorten(string text) => Shorten(text, MaxTextLength);
+
+    /// <inheritdoc cref="Shorten(string)"/>
+    public static string Shorten(string text, int maxLength)
+    {
+        if (text.Length > maxLength)
+        {
+            var length = maxLength - Ellipsis.Length;
+            text = text[..(char.IsLowSurrogate(text[length]) ? length - 1 : length)] + Ellipsis;
+        }
+
+        // Encoding replaces an unpaired surrogate, which JSON cannot hold.
+        return Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text));
+    }
 
     public override string ToString() => Subscriber is null ? Reason : $"{Subscriber}: {Reason}";
 }

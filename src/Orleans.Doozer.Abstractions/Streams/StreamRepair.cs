@@ -11,8 +11,8 @@ internal sealed class StreamRepair(
     Func<DoozerTransaction, CancellationToken, Task<bool>> commitAsync)
 {
     public const string RetryWarning =
-        "A retried batch is a new event: it reaches all current subscribers of its stream, after newer events, and a part of it "
-        + "that was already applied may be applied again.";
+        "A retried batch is a new event: subscribers that have already handled it get it again, after newer events, and may apply "
+        + "it twice.";
 
     // The values of a transaction count against MaxValueBytes together. A larger batch gets a transaction of its own.
     private const int MaxGroupBytes = 64 << 10;

@@ -16,16 +16,9 @@ internal sealed class StreamReport
         var first = batches.Find(static batch => !batch.IsFailed);
         Age = StreamTotals.AgeOf(first?.Published, now);
         Blocker = batches.Find(static batch => batch.IsBlocking);
+        Stuck = Blocker ?? batches.Find(static batch => batch.IsWaiting);
         IsDelayed = StreamTotals.IsDelay(Age);
-
-        // A nearly full store and an earlier release have no records, but it is always a stream's first batch that holds it up.
-        if (Blocker is null && IsDelayed && StreamName.IsKnown(stream))
-        {
-            Blocker = first;
-            first!.IsBlocking = true;
-        }
-
-        LastFailure = Blocker?.Failure ?? batches.FindLast(static batch => batch.Failure is not null)?.Failure;
+        LastFailure = Stuck?.Failure ?? batches.FindLast(static batch => batch.Failure is not null)?.Failure;
     }
 
     public string Service => Files.Service;
@@ -38,7 +31,7 @@ internal sealed class StreamReport
     /// <summary>Gets the first of <c>blocked</c>, <c>failed</c>, <c>delayed</c> and <c>queued</c> that applies.</summary>
     public string Status => this switch
     {
-        { Blocker.Records.Count: > 0 } => "blocked",
+        { Stuck: not null } => "blocked",
         { Failed: > 0 } => "failed",
         { IsDelayed: true } => "delayed",
         _ => "queued",
@@ -72,7 +65,10 @@ internal sealed class StreamReport
 
     internal BatchReport? Blocker { get; }
 
+    /// <summary>Gets the <see cref="Blocker"/>, or else the first batch that waits for an answer.</summary>
+    internal BatchReport? Stuck { get; }
+
     internal Failure? LastFailure { get; }
 
-    internal bool NeedsAttention => Blocker is not null || Failed > 0 || IsDelayed;
+    internal bool NeedsAttention => Stuck is not null || Failed > 0 || IsDelayed;
 }

@@ -100,21 +100,15 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
     // One hanging subscriber can delay thousands of streams, which must not hide the few that have a known cause.
     private static int RankOf(StreamReport report) => report switch
     {
-        { Blocker.Records.Count: > 0 } => 0,
+        { Stuck: not null } => 0,
         { Failed: > 0 } => 1,
         _ => 2,
     };
 
-    private static Failure Summarize(Failure failure)
+    private static Failure Summarize(IReadOnlyList<Failure> failures)
     {
-        var reason = failure.Reason;
-        if (reason.Length > MaxReasonLength)
-        {
-            var length = char.IsLowSurrogate(reason[MaxReasonLength]) ? MaxReasonLength - 1 : MaxReasonLength;
-            reason = reason[..length] + "...";
-        }
-
-        return failure with { Reason = reason, StackTrace = null };
+        var failure = failures.FirstOrDefault(FailureHints.IsUnanswered) ?? failures[0];
+        return failure with { Reason = Failure.Shorten(failure.Reason, MaxReasonLength), StackTrace = null };
     }
 
     private void AddRecord(StreamPath path, DoozerEntry file)
@@ -130,7 +124,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         records.Paths.Add(file.Path);
         var record = ReadRecord(file, decode);
         records.Published = record?.Published;
-        records.Failure = record?.Failures is [var first, ..] ? Summarize(first) : null;
+        records.Failure = record?.Failures is [_, ..] failures ? Summarize(failures) : null;
     }
 
     private void AttachRecords(BatchReport batch)
@@ -140,7 +134,6 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
             batch.Records = records.Paths;
             batch.Failure = records.Failure;
             batch.Published = records.Published ?? batch.Published;
-            batch.IsBlocking = !batch.IsFailed;
         }
     }
 

@@ -149,6 +149,45 @@ public sealed class StreamsCommandTests : EncryptionTest
     }
 
     [Fact]
+    public async Task Commands_HandlerStillHangsOnAFailedBatch_AdviseARestartAndSpareTheNextBatch()
+    {
+        string hung = await FailAsync(await PublishAsync("a"), "the handler hangs", FailureCause.TimedOut);
+        string next = await BlockAsync(await PublishAsync("a"), "no answer yet", FailureCause.Slow);
+
+        CommandResult failed = await RunAsync("streams", "show", IdOf(hung));
+        CommandResult[] results =
+        [
+            await RunAsync("streams"), await RunAsync("streams", "show", IdOf(next)),
+            await RunAsync("streams", "discard", "orders/a", "--force"),
+            await RunAsync("streams", "discard", "orders/a", "--force"), await RunAsync("streams", "discard", IdOf(next)),
+        ];
+
+        Assert.All(
+            [failed, .. results[..4]], result => Assert.Contains("restarting its silo", result.Error, StringComparison.Ordinal));
+        Assert.All(results, result => Assert.DoesNotMatch($"streams (show|discard) {IdOf(next)}", result.Error));
+        Assert.Equal([0, 0, 0, 1, 2], results.Select(result => result.ExitCode));
+        Assert.True(Store.Current.Stat(next).IsFile);
+    }
+
+    [Fact]
+    public async Task Retry_OneBatch_WarnsBeforeItWritesAndNamesTheNewId()
+    {
+        string id = IdOf(await FailAsync(await PublishAsync("a"), "no tax rate"));
+
+        CommandResult[] previews = [await RunAsync("streams", "show", id), await RunAsync("streams", "retry", id, "--dry-run")];
+        CommandResult retry = await RunAsync("streams", "retry", id);
+        CommandResult missing = await RunAsync("streams", "show", id);
+
+        Assert.All(previews, result => Assert.Contains("already handled it get it again", result.Error, StringComparison.Ordinal));
+        Assert.EndsWith($"its new ID is {IdOf(Assert.Single(ListFiles()).Path)}\n", retry.Error, StringComparison.Ordinal);
+        Assert.Contains("discarded, or retried", missing.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task List_NoStreamHasBatches_SaysSo() =>
+        Assert.Contains("no stream with queued or failed batches", (await RunAsync("streams")).Error, StringComparison.Ordinal);
+
+    [Fact]
     public async Task Discard_BatchFailsMeanwhile_DeletesItFromFailed()
     {
         string path = await BlockAsync(await PublishAsync("a"), "no tax rate");
@@ -245,8 +284,8 @@ public sealed class StreamsCommandTests : EncryptionTest
         .. Serializer.SerializeToArray(events),
     ];
 
-    private static byte[] Record(string reason, int events) => new FailureRecord(
-        "orders", null, null, [new(FailureCause.Error, reason, "billing", 5, reason)],
+    private static byte[] Record(string reason, int events, FailureCause cause) => new FailureRecord(
+        "orders", null, null, [new(cause, reason, "billing", 5, reason)],
         [.. Enumerable.Repeat(new EventText("Order", JsonSerializer.SerializeToElement(new { Amount = reason })), events)])
         .ToJson();
 
@@ -263,19 +302,19 @@ public sealed class StreamsCommandTests : EncryptionTest
 
     private Task<string> PublishAsync(string key) => AppendAsync(Files.QueueOf(0), Batch(key, ["event"]));
 
-    private async Task<string> BlockAsync(string queued, string reason)
+    private async Task<string> BlockAsync(string queued, string reason, FailureCause cause = FailureCause.Error)
     {
-        await AppendAsync(Files.BlockagesOf(queued), Record(reason, events: 1));
+        await AppendAsync(Files.BlockagesOf(queued), Record(reason, events: 1, cause));
         return queued;
     }
 
-    private async Task<string> FailAsync(string queued, string reason)
+    private async Task<string> FailAsync(string queued, string reason, FailureCause cause = FailureCause.Error)
     {
         ReadOnlyMemory<byte> value = Store.Current.GetEntry(queued)!.Value;
         int events = WireJson.ReadEvents(BatchHeader.TryRead(value)!.Value.Events).Events.Count;
         await CommitAsync(
             new(WriteKind.Delete, queued), new(WriteKind.Set, Files.FailedPathOf(queued), value),
-            new(WriteKind.Append, Files.ReasonsOf(queued), Record(reason, events)));
+            new(WriteKind.Append, Files.ReasonsOf(queued), Record(reason, events, cause)));
         return Files.FailedPathOf(queued);
     }
 

@@ -1,5 +1,7 @@
 using System.Runtime.Serialization;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.Doozer.Integration.Tests;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
@@ -80,6 +82,47 @@ public sealed class StreamFailureRecordTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Ci)]
+    public async Task Subscriber_Hangs_HasAShortReasonThatNamesItsSilo()
+    {
+        await using var application = new StreamApplication
+        {
+            AttemptTime = TimeSpan.FromMilliseconds(100),
+            AddToSilo = silo => silo.AddDoozerStreams(Provider, streams => streams.MaxAttempts = 1).Services
+                .PostConfigure<SiloMessagingOptions>(messages => messages.ResponseTimeout = TimeSpan.FromSeconds(5)),
+        };
+        await application.StartAsync();
+        application.Inbox.Work = (_, _) => application.Inbox.Gate.Task;
+
+        await application.PublishAsync(["key"], [0]);
+
+        var (cause, _, reason) = await application.UntilFailureAsync();
+        var silo = application.Cluster.Node(0).Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
+        Assert.Equal(("TimedOut", $"the handler hangs or is too slow on the silo {silo}: the call has timed out"), (cause, reason));
+        Assert.DoesNotContain("stackTrace", Assert.Single(await application.ReadReasonsAsync()).GetRawText());
+    }
+
+    [Theory]
+    [Trait(Tier.Name, Tier.Ci)]
+    [InlineData("the database is slow")]
+    [InlineData("Response did not arrive on time in '00:00:30' for message: 'Request [S127.0.0.1:1:2 a/1]->[S127.0.0.1:1:2 b/1] I")]
+    public async Task Subscriber_ThrowsATimeoutOfItsOwn_IsNotReportedAsHanging(string message)
+    {
+        await using var application = new StreamApplication
+        {
+            AttemptTime = TimeSpan.FromMilliseconds(100),
+            AddToSilo = silo => silo.AddDoozerStreams(Provider, streams => streams.MaxAttempts = 1),
+        };
+        await application.StartAsync();
+        application.Inbox.Work = (_, _) => throw new TimeoutException(message);
+
+        await application.PublishAsync(["key"], [0]);
+
+        var (cause, _, reason) = await application.UntilFailureAsync();
+        Assert.Equal(("Error", $"System.TimeoutException: {message}"), (cause, reason));
+    }
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Ci)]
     public async Task Cleanup_AReaderHasLeftRecords_DeletesOnlyThoseWithoutABatch()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1);
@@ -124,7 +167,9 @@ public sealed class StreamFailureRecordTests
         var error = Assert.Throws<SerializationException>(
             () => DoozerStreamBatch.Parse(file, Batches.Serializer).GetEvents<object>().ToList());
 
-        Assert.Contains("renamed", error.Message);
+        var reason = Answer.Failed(error).Reason;
+        Assert.Contains("renamed", reason[..50]);
+        Assert.DoesNotContain("doozer", reason);
         Assert.IsType<FormatException>(error.InnerException);
     }
 

@@ -168,6 +168,26 @@ public sealed class StreamRouteTests : TenantSiteTest
         Assert.Equal($"{5 - ids.Count} 0 0", Fields(result, "done", "gone", "remaining"));
     }
 
+    [Theory]
+    [InlineData(null, "queued")]
+    [InlineData("Slow", "waiting")]
+    [InlineData("TimedOut", "waiting")]
+    public async Task Discard_OldBacklogHasNoFailingSubscriber_KeepsIt(string? cause, string state)
+    {
+        Store.WallMs = DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeMilliseconds();
+        Add("orders 1");
+        if (cause is not null)
+        {
+            AddRecord($"{Root}/blocked", "no answer", "null", cause);
+        }
+
+        await SignInAsync(Token);
+
+        Assert.Equal("0", Fields(await PostAsync($"{Orders}&command=discard"), "done"));
+        Assert.Equal(state, await ListAsync(Orders, "batches", "state"));
+        Assert.Equal(cause is null ? "" : "1", await ListAsync($"{Orders}&problems=true", "batches", "id"));
+    }
+
     [Fact]
     public async Task Discard_BatchesArriveAfterTheGivenRevision_KeepsThem()
     {
@@ -304,10 +324,10 @@ public sealed class StreamRouteTests : TenantSiteTest
         AddRecord($"{Root}/blocked", reason, "null");
     }
 
-    private void AddRecord(string directory, string reason, string events) => Store.Set(
+    private void AddRecord(string directory, string reason, string events, string cause = "Error") => Store.Set(
         $"{directory}/0/{_batches:D16}/1",
         $$"""
-        {"failures":[{"cause":"Error","reason":"{{reason}}","subscriber":"billing/1","stackTrace":"at Bill()"}],
+        {"failures":[{"cause":"{{cause}}","reason":"{{reason}}","subscriber":"billing/1","stackTrace":"at Bill()"}],
         "events":{{events}}}
         """);
 

@@ -1,3 +1,6 @@
+using System.Runtime.Serialization;
+using System.Text.RegularExpressions;
+
 namespace Orleans.Doozer.Streaming;
 
 /// <summary>How a call to a subscriber has ended.</summary>
@@ -26,7 +29,7 @@ internal enum AnswerKind
 }
 
 /// <summary>The result of a call, with the reason that a failed batch keeps.</summary>
-internal sealed record Answer(AnswerKind Kind, string Reason = "", Exception? Exception = null)
+internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Exception? Exception = null)
 {
     public static Answer Handled { get; } = new(AnswerKind.Handled);
 
@@ -34,11 +37,20 @@ internal sealed record Answer(AnswerKind Kind, string Reason = "", Exception? Ex
 
     public static Answer Missing { get; } = new(AnswerKind.Missing);
 
-    public static Answer Failed(Exception exception) =>
-        new(AnswerKind.Failed, $"{exception.GetType()}: {exception.Message}", exception);
+    // Lists show only the start of a reason, which the long name of a SerializationException would fill.
+    public static Answer Failed(Exception exception) => new(
+        AnswerKind.Failed,
+        exception is SerializationException ? exception.Message : $"{exception.GetType()}: {exception.Message}",
+        exception);
 
     public Failure ToFailure(Subscription subscription, int failedAttempts)
     {
+        var subscriber = Failure.Shorten(subscription.Name);
+        if (DescribeTimeout(subscription.Subscriber) is { } timeout)
+        {
+            return new(FailureCause.TimedOut, timeout, subscriber, failedAttempts);
+        }
+
         var cause = Kind switch
         {
             AnswerKind.Rejected => FailureCause.Rejected,
@@ -47,6 +59,32 @@ internal sealed record Answer(AnswerKind Kind, string Reason = "", Exception? Ex
             _ => FailureCause.Error,
         };
         var trace = Exception is null ? null : Failure.Shorten(Exception.ToString());
-        return new(cause, Failure.Shorten(Reason), Failure.Shorten(subscription.Name), failedAttempts, trace);
+        return new(cause, Failure.Shorten(Reason), subscriber, failedAttempts, trace);
+    }
+
+    [GeneratedRegex(@"^Response did not arrive on time .*?\]->\[(?:S(?<silo>\S+):-?\d+)? ")]
+    private static partial Regex ResponseTimeout();
+
+    /// <summary>
+    /// Describes a timeout of the call to the subscriber, or returns null. Only Orleans' message names the silo, and tells this
+    /// timeout from one that the handler has thrown. Delivery does not depend on the result.
+    /// </summary>
+    private string? DescribeTimeout(GrainId subscriber)
+    {
+        if (Exception is not TimeoutException { Message: var message })
+        {
+            return null;
+        }
+
+        var match = ResponseTimeout().Match(message);
+        if (!match.Success || !message.AsSpan(match.Length).StartsWith($"{subscriber}]", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        // The silo in a call to a client is only its gateway.
+        var silo = match.Groups["silo"];
+        var place = silo.Success && !subscriber.IsClient() ? $" on the silo {silo.Value}" : "";
+        return $"the handler hangs or is too slow{place}: the call has timed out";
     }
 }

@@ -50,8 +50,8 @@ internal static class StreamParameters
             : throw ViewerException.BadRequest($"{file} is not the path of a batch; send a path that GET /api/stream lists");
     }
 
-    public static ViewerException Missing(StreamPath batch) => ViewerException.NotFound(
-        $"there is no batch {BatchReport.IdOf(batch.Name)}; it may have been delivered, retried or discarded");
+    public static ViewerException Missing(StreamPath batch) =>
+        ViewerException.NotFound(FailureHints.DescribeMissing(BatchReport.IdOf(batch.Name)));
 
     private static bool IsShortened(string? name) => name?.Contains(StreamReplies.HashMark, StringComparison.Ordinal) == true;
 }

@@ -22,7 +22,7 @@ public sealed class StreamSurveyTests
         Gen.Shuffle(files).Seeded().Sample(
             shuffled => Assert.Equal(
                 [
-                    "orders/stuck blocked 2 0 9 7 new", "orders/bad failed 0 1   no tax rate", "orders/idle delayed 1 0 61 5 ",
+                    "orders/stuck blocked 2 0 9 7 new", "orders/bad failed 0 1   no tax rate", "orders/idle delayed 1 0 61  ",
                     "orders/busy queued 1 0 60  ",
                 ],
                 Survey(shuffled).Select(each => string.Join(
@@ -54,7 +54,8 @@ public sealed class StreamSurveyTests
     [Theory]
     [InlineData("orders/a", false, "1 2")]
     [InlineData("orders/a", true, "1 2 3")]
-    [InlineData("orders/late", false, "4")]
+    [InlineData("orders/late", false, "")]
+    [InlineData("orders/late", true, "4 5")]
     [InlineData("orders/busy", false, "")]
     [InlineData("3", false, "3")]
     [InlineData($"{Root}/0/01", false, "1")]
@@ -74,6 +75,31 @@ public sealed class StreamSurveyTests
 
         Assert.Equal(ids, string.Join(' ', selected.Select(each => each.Batch.Id).Order()));
     }
+
+    [Theory]
+    [InlineData("""[{"cause":"Slow","reason":"slow"}]""", "waiting")]
+    [InlineData("""[{"cause":"TimedOut","reason":"hangs"}]""", "waiting")]
+    [InlineData("""[{"cause":"Rejected","reason":"bad"},{"cause":"Slow","reason":"slow"}]""", "waiting")]
+    [InlineData("junk", "blocking")]
+    public void Discard_NoReasonIsKnownAgainstABatch_TakesItOnlyByIdOrWithTheBacklog(string failures, string state)
+    {
+        var streams = Survey(
+            Batch("0/02", "a", age: 90), File("blocked/0/02/09", Encoding.UTF8.GetBytes($$"""{"failures":{{failures}}}""")));
+        var stream = new StreamSelector(Stream: "orders/a");
+
+        Assert.Equal(("blocked", state), (streams[0].Status, streams[0].Batches[0].State));
+        Assert.Equal(state == "waiting", streams[0].BlockedBy is null);
+        Assert.Empty(stream.FindToDiscard(streams, includesQueued: false));
+        Assert.Single(stream.FindToDiscard(streams, includesQueued: true));
+        Assert.Single(new StreamSelector(Batch: "2").FindToDiscard(streams, includesQueued: false));
+    }
+
+    [Theory]
+    [InlineData("12345678", "12345678")]
+    [InlineData("123456789", "12345...")]
+    [InlineData("1234\U0001F600789", "1234...")]
+    public void Shorten_Text_MarksACutAndKeepsWholeCharacters(string text, string expected) =>
+        Assert.Equal(expected, Failure.Shorten(text, 8));
 
     [Fact]
     public void Name_OfAnyStream_IsOneSafeWordThatSelectsIt() =>

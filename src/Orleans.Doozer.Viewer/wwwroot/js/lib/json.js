@@ -48,6 +48,16 @@ export function prettyJson(text) {
 }
 
 /**
+ * Replaces the \u escapes that JSON does not require by their characters. The text may be truncated.
+ * @param {string} text
+ * @returns {string}
+ */
+export function unescapeJson(text) {
+    // The second alternative consumes an escaped backslash, so that a "u" after it starts no escape.
+    return text.replace(/(?:\\u[\da-fA-F]{4})+|\\\\/g, (run) => JSON.stringify(JSON.parse(`"${run}"`)).slice(1, -1));
+}
+
+/**
  * The parts of one line of pretty JSON, with what each is.
  * @param {string} line
  */

@@ -58,7 +58,9 @@ export class BatchCard {
         redraw(this.badge, [state], () => [createBadge(state)]);
         redraw(this.reason, [failure], () => [visible([failure?.subscriber, failure?.reason].filter(Boolean).join(': '))]);
         set(this.reason, 'hidden', failure === undefined || this.#isOpen);
-        set(this.buttons, 'hidden', !report.writable);
+
+        // Discarding a batch that waits for its subscriber would lose its events, and release nothing.
+        set(this.buttons, 'hidden', !report.writable || state === 'waiting');
         set(this.retry, 'hidden', state !== 'failed');
         const files = JSON.stringify([batch.path, batch.record, state]);
         if (this.#isOpen && files !== this.#requested) {
@@ -132,7 +134,7 @@ function describeDiscard({ state, failure }, { stream }) {
     }
 
     // Without a readable record, the subscriber of a blocking batch may hang too.
-    if (failure?.unanswered ?? state === 'blocking') {
+    if (failure === undefined && state === 'blocking') {
         sentences.push(` ${HANG_ADVICE}`);
     }
     return sentences;

@@ -3,7 +3,7 @@
 
 import { h } from '../../lib/dom.js';
 import { integer, plural } from '../../lib/format.js';
-import { prettyJson } from '../../lib/json.js';
+import { prettyJson, unescapeJson } from '../../lib/json.js';
 import { link } from '../../lib/paths.js';
 import { visible, visibleText } from '../../lib/visible.js';
 import { describeCause, HANG_ADVICE } from './stream-words.js';
@@ -27,7 +27,7 @@ import { describeCause, HANG_ADVICE } from './stream-words.js';
 
 const WITHOUT_RECORD = new Map([
     ['failed', "No cause is recorded. The silos' logs have it, in an error that names this batch's path."],
-    ['blocking', "No cause is recorded. Check that the application's silos run and add this provider, and read their logs."],
+    ['blocking', "No cause is recorded. The silos' logs have it."],
 ]);
 
 /**
@@ -48,8 +48,9 @@ export function describeBatch({ path, command, traceId, failures, encrypted, pro
         ...failures.map(describeFailure),
         failures.length === 0 && WITHOUT_RECORD.has(state) && h('p', { class: 'notice warning' }, WITHOUT_RECORD.get(state)),
         state === 'blocking' && h('p', {}, 'The silos keep trying to deliver this batch. After the last attempt, '
-            + 'it is kept as failed, and its stream continues. To continue sooner, repair the subscriber'
-            + (failures.some((failure) => failure.unanswered) ? '.' : ', or discard the batch.')),
+            + 'it is kept as failed, and its stream continues. To continue sooner, repair the subscriber, or discard the batch.'),
+        state === 'waiting' && h('p', {}, 'This batch waits for its subscriber, whose handler may be busy with an earlier batch. '
+            + 'After the last attempt, it is kept as failed.'),
         count > 0 && h('h3', {}, plural(count, 'event')),
         problem !== undefined && h('p', { class: 'notice warning' }, visible(`Events are missing: ${problem}.`)),
         count > 0 && !hasNames && h('p', {}, 'The fields are shown by their IDs instead of their names.',
@@ -82,7 +83,7 @@ function describeFailure({ cause, reason, subscriber, attempts, unanswered, stac
 function describeEvent({ type, json }) {
     return h('div', { 'data-testid': 'batch-event' },
         type !== undefined && h('p', { class: 'code' }, visible(type)),
-        describeLines(prettyJson(json) ?? json));
+        describeLines(unescapeJson(prettyJson(json) ?? json)));
 }
 
 /**

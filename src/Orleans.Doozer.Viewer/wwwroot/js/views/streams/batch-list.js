@@ -12,7 +12,7 @@ import { BatchCard } from './batch-card.js';
 import { redraw } from './redraw.js';
 import { DISCARD_WARNING, Repairs } from './repair.js';
 import { createBatchFeed, ENTRIES_MAX } from './stream-feeds.js';
-import { countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined } from './stream-words.js';
+import { countBatches, createBadge, describeEncryption, describeProvider, describeUnexamined, HANG_ADVICE } from './stream-words.js';
 
 /**
  * @typedef {import('./stream-feeds.js').StreamName} StreamName
@@ -35,14 +35,14 @@ export class BatchList {
     /** @param {import('../../main.js').App} app */
     constructor(app) {
         this.app = app;
-        this.filter = new ListFilter('Search by batch ID', 'Only blocking and failed batches', () => this.feed.refresh());
+        this.filter = new ListFilter('Search by batch ID', 'Only batches that need attention', () => this.feed.refresh());
         this.feed = this.#createFeed();
         this.repairs = new Repairs(app.http, () => this.feed.refresh());
         this.summary = new Summary(app.health, { 'data-testid': 'stream-summary' });
         this.retryFailed = this.repairs.createButton('Retry failed', 'retry',
             () => this.#describeFailed(this.feed.list.retryWarning));
         this.discardFailed = this.repairs.createButton('Discard failed', 'discard', () => this.#describeFailed(DISCARD_WARNING));
-        this.discardAll = this.repairs.createButton('Discard all', 'discard', () => this.#describeAll());
+        this.discardAll = this.repairs.createButton('Discard all, including healthy', 'discard', () => this.#describeAll());
         const buttons = h('div', { class: 'stream-actions' }, this.retryFailed, this.discardFailed, this.discardAll);
         this.element = h('div', { class: 'page streams' },
             h('p', {}, h('a', { href: '/streams' }, 'All streams')),
@@ -115,13 +115,15 @@ export class BatchList {
     /** @returns {Request} */
     #describeAll() {
         const { stream, at } = this.feed.list;
-        const { backlog = 0, failed = 0 } = stream ?? {};
+        const { backlog = 0, failed = 0, blockedBy } = stream ?? {};
         return {
             subject: countBatches(backlog + failed),
             scope: [
                 `This takes ${integer(backlog)} queued and ${integer(failed)} failed batches of `, this.#describeName(), ', ',
                 h('strong', {}, 'including healthy ones that only wait for their turn'),
-                '. To keep those, cancel, and discard only the blocking batch. Batches that are published from now on stay.',
+                ', as ', h('code', {}, 'doozer streams discard --queued'), ' does. ',
+                blockedBy !== undefined && 'To keep those, cancel, and discard only the blocking batch. ',
+                'Batches that are published from now on stay.',
                 this.#describeUncounted(),
             ],
             warning: DISCARD_WARNING,
@@ -154,8 +156,26 @@ function describeStream(stream, unknown) {
     if (stream === undefined) {
         return unknown === '' ? 'This stream has no queued or failed events.' : '';
     }
-    const { backlog, failed, age, blockedBy } = stream;
+    const { status, backlog, failed, age, blockedBy } = stream;
     const oldest = age === undefined ? '' : ` The oldest has been queued for ${about(age)}.`;
-    const blocker = blockedBy === undefined ? '' : ` Batch ${blockedBy} blocks the later events of its stream.`;
-    return `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.${oldest}${blocker} `;
+    return `${countBatches(backlog, 'queued')}, ${integer(failed)} failed.${oldest}${describeDelay(status, blockedBy)} `;
+}
+
+/**
+ * @param {string} status
+ * @param {string | undefined} blockedBy
+ * @returns {string}
+ */
+function describeDelay(status, blockedBy) {
+    if (blockedBy !== undefined) {
+        return ` Batch ${blockedBy} blocks the later events of its stream.`;
+    }
+    if (status === 'blocked') {
+        return ` A subscriber does not answer. ${HANG_ADVICE}`;
+    }
+    if (status === 'delayed') {
+        return " No cause is recorded. If the backlog does not shrink, check that the application's silos run and add this "
+            + 'provider, and read their logs.';
+    }
+    return '';
 }

@@ -12,6 +12,7 @@ const BADGES = new Map([
     ['blocked', ['Blocked', 'bad']],
     ['blocking', ['Blocking', 'bad']],
     ['failed', ['Failed', 'bad']],
+    ['waiting', ['Waiting', 'warn']],
     ['delayed', ['Delayed', 'warn']],
     ['queued', ['Queued', 'active']],
 ]);
@@ -23,9 +24,10 @@ const CAUSES = new Map([
     ['absent', 'No active silo has the class of the subscriber. Deploy that class, or retire the subscriber.'],
     ['unreadable', 'The file is not a batch, or the silos cannot decrypt it.'],
     ['slow', 'The call to the subscriber is still running, or waits for its turn.'],
+    ['timedOut', 'The subscriber did not answer within the response timeout.'],
 ]);
 
-export const HANG_ADVICE = 'If the subscriber hangs, restart its silo: discarding a batch does not interrupt a running call.';
+export const HANG_ADVICE = 'If the handler hangs, restart its silo to release it. A discard interrupts no running handler.';
 
 /**
  * @param {string} state
