@@ -31,6 +31,8 @@ internal sealed class MovedStorage(IGrainStorage doozer, CopyGate gate)
     public IAsyncEnumerable<T> ScanAsync<T>(string grainPrefix, CancellationToken cancellationToken) =>
         ((IDoozerGrainStorage)doozer).ScanAsync<T>(grainPrefix, cancellationToken);
 
+    public string PathOf(GrainId grain, string stateName) => ((IDoozerGrainStorage)doozer).PathOf(grain, stateName);
+
     public void Attach(IGrainContext activation, string stateName, IJointState state) =>
         ((IDoozerGrainStorage)doozer).Attach(activation, stateName, state);
 

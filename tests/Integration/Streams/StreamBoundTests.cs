@@ -187,8 +187,11 @@ public sealed class StreamBoundTests
         Assert.Equal(DoozerErrorCode.LimitExceeded, await WriteAsync(marks[^1]));
         Assert.Equal(DoozerErrorCode.None, await WriteAsync(marks[^2]));
 
-        async Task<DoozerErrorCode> WriteAsync(DoozerTransaction transaction) =>
-            (await store.WriteAsTokenAsync("shop", new(store.NewRequestId(), transaction))).Error;
+        async Task<DoozerErrorCode> WriteAsync(DoozerTransaction transaction)
+        {
+            var request = new WriteRequest(store.NewRequestId(), transaction) { Author = AuthorName.OfToken("shop") };
+            return (await store.WriteAsTokenAsync("shop", request)).Error;
+        }
     }
 
     [Fact]

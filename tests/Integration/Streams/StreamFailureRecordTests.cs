@@ -97,7 +97,7 @@ public sealed class StreamFailureRecordTests
 
         var (cause, _, reason) = await application.UntilFailureAsync();
         var silo = application.Cluster.Node(0).Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
-        Assert.Equal(("TimedOut", $"the handler hangs or is too slow on the silo {silo}: the call has timed out"), (cause, reason));
+        Assert.Equal(("TimedOut", $"the handler hangs or is too slow; its silo is {silo}"), (cause, reason));
         Assert.DoesNotContain("stackTrace", Assert.Single(await application.ReadReasonsAsync()).GetRawText());
     }
 

@@ -46,9 +46,9 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
     public Failure ToFailure(Subscription subscription, int failedAttempts)
     {
         var subscriber = Failure.Shorten(subscription.Name);
-        if (DescribeTimeout(subscription.Subscriber) is { } timeout)
+        if (IsTimeoutOf(subscription.Subscriber))
         {
-            return new(FailureCause.TimedOut, timeout, subscriber, failedAttempts);
+            return new(FailureCause.TimedOut, "the handler hangs or is too slow", subscriber, failedAttempts);
         }
 
         var cause = Kind switch
@@ -62,29 +62,15 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
         return new(cause, Failure.Shorten(Reason), subscriber, failedAttempts, trace);
     }
 
-    [GeneratedRegex(@"^Response did not arrive on time .*?\]->\[(?:S(?<silo>\S+):-?\d+)? ")]
+    [GeneratedRegex(@"^Response did not arrive on time .*?\]->\[\S* ")]
     private static partial Regex ResponseTimeout();
 
     /// <summary>
-    /// Describes a timeout of the call to the subscriber, or returns null. Only Orleans' message names the silo, and tells this
-    /// timeout from one that the handler has thrown. Delivery does not depend on the result.
+    /// Determines whether the call to the subscriber has timed out. Only Orleans' message tells that from a timeout that the
+    /// handler has thrown. Delivery does not depend on the result.
     /// </summary>
-    private string? DescribeTimeout(GrainId subscriber)
-    {
-        if (Exception is not TimeoutException { Message: var message })
-        {
-            return null;
-        }
-
-        var match = ResponseTimeout().Match(message);
-        if (!match.Success || !message.AsSpan(match.Length).StartsWith($"{subscriber}]", StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        // The silo in a call to a client is only its gateway.
-        var silo = match.Groups["silo"];
-        var place = silo.Success && !subscriber.IsClient() ? $" on the silo {silo.Value}" : "";
-        return $"the handler hangs or is too slow{place}: the call has timed out";
-    }
+    private bool IsTimeoutOf(GrainId subscriber) =>
+        Exception is TimeoutException { Message: var message }
+        && ResponseTimeout().Match(message) is { Success: true } match
+        && message.AsSpan(match.Length).StartsWith($"{subscriber}]", StringComparison.Ordinal);
 }
