@@ -54,7 +54,7 @@ internal static class OfflineDump
         var count = 0;
         foreach (var file in files)
         {
-            DumpFormat.Write(text, file.Path, file.Value.Span);
+            DumpFormat.Write(text, file.Path, DumpedState.Expand(file.Path, file.Value).Span);
             count++;
             await text.FlushIfLargeAsync(cancellationToken);
         }

@@ -44,24 +44,26 @@ public static class EmbeddedDoozerExtensions
 
         builder.Services.AddDoozerClient();
         AddMissingProviders(builder);
-        AddStorageDefaults(builder, sectionName);
+        AddStorageDefaults(builder.Services, EmbeddedNode.ReadStateEncoding(builder, sectionName));
         return builder;
     }
 
     private static SettingsHealthCheck CheckSettings(IServiceProvider silo) =>
         new(DoozerConfigurationProvider.FindAll(silo.GetService<IConfiguration>()));
 
-    private static void AddStorageDefaults(ISiloBuilder builder, string sectionName)
+    internal static void AddStorageDefaults(IServiceCollection services, (bool? Compress, bool Encrypt) encoding)
     {
-        var (compress, encrypt) = EmbeddedNode.ReadStateEncoding(builder, sectionName);
         var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, options =>
         {
-            options.Compress = compress;
-            options.Encrypt = encrypt;
+            options.Encrypt = encoding.Encrypt;
+            if (encoding.Compress is { } isOn)
+            {
+                options.Compress = isOn;
+            }
         });
 
         // A storage's own options must win, even if it was added earlier.
-        builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(defaults));
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(defaults));
     }
 
     private static void AddMissingProviders(ISiloBuilder builder)

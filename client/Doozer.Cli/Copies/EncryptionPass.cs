@@ -34,6 +34,12 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
     /// <summary>Whether a file that was not encrypted is now to be encrypted.</summary>
     internal bool ReplacesPlaintext { get; private set; }
 
+    /// <summary>What the unencrypted states have gained by compression, which a storage loses by default when it encrypts.</summary>
+    internal long CompressionGainBytes { get; private set; }
+
+    /// <summary>The number of those states that fit only with compression once they are encrypted.</summary>
+    internal int NeedCompression { get; private set; }
+
     /// <summary>Returns the write that a file needs, or null.</summary>
     internal TreeEdit? Plan(SnapshotFile file)
     {
@@ -76,6 +82,10 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         else if (key != targetKey)
         {
             value = codec.Encrypt(file.Path, value);
+            if (storage is not null && ValueCodec.IsCompressed(file.Value.Span))
+            {
+                CountCompression(value.Length + ((plain.Length - file.Value.Length) * 4L / 3), value.Length);
+            }
         }
 
         if (value.Span.SequenceEqual(file.Value.Span))
@@ -94,6 +104,15 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         storage?.AddEdit();
         ReplacesPlaintext |= key is null && targetKey is not null;
         return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision) { Deadline = file.Lease };
+    }
+
+    private void CountCompression(long bytesWithout, int bytesWith)
+    {
+        CompressionGainBytes += bytesWithout - bytesWith;
+        if (bytesWithout > bytesMax)
+        {
+            NeedCompression++;
+        }
     }
 
     private StorageCounts? FindStorage(string path)

@@ -74,7 +74,7 @@ internal sealed class DumpCommand : Verb
             }
 
             isEmpty = false;
-            DumpFormat.Write(context.Output, file.Path, file.Value.Span);
+            DumpFormat.Write(context.Output, file.Path, DumpedState.Expand(file.Path, file.Value.Memory).Span);
             await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 

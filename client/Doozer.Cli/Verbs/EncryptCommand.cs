@@ -6,6 +6,7 @@ using Doozer.Cli.Copies;
 using Doozer.Cli.Secrets;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
+using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Writes;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -216,6 +217,14 @@ internal sealed class EncryptCommand : Verb
             foreach (string storage in pass.Storages.Keys.Order(StringComparer.Ordinal))
             {
                 context.Console.WriteError($"{storage}: {pass.Storages[storage].Describe(action)}");
+            }
+
+            if (pass.CompressionGainBytes > 0)
+            {
+                context.Console.WriteError(
+                    "A storage that encrypts does not compress, unless CompressState is true. Without that setting, the states "
+                    + $"grow by another {ByteSize.Format(pass.CompressionGainBytes)} as their grains write them, and "
+                    + $"{pass.NeedCompression} of them exceed the limit of a value.");
             }
         }
     }

@@ -10,9 +10,6 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
     /// <summary>The maximum size of a decoded value.</summary>
     public const int MaxBytes = 16 << 20;
 
-    // Compressing a smaller value of Orleans' JSON saves next to nothing; see tests/Benchmarks/README.md.
-    private const int MinBytesToCompress = 256;
-
     private readonly Lazy<EncryptionKeys?> _keys = new(findKeys, LazyThreadSafetyMode.PublicationOnly);
 
     /// <summary>Creates a codec with the keys that the application specifies, or else with those of the process.</summary>
@@ -68,14 +65,10 @@ internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
         // Bytes that merely start with one of the prefixes are wrapped, because a reader would try to decode them.
         var isAmbiguous = IsEncoded(plain.Span);
         var value = plain;
-        if (isAmbiguous || (compress && plain.Length >= MinBytesToCompress))
+        if (isAmbiguous || compress)
         {
             RequireDecodable(path, plain);
-            var compressed = Gzip.Compress(plain.Span);
-            if (isAmbiguous || compressed.Length < plain.Length)
-            {
-                value = compressed;
-            }
+            value = isAmbiguous ? Gzip.Compress(plain.Span) : Gzip.CompressIfSmaller(plain);
         }
 
         var key = encrypt ? RequireFirstKey() : null;

@@ -69,7 +69,7 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         }
 
         return "If the state itself is too large even with compression, use a database or blob storage provider for it; "
-            + "encryption adds a third. Doozer is designed for small state, and not for data that keeps growing, "
+            + "encryption adds a third, and needs CompressState to compress. Doozer is designed for small state, and not for data that keeps growing, "
             + "such as an event log.";
     }
 

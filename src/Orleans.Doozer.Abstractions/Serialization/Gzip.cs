@@ -7,6 +7,8 @@ namespace Orleans.Doozer;
 /// <summary>Reads and writes compressed values, which consist of a prefix and one gzip member.</summary>
 internal static class Gzip
 {
+    // Compressing a smaller value of Orleans' JSON saves next to nothing; see tests/Benchmarks/README.md.
+    private const int MinBytes = 256;
     private const int HeaderBytes = 10;
     private const int TrailerBytes = 8;
 
@@ -14,6 +16,18 @@ internal static class Gzip
     private static readonly ZLibCompressionOptions Level = new() { CompressionLevel = 6 };
 
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
+
+    /// <summary>Compresses a value, unless it is tiny or does not shrink.</summary>
+    public static ReadOnlyMemory<byte> CompressIfSmaller(ReadOnlyMemory<byte> value)
+    {
+        if (value.Length < MinBytes)
+        {
+            return value;
+        }
+
+        var compressed = Compress(value.Span);
+        return compressed.Length < value.Length ? compressed : value;
+    }
 
     public static byte[] Compress(ReadOnlySpan<byte> value)
     {

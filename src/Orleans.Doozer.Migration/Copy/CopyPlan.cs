@@ -110,19 +110,12 @@ internal sealed class CopyPlan : IAsyncDisposable
             return new(Ids.ClusterId, AddDoozer);
         }
 
-        var (compress, encrypt) = EmbeddedNode.ReadStateEncoding(_application, ProviderSwitch.Section);
-        var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, storage =>
-        {
-            storage.Compress = compress;
-            storage.Encrypt = encrypt;
-        });
+        var encoding = EmbeddedNode.ReadStateEncoding(_application, ProviderSwitch.Section);
         var clusterId = _application.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName;
         return CopySide.Embedded(_application.RequireUri(), clusterId, silo =>
         {
             AddDoozer(silo);
-
-            // As in the silos, a storage's own options win.
-            silo.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<DoozerGrainStorageOptions>>(defaults));
+            EmbeddedDoozerExtensions.AddStorageDefaults(silo.Services, encoding);
         });
     }
 

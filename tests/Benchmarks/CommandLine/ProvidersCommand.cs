@@ -31,7 +31,7 @@ internal static class ProvidersCommand
     {
         Description = "The encodings of the carts",
         AllowMultipleArgumentsPerToken = true,
-        DefaultValueFactory = _ => Enum.GetValues<StateEncoding>(),
+        DefaultValueFactory = _ => [StateEncoding.Plain, StateEncoding.Compressed, StateEncoding.Encrypted],
     };
 
     private static readonly Option<int?> History = new("--history-mib")
@@ -156,10 +156,10 @@ internal static class ProvidersCommand
 
     private static StateEncoding[] EncodingsOf(string phase, ProviderSystem system) => (phase, system) switch
     {
-        (not Carts, _) => [StateEncoding.Plain],
+        (not Carts, _) => [StateEncoding.Default],
         (_, ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres) =>
             [StateEncoding.Plain, StateEncoding.Compressed],
-        _ => Enum.GetValues<StateEncoding>(),
+        _ => [StateEncoding.Plain, StateEncoding.Compressed, StateEncoding.Encrypted],
     };
 
     private static int?[] HistoriesOf(ProviderSystem system, int? mebibytes) =>

@@ -84,12 +84,13 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
 
     private void AddEncoding(IServiceCollection services)
     {
-        if (encoding == StateEncoding.Plain)
+        if (encoding == StateEncoding.Default)
         {
             return;
         }
 
-        if (system is ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres)
+        var compresses = encoding != StateEncoding.Plain;
+        if (compresses && system is ProviderSystem.Redis or ProviderSystem.Redis3 or ProviderSystem.Postgres)
         {
             services.AddSingleton<IGrainStorageSerializer>(provider =>
                 new GzipSerializer(new JsonGrainStorageSerializer(provider.GetRequiredService<OrleansJsonSerializer>())));
@@ -98,7 +99,7 @@ internal sealed class ProviderSilos(ProviderSystem system, string connection, St
 
         services.ConfigureAll<DoozerGrainStorageOptions>(storage =>
         {
-            storage.Compress = true;
+            storage.Compress = compresses;
             storage.Encrypt = encoding == StateEncoding.Encrypted;
             storage.EncryptionKeys = _keys;
         });

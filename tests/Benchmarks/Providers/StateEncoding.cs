@@ -3,6 +3,8 @@ namespace Orleans.Doozer.Benchmarks.Providers;
 /// <summary>How the measured application stores its grain state.</summary>
 internal enum StateEncoding
 {
+    /// <summary>Each provider's default, with which only Doozer's compresses.</summary>
+    Default,
     Plain,
     Compressed,
 

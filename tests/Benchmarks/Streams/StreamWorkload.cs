@@ -28,7 +28,7 @@ internal sealed class StreamWorkload
     public StreamWorkload(ProviderSystem system, string connection, CancellationToken cancellationToken)
     {
         _cancellation = cancellationToken;
-        _silos = new(system, connection, StateEncoding.Plain) { Configure = silo => AddStreams(silo, system, connection) };
+        _silos = new(system, connection, StateEncoding.Default) { Configure = silo => AddStreams(silo, system, connection) };
     }
 
     public Dictionary<string, double> Results { get; } = [];

@@ -66,7 +66,7 @@ internal sealed class SiloSection(IConfiguration configuration, string name)
 
     public bool ReplaceDamaged => ReadFlag(nameof(ReplaceDamaged)) ?? false;
 
-    public bool CompressState => ReadFlag(nameof(CompressState)) ?? false;
+    public bool? CompressState => ReadFlag(nameof(CompressState));
 
     public bool EncryptState => ReadFlag(nameof(EncryptState)) ?? false;
 

@@ -1,0 +1,59 @@
+using System.Text;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Integration.Tests;
+using Orleans.Storage;
+
+namespace Orleans.Doozer.Providers.Tests;
+
+/// <summary>Tests when a storage compresses without being told to.</summary>
+public sealed class DefaultEncodingTests
+{
+    [Theory]
+    [Trait(Tier.Name, Tier.Ci)]
+    [InlineData(null, false, true)]
+    [InlineData(null, true, false)]
+    [InlineData(true, true, true)]
+    [InlineData(false, false, false)]
+    public async Task State_IsWritten_IsCompressedUnlessEncryptedAndAProgramDecodesIt(bool? compress, bool encrypt, bool isSmall)
+    {
+        var keys = EncryptionKeys.Parse(EncryptionKeys.Generate());
+        var text = new string('x', 10_000);
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorage("carts", Configure));
+
+        await cluster.Node(0).Silo.ServiceProvider.GetRequiredKeyedService<IGrainStorage>("carts")
+            .WriteStateAsync("state", GrainId.Parse("cart/1"), new GrainState<string>(text));
+
+        var file = await cluster.Client.WalkAsync("/grain/*/carts/**").SingleAsync();
+        Assert.Equal(isSmall, file.Value.Length < text.Length);
+        Assert.Equal($"\"{text}\"", Encoding.UTF8.GetString(file.DecodeValue(keys).Span));
+
+        void Configure(DoozerGrainStorageOptions storage)
+        {
+            if (compress is { } isOn)
+            {
+                storage.Compress = isOn;
+            }
+
+            storage.Encrypt = encrypt;
+            storage.EncryptionKeys = keys;
+        }
+    }
+
+    [Fact]
+    public void Options_AreBoundToASectionThatEncrypts_DoNotCompress()
+    {
+        var options = new ConfigurationBuilder().AddCommandLine(["Encrypt=true"]).Build().Get<DoozerGrainStorageOptions>();
+
+        Assert.False(options!.Compress);
+    }
+
+    [Fact]
+    public void DecodeValue_ValueIsDamaged_NamesItsPath()
+    {
+        var file = new DoozerEntry("/grain/state", "doozer:gzip:junk"u8.ToArray(), new(1));
+
+        Assert.Contains(file.Path, Assert.Throws<FormatException>(() => file.DecodeValue()).Message, StringComparison.Ordinal);
+    }
+}
