@@ -11,7 +11,7 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer log</c></summary>
 internal sealed class LogCommand : Verb
 {
-    private const int PageChanges = 100;
+    private const int PageChanges = 1000;
 
     internal override string Name => "log";
 

@@ -36,6 +36,26 @@ public sealed class StoreVersions(StoreView view)
         }
     }
 
+    /// <summary>
+    /// Enumerates the retained changes in a range of revisions, newest first. It yields null for a change that does not match, so
+    /// that the caller can pause a long scan.
+    /// </summary>
+    public IEnumerable<DoozerEvent?> ScanBackward(Glob glob, Revision first, Revision last)
+    {
+        ArgumentNullException.ThrowIfNull(glob);
+        var index = _table.Index;
+        if (!index.Within(glob.Scope).Any())
+        {
+            return [];
+        }
+
+        return index.BackwardFrom(last).TakeWhile(change => change.Revision >= first)
+            .Select(change => glob.IsMatch(change.Path) ? ToEvent(change, FileAfter(change)) : null);
+
+        DoozerEntry? FileAfter(VersionedChange change) =>
+            index.FindNext(change) is { } next ? next.Previous : FindPersistent(change.Path);
+    }
+
     /// <summary>Determines whether changing files of a versioned scope would evict its state at a revision.</summary>
     public bool WouldEvict(string scope, Revision revision, IEnumerable<string> paths)
     {

@@ -6,14 +6,15 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed record ChildVersions(
     string Directory, string Path, VersionFloor Floor, ImmutableSortedSet<VersionedChange> Changes, long Bytes)
 {
-    private static readonly ImmutableSortedSet<VersionedChange> NoChanges =
-        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
-            static (left, right) => left.Revision.CompareTo(right.Revision)));
-
     public ChildVersions(string directory, string path, VersionFloor floor)
         : this(directory, path, floor, NoChanges, 0)
     {
     }
+
+    /// <summary>Gets the empty set that orders changes by revision.</summary>
+    public static ImmutableSortedSet<VersionedChange> NoChanges { get; } =
+        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
+            static (left, right) => left.Revision.CompareTo(right.Revision)));
 
     /// <summary>Gets the empty set that orders children by size, smallest first.</summary>
     public static ImmutableSortedSet<ChildVersions> BySize { get; } = OrderedBy(static child => child.Bytes);
@@ -33,7 +34,7 @@ internal sealed record ChildVersions(
     public static long OverheadOf(string path) => 256 + (2L * path.Length);
 }
 
-/// <summary>The immutable set of retained changes, indexed by child, by the child's size and by path.</summary>
+/// <summary>The immutable set of retained changes, indexed by child, by the child's size, by path and by revision.</summary>
 internal sealed record VersionIndex
 {
     /// <summary>Gets the index without changes.</summary>
@@ -55,6 +56,9 @@ internal sealed record VersionIndex
         ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(static (left, right) =>
             left.Path == right.Path ? left.Revision.CompareTo(right.Revision) : string.CompareOrdinal(left.Path, right.Path)));
 
+    /// <summary>Gets all changes, oldest first.</summary>
+    public ImmutableSortedSet<VersionedChange> ByRevision { get; private init; } = ChildVersions.NoChanges;
+
     /// <summary>Gets the size of all children and changes.</summary>
     public long Bytes { get; private init; }
 
@@ -68,6 +72,7 @@ internal sealed record VersionIndex
         return Put(child with { Changes = child.Changes.Union(changes), Bytes = bytes }) with
         {
             ByPath = ByPath.Union(changes),
+            ByRevision = ByRevision.Union(changes),
             Checksum = Checksum + ChecksumOf(changes),
         };
     }
@@ -81,7 +86,12 @@ internal sealed record VersionIndex
         var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
         var bytes = child.Bytes - changes.Sum(change => change.Bytes);
         var rest = child with { Floor = floor, Changes = child.Changes.Except(changes), Bytes = bytes };
-        return Put(rest) with { ByPath = ByPath.Except(changes), Checksum = Checksum - ChecksumOf(changes) };
+        return Put(rest) with
+        {
+            ByPath = ByPath.Except(changes),
+            ByRevision = ByRevision.Except(changes),
+            Checksum = Checksum - ChecksumOf(changes),
+        };
     }
 
     /// <summary>Removes a child with its changes and its floor.</summary>
@@ -94,6 +104,7 @@ internal sealed record VersionIndex
             Directories = parent.Bytes > 0 ? Directories.SetItem(parent.Path, parent) : Directories.Remove(parent.Path),
             BySize = BySize.Remove(child),
             ByPath = ByPath.Except(child.Changes),
+            ByRevision = ByRevision.Except(child.Changes),
             Bytes = Bytes - child.TotalBytes,
             Checksum = Checksum - ChecksumOf(child.Changes),
         };
@@ -112,6 +123,23 @@ internal sealed record VersionIndex
     {
         var index = IndexOf(path, revision.Next) - 1;
         return index >= 0 && ByPath[index].Path == path ? ByPath[index] : null;
+    }
+
+    /// <summary>Returns the change that follows another to the same file, or null if there is none.</summary>
+    public VersionedChange? FindNext(VersionedChange change)
+    {
+        var index = ByPath.IndexOf(change) + 1;
+        return index < ByPath.Count && ByPath[index].Path == change.Path ? ByPath[index] : null;
+    }
+
+    /// <summary>Enumerates the changes up to a revision, newest first.</summary>
+    public IEnumerable<VersionedChange> BackwardFrom(Revision last)
+    {
+        var found = ByRevision.IndexOf(new("", last, null));
+        for (var index = found < 0 ? ~found - 1 : found; index >= 0; index--)
+        {
+            yield return ByRevision[index];
+        }
     }
 
     private static ulong ChecksumOf(IReadOnlyList<VersionedChange> changes)

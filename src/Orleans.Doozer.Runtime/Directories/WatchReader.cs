@@ -14,7 +14,12 @@ internal sealed class WatchReader(StoreHost host, DirectoryTree tree, TimeProvid
     public Task<WatchReply> ReadAsync(WatchRequest request, CancellationToken cancellationToken) =>
         ReadAsync(default, request, cancellationToken);
 
-    public async Task<WatchReply> ReadAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken)
+    public Task<WatchReply> ReadAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken) =>
+        ReadAsync(owner, request, last: null, cancellationToken);
+
+    /// <summary>Serves a poll. One that does not wait ends at <paramref name="last"/>, or else at the newest revision.</summary>
+    public async Task<WatchReply> ReadAsync(
+        WatchOwner owner, WatchRequest request, Revision? last, CancellationToken cancellationToken)
     {
         if (!Glob.TryParse(request.Glob, out var glob))
         {
@@ -33,7 +38,7 @@ internal sealed class WatchReader(StoreHost host, DirectoryTree tree, TimeProvid
         {
             return request.MaxWait > TimeSpan.Zero
                 ? await WaitAsync(owner, glob, from, limit, request.MaxWait, cancellationToken)
-                : await ScanAsync(glob, from, host.RequiredMachine.History.Head, limit, null, cancellationToken);
+                : await ScanAsync(glob, from, last ?? host.RequiredMachine.History.Head, limit, null, cancellationToken);
         }
         catch (DoozerException exception)
         {

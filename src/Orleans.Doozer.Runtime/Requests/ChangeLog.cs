@@ -30,7 +30,7 @@ public static class ChangeLog
         var limit = 1;
         for (var next = first; next <= last;)
         {
-            var reply = await node.ScanAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), cancellationToken);
+            var reply = await node.ScanAsync(new WatchRequest(glob, next, TimeSpan.Zero, limit), last, cancellationToken);
             if (reply.Status.Error == DoozerErrorCode.TooLate && skipCompacted)
             {
                 next = Revision.Max(Revision.Max(next, reply.Next).Next, node.Status.OldestRevision);
@@ -63,10 +63,12 @@ public static class ChangeLog
         var last = new Revision(Math.Min(node.Current.Revision.Value, Math.Max(before.Value, 0) - 1));
 
         // One extra change shows whether there are more.
-        var recent = await ReadRangeAsync(node, glob, node.Status.OldestRevision, last, skipCompacted: true, cancellationToken)
-            .TakeLast(limit + 1).ToListAsync(cancellationToken);
-        var versions = await ReadVersionsAsync(new(node.Current), Glob.Parse(glob), cancellationToken)
-            .Where(change => change.Revision <= last).ToListAsync(cancellationToken);
+        var recent = await ReadNewestAsync(node, glob, last, limit + 1, cancellationToken);
+
+        // If the history fills the page, older versions cannot be on it.
+        var first = recent.Count > limit ? recent[0].Revision : default;
+        var versions = await ReadVersionsAsync(new(node.Current), Glob.Parse(glob), first, last, cancellationToken)
+            .Take(limit + 1).ToListAsync(cancellationToken);
         var newest = recent.UnionBy(versions, change => change.Revision)
             .OrderByDescending(change => change.Revision).Take(limit + 1).ToList();
         return ([.. newest.Take(limit)], newest.Count > limit);
@@ -94,7 +96,7 @@ public static class ChangeLog
             && await ReachesAsync(node, oldest, view.Revision, timeMs, cancellationToken);
         var changes = usesHistory
             ? ReadRangeAsync(node, glob.Pattern, oldest, view.Revision, skipCompacted: true, cancellationToken)
-            : ReadVersionsAsync(versions, glob, cancellationToken);
+            : ReadVersionsAsync(versions, glob, first: default, view.Revision, cancellationToken);
         var first = await changes.Where(change => change.TimeMs > timeMs)
             .MinByAsync(change => change.Revision, cancellationToken: cancellationToken);
 
@@ -127,19 +129,41 @@ public static class ChangeLog
         return first?.TimeMs <= timeMs;
     }
 
-    /// <summary>Enumerates the matching changes of the versioned directories, ordered by path.</summary>
+    /// <summary>
+    /// Returns the last matching changes of the history up to a revision, oldest first. The history is read forward, so this
+    /// steps back in ranges that double, and scans about twice the revisions that the result spans.
+    /// </summary>
+    private static async Task<List<DoozerEvent>> ReadNewestAsync(
+        IStoreNode node, string glob, Revision last, int count, CancellationToken cancellationToken)
+    {
+        var oldest = node.Status.OldestRevision;
+        List<DoozerEvent> found = [];
+        for (long length = count; found.Count < count && last >= oldest; length *= 2)
+        {
+            var first = Revision.Max(oldest, new(last.Value - length + 1));
+            var older = await ReadRangeAsync(node, glob, first, last, skipCompacted: true, cancellationToken)
+                .TakeLast(count - found.Count).ToListAsync(cancellationToken);
+            found.InsertRange(0, older);
+            last = new(first.Value - 1);
+        }
+
+        return found;
+    }
+
+    /// <summary>Enumerates the matching changes of the versioned directories in a range of revisions, newest first.</summary>
     private static async IAsyncEnumerable<DoozerEvent> ReadVersionsAsync(
-        StoreVersions versions, Glob glob, [EnumeratorCancellation] CancellationToken cancellationToken)
+        StoreVersions versions, Glob glob, Revision first, Revision last,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var work = new SlowWorkLimiter();
-        foreach (var change in versions.ChangesIn(glob.Scope))
+        foreach (var change in versions.ScanBackward(glob, first, last))
         {
             if (work.ShouldYield)
             {
                 await work.YieldAsync(cancellationToken);
             }
 
-            if (glob.IsMatch(change.Path))
+            if (change is not null)
             {
                 yield return change;
             }

@@ -90,7 +90,8 @@ public interface IStoreNode
     internal Task<WatchReply> WatchAsync(WatchOwner owner, WatchRequest request, CancellationToken cancellationToken);
 
     /// <summary>Reads a page of the history for a scan, whose changes do not count as events of a watch.</summary>
-    internal Task<WatchReply> ScanAsync(WatchRequest request, CancellationToken cancellationToken) =>
+    /// <remarks>The caller needs no change after <paramref name="last"/>, so the page may end there.</remarks>
+    internal Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken) =>
         WatchAsync(request, cancellationToken);
 
     /// <summary>Renews or queries leases within an access token's part of the memory for that.</summary>

@@ -154,8 +154,8 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
 
     public Revision? FindLastPurged(string scope, Revision from) => Machine.History.FindLastPurged(scope, from);
 
-    public async Task<WatchReply> ScanAsync(WatchRequest request, CancellationToken cancellationToken) =>
-        await watches.Polls.ReadAsync(default, request, cancellationToken);
+    public async Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken) =>
+        await watches.Polls.ReadAsync(default, request, last, cancellationToken);
 
     private TokenLimiter CreateLimiter(string token) =>
         new(token, this, services.Memory, services.Metrics, services.Time, services.Options.RequestTimeout);

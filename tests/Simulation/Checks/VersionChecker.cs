@@ -24,6 +24,9 @@ internal static class VersionChecker
     {
         var versions = new StoreVersions(view);
         var retained = versions.ChangesIn(path).ToList();
+        var scanned = versions.ScanBackward(Glob.Parse(path), first: default, view.Revision).OfType<DoozerEvent>();
+        SimFailure.Require(
+            scanned.Reverse().SequenceEqual(retained), "versions", $"node {node.Index} has indexes that differ for {path}");
         if (retained.Count == 0)
         {
             return;

@@ -166,6 +166,12 @@ internal sealed class SingleNodeStore : IStoreNode, IStoreNodes, IStoreInspector
         }
     }
 
+    public async Task<WatchReply> ScanAsync(WatchRequest request, Revision last, CancellationToken cancellationToken)
+    {
+        await (OnWatch?.Invoke(request) ?? Task.CompletedTask);
+        return await _store.Node.ScanAsync(request, last, cancellationToken);
+    }
+
     private Task<WriteReply?> InterceptAsync(WriteRequest request)
     {
         WritesBegun.Add(1);
