@@ -7,6 +7,8 @@ namespace Orleans.Doozer;
 /// <param name="directory">The queue's directory, which must contain nothing else.</param>
 public sealed class Backlog(IDoozer doozer, string directory)
 {
+    private const int ContendedItems = 16;
+
     /// <summary>Enqueues an item.</summary>
     public Task AddAsync(ReadOnlyMemory<byte> item, CancellationToken cancellationToken = default) =>
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
@@ -19,37 +21,34 @@ public sealed class Backlog(IDoozer doozer, string directory)
     /// <exception cref="DoozerOutcomeUnknownException">A deletion got no answer, so its item may be lost.</exception>
     public async Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default)
     {
+        var limit = 1;
         while (true)
         {
-            var read = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             try
             {
-                if (await TryTakeAsync(read, cancellationToken).ConfigureAwait(false) is { } item)
+                var page = await doozer.ReadPageAsync(directory + "/*", after: null, limit, default, cancellationToken)
+                    .ConfigureAwait(false);
+                foreach (var item in page.Entries)
                 {
-                    return item.Value;
+                    if (await TryDeleteAsync(item, cancellationToken).ConfigureAwait(false))
+                    {
+                        return item.Value;
+                    }
+
+                    // Other clients take items too. A longer page saves a read after each item that they get.
+                    limit = ContendedItems;
                 }
 
-                await doozer.WaitAsync(directory + "/*", read.Next, cancellationToken).ConfigureAwait(false);
+                if (page.Entries.Length == 0)
+                {
+                    await doozer.WaitAsync(directory + "/*", page.Revision.Next, cancellationToken).ConfigureAwait(false);
+                }
             }
             catch (DoozerTooLateException)
             {
                 // The revision has left the history, so the queue is read again.
             }
         }
-    }
-
-    private async Task<DoozerEntry?> TryTakeAsync(Revision read, CancellationToken cancellationToken)
-    {
-        var items = doozer.WalkAsync(directory + "/*", DoozerRead.At(read), cancellationToken);
-        await foreach (var item in items.ConfigureAwait(false))
-        {
-            if (await TryDeleteAsync(item, cancellationToken).ConfigureAwait(false))
-            {
-                return item;
-            }
-        }
-
-        return null;
     }
 
     private async Task<bool> TryDeleteAsync(DoozerEntry item, CancellationToken cancellationToken)

@@ -2,7 +2,7 @@ using Orleans.Doozer.Grains;
 
 namespace Orleans.Doozer.Client.Tests;
 
-/// <summary>Tests a consumer that is canceled while it deletes the first of two items.</summary>
+/// <summary>Tests one consumer. Unless a test replaces them, the queue has two items, and deletions wait for their reply.</summary>
 public sealed class BacklogTests : IDisposable
 {
     private readonly FakeStore _store = FakeStore.Create().Store;
@@ -57,6 +57,26 @@ public sealed class BacklogTests : IDisposable
         _time.Advance(new DoozerClientOptions().RequestTimeout);
 
         await Assert.ThrowsAsync<DoozerOutcomeUnknownException>(() => taking.WaitAsync(TestTimes.Hang));
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(1000)]
+    public async Task Take_QueueOfAnyLength_DownloadsOneItem(int length)
+    {
+        var items = Enumerable.Range(1, length).Select(number => new DoozerEntry($"/mail/{number:d4}", default, new(number)));
+        var downloaded = 0;
+        _store.OnWalk = request =>
+        {
+            DoozerEntry[] page = [.. items.Take(request.Limit)];
+            downloaded += page.Length;
+            return new(_store.OnRoute().Status, page, More: page.Length < length);
+        };
+        _deletion.SetResult(new(DoozerErrorCode.None, null, new(length + 1), 8));
+
+        await new Backlog(_client, "/mail").TakeAsync().WaitAsync(TestTimes.Hang);
+
+        Assert.Equal(1, downloaded);
     }
 
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()
