@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -9,17 +11,25 @@ public sealed class Backlog(IDoozer doozer, string directory)
 {
     private const int ContendedItems = 16;
 
+    // Only one consumer can get the first item, so those of one client take turns instead of competing for it.
+    private static readonly ConditionalWeakTable<IDoozer, Turns> TurnsByClient = [];
+
     /// <summary>Enqueues an item.</summary>
     public Task AddAsync(ReadOnlyMemory<byte> item, CancellationToken cancellationToken = default) =>
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
 
     /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
+    /// <remarks>Concurrent calls through one client are served in order. Different clients compete for each item.</remarks>
     /// <param name="cancellationToken">
     /// Cancels the wait. If the call is already deleting an item, it awaits the outcome for up to the request timeout, and
     /// returns that item. A call that throws <see cref="OperationCanceledException"/> has removed nothing.
     /// </param>
     /// <exception cref="DoozerOutcomeUnknownException">A deletion got no answer, so its item may be lost.</exception>
-    public async Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default)
+    public Task<ReadOnlyMemory<byte>> TakeAsync(CancellationToken cancellationToken = default) =>
+        TurnsByClient.GetValue(doozer, static _ => new())
+            .RunAsync(directory, () => TakeFirstAsync(cancellationToken), cancellationToken);
+
+    private async Task<ReadOnlyMemory<byte>> TakeFirstAsync(CancellationToken cancellationToken)
     {
         var limit = 1;
         while (true)
