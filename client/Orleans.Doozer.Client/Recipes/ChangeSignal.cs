@@ -4,15 +4,25 @@ namespace Orleans.Doozer;
 internal static class ChangeSignal
 {
     /// <summary>Waits until a condition holds, and tests it after each matching change. The wait survives outages.</summary>
-    public static async Task WaitUntilAsync(
-        this IDoozer doozer, string glob, Func<Task<bool>> condition, CancellationToken cancellationToken)
+    public static Task WaitUntilAsync(
+        this IDoozer doozer, string glob, Func<Task<bool>> condition, CancellationToken cancellationToken) =>
+        doozer.WaitWhileBlockedAsync(async _ => await condition().ConfigureAwait(false) ? null : glob, cancellationToken);
+
+    /// <summary>Waits until nothing blocks the caller. The wait survives outages.</summary>
+    /// <param name="doozer">The store.</param>
+    /// <param name="findBlocker">
+    /// Reads the store at the given revision or a later one. It returns the glob of files that must change first, or null.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public static async Task WaitWhileBlockedAsync(
+        this IDoozer doozer, Func<Revision, Task<string?>> findBlocker, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
                 var read = await doozer.RevisionAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-                if (await condition().ConfigureAwait(false))
+                if (await findBlocker(read).ConfigureAwait(false) is not { } glob)
                 {
                     return;
                 }

@@ -76,8 +76,21 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
     {
         await doozer.Transaction().Delete(DoozerWrite.AppendedPath(Members, place))
             .CommitAsync(cancellationToken).ConfigureAwait(false);
-        await doozer.WaitUntilAsync(Members + "/*", () => HaveAllLeftAsync(cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
+
+        // All entries must go, so it is enough to watch one at a time. Processes tend to leave in the order of their arrival or
+        // in the reverse order, so the newest and the oldest entry take turns: one of them is then the last to go.
+        var watchesNewest = false;
+        await doozer.WaitWhileBlockedAsync(FindRemainingAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<string?> FindRemainingAsync(Revision read)
+        {
+            // A faster process may have entered the next round already, so only the entries below the opening count.
+            var opening = await ReadOpeningAsync(cancellationToken).ConfigureAwait(false);
+            watchesNewest = !watchesNewest;
+            return watchesNewest
+                ? await FindNewestAsync(opening, read, cancellationToken).ConfigureAwait(false)
+                : await FindOldestAsync(opening, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Returns the place of an entry that an earlier call has appended, or null if the store does not have it.</summary>
@@ -155,13 +168,31 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
         return opened.Succeeded ? true : throw CreateLeaseEnded();
     }
 
-    /// <summary>Returns whether no admitted entry remains. A faster process may have entered the next round already.</summary>
-    private async Task<bool> HaveAllLeftAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the path of the oldest entry that an opening has admitted, or null if none remains.</summary>
+    private async Task<string?> FindOldestAsync(Revision opening, CancellationToken cancellationToken)
     {
-        var opening = await ReadOpeningAsync(cancellationToken).ConfigureAwait(false);
-        var oldest = await doozer.WalkAsync(Members + "/*", cancellationToken: cancellationToken)
-            .FirstOrDefaultAsync(cancellationToken).ConfigureAwait(false);
-        return oldest is null || oldest.Revision > opening;
+        var page = await doozer.ReadPageAsync(Members + "/*", after: null, limit: 1, default, cancellationToken)
+            .ConfigureAwait(false);
+        return page.Entries.FirstOrDefault(member => member.Revision < opening)?.Path;
+    }
+
+    /// <summary>Returns the path of the newest entry that an opening has admitted, or null if none remains.</summary>
+    private async Task<string?> FindNewestAsync(Revision opening, Revision read, CancellationToken cancellationToken)
+    {
+        if (doozer is not ILockStore store)
+        {
+            // The public interface, which an application's wrapper of a client implements, cannot read backward.
+            var newest = await doozer.WalkAsync(Members + "/*", cancellationToken: cancellationToken)
+                .LastOrDefaultAsync(member => member.Revision < opening, cancellationToken).ConfigureAwait(false);
+            return newest?.Path;
+        }
+
+        // A node that has not applied the opening might lack some of its entries.
+        var from = Revision.Max(read, opening);
+        var bound = DoozerWrite.AppendedPath(Members, opening)[(Members.Length + 1)..];
+        var list = await store.ListBeforeAsync(Members, bound, limit: 1, from, mayWait: false, cancellationToken)
+            .ConfigureAwait(false);
+        return list.Names is [var name] ? DoozerPath.Combine(Members, name) : null;
     }
 
     /// <summary>One arrival at the barrier, which may take several calls.</summary>
