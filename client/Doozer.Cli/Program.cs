@@ -59,6 +59,11 @@ internal static class Program
             Report("interrupted");
             return ExitCode.Failure;
         }
+        catch (OutOfMemoryException)
+        {
+            Report("the command ran out of memory; give it more, or run it on a smaller input or on fewer files");
+            return ExitCode.Failure;
+        }
         catch (Exception exception)
         {
             // This is a bug in the program. It is still reported as one line, without a stack trace.

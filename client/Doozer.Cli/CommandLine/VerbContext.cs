@@ -111,45 +111,60 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
     }
 
     /// <summary>Reads all of standard input, byte for byte.</summary>
-    internal async Task<ByteString> ReadBodyAsync(
-        CancellationToken cancellationToken, int bytesMax = FrameReader.FrameBytesMax) =>
-        await ReadAllAsync(() => Console.Input, "standard input", bytesMax, cancellationToken) ?? throw new CommandException(
-            $"standard input is longer than {bytesMax >> 20} MiB; a value may have at most {Session.DefaultMaxValueBytes} bytes");
+    internal async Task<ByteString> ReadBodyAsync(CancellationToken cancellationToken) =>
+        await ReadInputAsync(input => ReadAll(input, FrameReader.FrameBytesMax), cancellationToken) ?? throw new CommandException(
+            $"standard input is longer than {FrameReader.FrameBytesMax >> 20} MiB; "
+            + $"a value may have at most {Session.DefaultMaxValueBytes} bytes");
+
+    /// <summary>Passes standard input to a function that blocks while it reads.</summary>
+    internal Task<T> ReadInputAsync<T>(Func<Stream, T> read, CancellationToken cancellationToken) =>
+        ReadAsync(() => Console.Input, "standard input", read, cancellationToken);
 
     /// <summary>Reads a stream to its end; returns null if it is longer than the limit.</summary>
     internal static Task<ByteString?> ReadAllAsync(
         Func<Stream> open, string name, int bytesMax, CancellationToken cancellationToken) =>
-        // A read from a terminal cannot be canceled, so it is abandoned. Ctrl-C then still stops the command.
-        Task.Run(() => ReadAll(open, name, bytesMax), cancellationToken).WaitAsync(cancellationToken);
+        ReadAsync(open, name, input => ReadAll(input, bytesMax), cancellationToken);
 
-    private static ByteString? ReadAll(Func<Stream> open, string name, int bytesMax)
+    /// <inheritdoc cref="ReadAllAsync"/>
+    internal static ByteString? ReadAll(Stream input, int bytesMax)
     {
-        try
+        long length = input.CanSeek ? input.Length : 0;
+        if (length > bytesMax)
         {
-            using Stream input = open();
-            long length = input.CanSeek ? input.Length : 0;
-            if (length > bytesMax)
+            return null;
+        }
+
+        using var body = new MemoryStream((int)length);
+        byte[] buffer = new byte[16 * 1024];
+        for (int count = input.Read(buffer); count > 0; count = input.Read(buffer))
+        {
+            if (body.Length + count > bytesMax)
             {
                 return null;
             }
 
-            using var body = new MemoryStream((int)length);
-            byte[] buffer = new byte[16 * 1024];
-            for (int count = input.Read(buffer); count > 0; count = input.Read(buffer))
-            {
-                if (body.Length + count > bytesMax)
-                {
-                    return null;
-                }
-
-                body.Write(buffer, 0, count);
-            }
-
-            return UnsafeByteOperations.UnsafeWrap(body.GetBuffer().AsMemory(0, (int)body.Length));
+            body.Write(buffer, 0, count);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+
+        return UnsafeByteOperations.UnsafeWrap(body.GetBuffer().AsMemory(0, (int)body.Length));
+    }
+
+    private static Task<T> ReadAsync<T>(Func<Stream> open, string name, Func<Stream, T> read, CancellationToken cancellationToken)
+    {
+        // A read from a terminal cannot be canceled, so it is abandoned. Ctrl-C then still stops the command.
+        return Task.Run(Read, cancellationToken).WaitAsync(cancellationToken);
+
+        T Read()
         {
-            throw new CommandException($"cannot read {name}: {exception.Message}");
+            try
+            {
+                using Stream input = open();
+                return read(input);
+            }
+            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+            {
+                throw new CommandException($"cannot read {name}: {exception.Message}");
+            }
         }
     }
 }

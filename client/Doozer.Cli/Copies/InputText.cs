@@ -7,6 +7,7 @@ namespace Doozer.Cli.Copies;
 /// <summary>Normalizes input text, which may have a byte order mark (BOM), UTF-16 encoding or other line endings.</summary>
 internal static class InputText
 {
+    private const int BlockBytes = 64 * 1024;
     private const byte LineFeed = (byte)'\n';
     private const byte CarriageReturn = (byte)'\r';
 
@@ -14,19 +15,14 @@ internal static class InputText
     /// <exception cref="CommandException">The input is not text. The message names the line.</exception>
     internal static ReadOnlyMemory<byte> Read(ReadOnlyMemory<byte> input)
     {
-        if (input.Span.StartsWith("DZS1\0"u8))
+        (Encoding? utf16, int markLength) = DetectEncoding(input.Span);
+        ReadOnlyMemory<byte> text = input[markLength..];
+        if (utf16 is not null)
         {
-            throw new CommandException(
-                "the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written");
+            text = Encoding.Convert(utf16, Encoding.UTF8, text.ToArray());
         }
 
-        ReadOnlyMemory<byte> text = ToUtf8(input);
-        if (!Utf8.IsValid(text.Span) || text.Span.Contains((byte)0))
-        {
-            throw new CommandException(
-                $"line {FindBinary(text.Span)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
-        }
-
+        RequireText(text.Span, firstLine: 1);
         if (!text.Span.Contains(CarriageReturn) || text.Span.Contains(LineFeed))
         {
             return text;
@@ -38,43 +34,63 @@ internal static class InputText
     }
 
     /// <summary>
-    /// Returns a warning for the first value with a trailing space, or null if there is none. Such a space is invisible in an
-    /// editor, and 'dump' writes it as \x20.
+    /// Reads a stream as UTF-8 without a BOM, in blocks that may end within a character. A block is valid until the next is read.
     /// </summary>
-    internal static string? DescribeTrailingSpace(ReadOnlyMemory<byte> input)
+    /// <exception cref="CommandException">The input is a backup.</exception>
+    internal static IEnumerable<ReadOnlyMemory<byte>> ReadBlocks(Stream input)
     {
-        ReadOnlySpan<byte> text = Read(input).Span;
-        int number = 0;
-        foreach (Range range in text.Split(LineFeed))
+        byte[] buffer = new byte[BlockBytes];
+        int length = input.ReadAtLeast(buffer, BlockBytes, throwOnEndOfStream: false);
+        (Encoding? utf16, int start) = DetectEncoding(buffer.AsSpan(0, length));
+        Decoder? decoder = utf16?.GetDecoder();
+        char[] characters = new char[utf16?.GetMaxCharCount(BlockBytes) ?? 0];
+        while (true)
         {
-            number++;
-            ReadOnlySpan<byte> line = text[range].TrimEnd(CarriageReturn).TrimStart(" \t"u8);
-            if (line is [not (byte)'#', .., (byte)' ' or (byte)'\t'] && line.TrimEnd(" \t"u8).Contains((byte)' '))
+            bool isLast = length < BlockBytes;
+            ReadOnlyMemory<byte> block = buffer.AsMemory(start..length);
+            yield return decoder is null
+                ? block
+                : Encoding.UTF8.GetBytes(characters, 0, decoder.GetChars(block.Span, characters, flush: isLast));
+            if (isLast)
             {
-                return $"doozer: line {number} ends in a space, which becomes part of its value";
+                yield break;
             }
-        }
 
-        return null;
+            start = 0;
+            length = input.ReadAtLeast(buffer, BlockBytes, throwOnEndOfStream: false);
+        }
     }
 
-    // The text starts with an ASCII character, so a zero byte next to it indicates UTF-16 without a BOM.
-    private static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> input) => input.Span switch
+    /// <summary>Requires UTF-8 without zero bytes.</summary>
+    /// <exception cref="CommandException">The bytes are not text. The message names the line.</exception>
+    internal static void RequireText(ReadOnlySpan<byte> text, int firstLine)
     {
-        [0xef, 0xbb, 0xbf, ..] => input[3..],
-        [0xff, 0xfe, ..] => Convert(Encoding.Unicode, input[2..]),
-        [0xfe, 0xff, ..] => Convert(Encoding.BigEndianUnicode, input[2..]),
-        [not 0, 0, not 0, ..] => Convert(Encoding.Unicode, input),
-        [0, not 0, ..] => Convert(Encoding.BigEndianUnicode, input),
-        _ => input,
+        if (!Utf8.IsValid(text) || text.Contains((byte)0))
+        {
+            throw new CommandException(
+                $"line {firstLine + FindBinary(text)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
+        }
+    }
+
+    /// <summary>Returns the variant of UTF-16 with which a text begins, or null for UTF-8, and the length of its BOM.</summary>
+    private static (Encoding? Utf16, int MarkLength) DetectEncoding(ReadOnlySpan<byte> start) => start switch
+    {
+        _ when start.StartsWith("DZS1\0"u8) => throw new CommandException(
+            "the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written"),
+        [0xef, 0xbb, 0xbf, ..] => (null, 3),
+        [0xff, 0xfe, ..] => (Encoding.Unicode, 2),
+        [0xfe, 0xff, ..] => (Encoding.BigEndianUnicode, 2),
+
+        // The text starts with an ASCII character, so a zero byte next to it indicates UTF-16 without a BOM.
+        [not 0, 0, not 0, ..] => (Encoding.Unicode, 0),
+        [0, not 0, ..] => (Encoding.BigEndianUnicode, 0),
+        _ => (null, 0),
     };
 
-    private static byte[] Convert(Encoding encoding, ReadOnlyMemory<byte> text) =>
-        Encoding.Convert(encoding, Encoding.UTF8, text.ToArray());
-
+    /// <summary>Returns the number of lines before the first that is not text.</summary>
     private static int FindBinary(ReadOnlySpan<byte> text)
     {
-        int number = 1;
+        int number = 0;
         int end = text.IndexOf(LineFeed);
         while (end >= 0 && Utf8.IsValid(text[..end]) && !text[..end].Contains((byte)0))
         {

@@ -50,18 +50,19 @@ internal static class TreeText
     // No cluster can be configured for longer paths. LoadChecks asks the cluster about its own limit.
     private const int PathLengthMax = 16_384;
 
-    /// <summary>Reads all lines.</summary>
+    /// <summary>Reads all lines, and stops at the first invalid one.</summary>
+    /// <returns>The files, and the number of the first line whose value ends in a space, if there is one.</returns>
     /// <exception cref="CommandException">A line is invalid. The message gives its number and the cause.</exception>
-    internal static List<TreeFile> Parse(ReadOnlyMemory<byte> input)
+    internal static (List<TreeFile> Files, int? SpacedLine) Parse(Stream input)
     {
-        ReadOnlySpan<byte> text = InputText.Read(input).Span;
         var files = new List<TreeFile>();
         var lines = new Dictionary<string, int>(StringComparer.Ordinal);
-        for (int number = 1; !text.IsEmpty; number++)
+        int? spacedLine = null;
+        int number = 0;
+        foreach (ReadOnlyMemory<byte> text in TreeLines.Read(input))
         {
-            int end = text.IndexOf((byte)'\n');
-            ReadOnlySpan<byte> line = (end < 0 ? text : text[..end]).TrimEnd((byte)'\r').TrimStart(" \t"u8);
-            text = end < 0 ? [] : text[(end + 1)..];
+            number++;
+            ReadOnlySpan<byte> line = text.Span.TrimEnd("\r\n"u8).TrimStart(" \t"u8);
             if (line.IsEmpty || line[0] == '#')
             {
                 continue;
@@ -73,7 +74,7 @@ internal static class TreeText
             problem ??= lines.TryAdd(path, number) ? null : $"{path} appears twice";
             ByteString value = ByteString.Empty;
             problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
-            problem ??= end < 0 && number > 1
+            problem ??= text.Span[^1] != '\n' && number > 1
                 ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline"
                 : null;
             if (problem is not null)
@@ -82,10 +83,14 @@ internal static class TreeText
             }
 
             files.Add(new TreeFile(path, value) { Line = number });
+            if (line is [.., (byte)' ' or (byte)'\t'] && line.TrimEnd(" \t"u8).Contains((byte)' '))
+            {
+                spacedLine ??= number;
+            }
         }
 
         RequireNoOverlap(files, lines);
-        return files;
+        return (files, spacedLine);
     }
 
     /// <summary>Creates the error for a line that cannot be loaded.</summary>

@@ -11,8 +11,6 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer load</c></summary>
 internal sealed class LoadCommand : Verb
 {
-    private const int InputBytesMax = 1 << 30;
-
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
 
     internal override string Name => "load";
@@ -43,11 +41,11 @@ internal sealed class LoadCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        ReadOnlyMemory<byte> input = (await context.ReadBodyAsync(cancellationToken, InputBytesMax)).Memory;
-        List<TreeFile> files = TreeText.Parse(input);
-        if (InputText.DescribeTrailingSpace(input) is { } space)
+        (List<TreeFile> files, int? spacedLine) = await context.ReadInputAsync(TreeText.Parse, cancellationToken);
+        if (spacedLine is not null)
         {
-            context.Console.WriteError(space);
+            // Such a space is invisible in an editor, and 'dump' writes it as \x20.
+            context.Console.WriteError($"doozer: line {spacedLine} ends in a space, which becomes part of its value");
         }
 
         if (files.Find(LooksLikeUnescapedWindowsPath) is { } windows)

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Doozer.Cli.Calls;
+using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
@@ -16,11 +18,15 @@ internal static class TransactionText
     {
         var call = new TransactionCall();
         RepeatedField<TransactionWrite> writes = call.Then;
-        string[] lines = Encoding.UTF8.GetString(InputText.Read(text.Memory).Span).Split('\n');
-        for (int index = 0; index < lines.Length; index++)
+        ReadOnlySpan<byte> lines = InputText.Read(text.Memory).Span;
+        int remainingBytes = FrameReader.FrameBytesMax - text.Length;
+        int number = 0;
+        foreach (Range range in lines.Split((byte)'\n'))
         {
+            number++;
+
             // One trailing \r is part of a Windows line ending.
-            string line = lines[index].TrimStart(' ', '\t');
+            string line = Encoding.UTF8.GetString(lines[range]).TrimStart(' ', '\t');
             (string word, string rest) = SplitFirstWord(line.EndsWith('\r') ? line[..^1] : line);
             if (word.Length == 0 || word[0] == '#')
             {
@@ -40,7 +46,7 @@ internal static class TransactionText
                 "read" => value.Length == 0 && Add(call.Reads, path),
                 "del" => value.Length == 0 && Add(writes, new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }),
                 "set" => Add(writes, Write(WriteKind.Set, path, ByteString.CopyFromUtf8(value))),
-                "set-file" => Add(writes, Write(WriteKind.Set, path, ReadFile(value))),
+                "set-file" => Add(writes, Write(WriteKind.Set, path, ReadFile(value, ref remainingBytes))),
                 "append" => Add(writes, Write(WriteKind.Append, path, ByteString.CopyFromUtf8(value))),
                 _ => false,
             };
@@ -48,8 +54,15 @@ internal static class TransactionText
             {
                 // The line may be part of a password, so the error does not echo it.
                 throw new CommandException(
-                    $"line {index + 1} is not a valid transaction statement; nothing was changed; "
+                    $"line {number} is not a valid transaction statement; nothing was changed; "
                     + "a multi-line value needs set-file; see 'doozer help txn'");
+            }
+
+            if (call.Compares.Count + call.Then.Count + call.Otherwise.Count + call.Reads.Count > DoozerTransaction.MaxParts)
+            {
+                throw new CommandException(
+                    $"line {number}: the transaction has too many conditions, changes and reads; at most "
+                    + $"{DoozerTransaction.MaxParts} are allowed; nothing was changed; split it, or use 'doozer load'");
             }
         }
 
@@ -86,11 +99,16 @@ internal static class TransactionText
     private static TransactionWrite Write(WriteKind kind, string path, ByteString value) =>
         new() { Kind = (int)kind, Path = path, Value = value };
 
-    private static ByteString ReadFile(string name)
+    private static ByteString ReadFile(string name, ref int remainingBytes)
     {
         try
         {
-            return UnsafeByteOperations.UnsafeWrap(File.ReadAllBytes(name));
+            using FileStream file = File.OpenRead(name);
+            ByteString content = VerbContext.ReadAll(file, remainingBytes) ?? throw new CommandException(
+                $"the file \"{name}\" makes the transaction longer than {FrameReader.FrameBytesMax >> 20} MiB; "
+                + $"nothing was changed; its values may total at most {Session.DefaultMaxValueBytes} bytes");
+            remainingBytes -= content.Length;
+            return content;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {

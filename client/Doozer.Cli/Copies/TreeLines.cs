@@ -1,0 +1,76 @@
+using System.Buffers;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Copies;
+
+/// <summary>Splits the input of <c>doozer load</c> into lines while it arrives, and stops reading at its limits.</summary>
+internal static class TreeLines
+{
+    /// <summary>The limit of the whole input, whose files stay in memory until all are checked.</summary>
+    internal const int InputBytesMax = 1 << 30;
+
+    /// <summary>The limit of a line, without the extra bytes of its escapes. No larger file can be sent to a node.</summary>
+    internal const int LineBytesMax = FrameReader.FrameBytesMax;
+
+    // The longest escape, \xff, has four bytes.
+    private const int EscapeBytes = 4;
+
+    /// <summary>Enumerates the lines as UTF-8, each with its LF if it has one. A line is valid until the next is read.</summary>
+    /// <exception cref="CommandException">The input exceeds a limit, or is not text.</exception>
+    internal static IEnumerable<ReadOnlyMemory<byte>> Read(Stream input)
+    {
+        var line = new ArrayBufferWriter<byte>();
+        int number = 1;
+        int escapes = 0;
+        long total = 0;
+        foreach (ReadOnlyMemory<byte> part in InputText.ReadBlocks(input).SelectMany(Split))
+        {
+            total += part.Length;
+            escapes += part.Span.Count((byte)'\\');
+            RequireWithinLimits(number, total, line.WrittenCount + part.Length, escapes);
+            line.Write(part.Span);
+            if (part.Span[^1] == '\n')
+            {
+                InputText.RequireText(line.WrittenSpan, number);
+                yield return line.WrittenMemory;
+                line.ResetWrittenCount();
+                number++;
+                escapes = 0;
+            }
+        }
+
+        InputText.RequireText(line.WrittenSpan, number);
+
+        // An input without any LF may end its lines with CR.
+        foreach (ReadOnlyMemory<byte> last in Split(number == 1 ? InputText.Read(line.WrittenMemory) : line.WrittenMemory))
+        {
+            yield return last;
+        }
+    }
+
+    private static void RequireWithinLimits(int number, long total, int lineBytes, int escapes)
+    {
+        if (total > InputBytesMax)
+        {
+            throw TreeText.Reject(number, $"the input is longer than the limit of {InputBytesMax >> 30} GiB; load it in parts");
+        }
+
+        int escapeBytes = Math.Min(escapes, lineBytes / EscapeBytes) * (EscapeBytes - 1);
+        if (lineBytes - escapeBytes > LineBytesMax)
+        {
+            throw TreeText.Reject(number, $"the line is longer than the limit of {LineBytesMax >> 20} MiB; store a smaller value");
+        }
+    }
+
+    /// <summary>Splits a text after each LF.</summary>
+    private static IEnumerable<ReadOnlyMemory<byte>> Split(ReadOnlyMemory<byte> text)
+    {
+        while (!text.IsEmpty)
+        {
+            int end = text.Span.IndexOf((byte)'\n');
+            int length = end < 0 ? text.Length : end + 1;
+            yield return text[..length];
+            text = text[length..];
+        }
+    }
+}
