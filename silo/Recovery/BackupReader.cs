@@ -9,15 +9,36 @@ namespace Doozer.Silo;
 /// <summary>Reads a backup file.</summary>
 internal static class BackupReader
 {
-    /// <summary>Reads and verifies all stores.</summary>
-    /// <exception cref="SettingsException">The file is unreadable or incomplete.</exception>
-    public static Dictionary<string, StoreView> Read(string file)
+    /// <summary>Reads and verifies all stores, which must fit in memory together.</summary>
+    /// <exception cref="SettingsException">The file is unreadable, incomplete or too large.</exception>
+    public static Dictionary<string, StoreView> Read(string file) => Read(file, static (_, view) => view, keepsAll: true);
+
+    /// <summary>Reads and verifies one store at a time, and keeps only what <paramref name="select"/> returns for it.</summary>
+    /// <exception cref="SettingsException">The file is unreadable, incomplete or too large.</exception>
+    public static Dictionary<string, T> Scan<T>(string file, Func<string, StoreView, T> select) =>
+        Read(file, select, keepsAll: false);
+
+    /// <summary>Verifies a backup, and returns one line for each store, with the files that a restore would keep.</summary>
+    /// <exception cref="SettingsException">The file is unreadable, incomplete or too large.</exception>
+    public static string Verify(string file) => string.Concat(Scan(file, Describe).Values);
+
+    private static string Describe(string store, StoreView view) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"store {store}: {OfflineDump.FilesOf(view, Glob.Everything).Count()} files at revision {view.Revision}\n");
+
+    private static Dictionary<string, T> Read<T>(string file, Func<string, StoreView, T> select, bool keepsAll)
     {
         try
         {
             using var stream = File.OpenRead(file);
-            return BackupArchive.Read(
-                stream, store => SnapshotCodec.Decode(stream.CanSeek ? ReadChunks(store) : ReadPipe(store, file)).View);
+            long keptBytes = 0;
+            return BackupArchive.Read(stream, (store, snapshot, length) =>
+            {
+                var chunks = stream.CanSeek ? ReadChunks(snapshot) : ReadPipe(snapshot, file);
+                var view = SnapshotCodec.Decode(WithinMemory(chunks, length, keptBytes, file)).View;
+                keptBytes += keepsAll ? length : 0;
+                return select(store, view);
+            });
         }
         catch (Exception exception) when (exception is InvariantViolationException or InvalidDataException)
         {
@@ -32,13 +53,27 @@ internal static class BackupReader
         }
     }
 
-    /// <summary>Verifies a backup, and returns one line for each store, with the files that a restore would keep.</summary>
-    /// <exception cref="SettingsException">The file is unreadable or incomplete.</exception>
-    public static string Verify(string file) => string.Concat(
-        from store in Read(file)
-        let files = OfflineDump.FilesOf(store.Value, Glob.Everything).Count()
-        select string.Create(
-            CultureInfo.InvariantCulture, $"store {store.Key}: {files} files at revision {store.Value.Revision}\n"));
+    /// <summary>
+    /// Stops a snapshot that is larger than the memory. An archive declares the expanded length of each entry and yields no
+    /// more, so only a pipe must be counted. The first chunk passes, so that a file of another kind is reported as such.
+    /// </summary>
+    private static IEnumerable<byte[]> WithinMemory(IEnumerable<byte[]> chunks, long length, long keptBytes, string file)
+    {
+        var memory = ProcessLimits.Memory;
+        long readBytes = 0;
+        foreach (var chunk in chunks)
+        {
+            yield return chunk;
+            readBytes += chunk.Length;
+            var neededBytes = keptBytes + Math.Max(length, readBytes);
+            if (neededBytes > memory)
+            {
+                throw new SettingsException(
+                    $"'{file}' cannot be read, and nothing has changed: it expands to at least {neededBytes >> 20} MiB, but this "
+                    + $"process may use {memory >> 20} MiB of memory. Give it as much memory as a node of the backup's cluster");
+            }
+        }
+    }
 
     // An archive's directory is at its end, so only a plain backup can be read in order.
     private static IEnumerable<byte[]> ReadPipe(Stream pipe, string file)

@@ -16,15 +16,25 @@ internal static class OfflineDump
         string file, string? selection, string? store, Stream output, Action<string> report, CancellationToken cancellationToken)
     {
         var globs = ParseSelection(selection ?? Glob.Everything.Pattern);
-        var stores = BackupReader.Read(file);
+        StoreView? view = null;
+        var stores = BackupReader.Scan(file, (found, content) =>
+        {
+            // Without --store, the first store is kept until the default one follows, because it may be the only one.
+            if (found == (store ?? DoozerOptions.DefaultStore) || (store is null && view is null))
+            {
+                view = content;
+            }
+
+            return HasFiles(content, globs);
+        });
         var name = store ?? (stores.Count == 1 ? stores.Keys.Single() : DoozerOptions.DefaultStore);
-        if (!stores.TryGetValue(name, out var view))
+        if (view is null || !stores.ContainsKey(name))
         {
             throw new SettingsException(
                 $"there is no store '{name}': the backup has the stores {string.Join(", ", stores.Keys)}; use --store");
         }
 
-        var others = stores.Keys.Where(other => other != name && HasFiles(stores[other], globs)).ToList();
+        var others = stores.Keys.Where(other => other != name && stores[other]).ToList();
         if (store is null && others.Count > 0)
         {
             report($"warning: printing only the store '{name}'; files also match in {string.Join(", ", others)}; use --store");

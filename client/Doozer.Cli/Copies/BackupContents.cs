@@ -21,7 +21,7 @@ internal sealed record BackupContents(string? Cluster, HashSet<string> Stores)
         try
         {
             using FileStream backup = File.OpenRead(path);
-            return Of(BackupArchive.Read(backup, BackupOrigin.Read));
+            return Of(BackupArchive.Read(backup, static (_, snapshot, _) => BackupOrigin.Read(snapshot)));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -48,13 +48,13 @@ internal static class BackupArchive
 
     /// <summary>Reads each store of an archive, or the one store of a plain backup.</summary>
     /// <param name="backup">The backup. An archive must be seekable.</param>
-    /// <param name="read">Reads the snapshot of one store.</param>
+    /// <param name="read">Reads the snapshot of one store, given its name and its length, which is 0 in a pipe.</param>
     /// <exception cref="InvalidDataException">The archive is truncated, or is not a backup.</exception>
-    public static Dictionary<string, T> Read<T>(Stream backup, Func<Stream, T> read)
+    public static Dictionary<string, T> Read<T>(Stream backup, Func<string, Stream, long, T> read)
     {
         if (!IsArchive(backup))
         {
-            return new(StringComparer.Ordinal) { [PlainStore] = read(backup) };
+            return new(StringComparer.Ordinal) { [PlainStore] = read(PlainStore, backup, backup.CanSeek ? backup.Length : 0) };
         }
 
         var stores = new Dictionary<string, T>(StringComparer.Ordinal);
@@ -63,7 +63,7 @@ internal static class BackupArchive
         {
             string store = StoreOf(entry.FullName);
             using Stream content = entry.Open();
-            if (!stores.TryAdd(store, read(content)))
+            if (!stores.TryAdd(store, read(store, content, entry.Length)))
             {
                 throw new InvalidDataException($"the archive contains the store '{store}' twice");
             }
