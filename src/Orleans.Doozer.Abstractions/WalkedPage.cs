@@ -8,7 +8,6 @@ internal static class WalkedPage
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         var revision = await doozer.RevisionAsync(read, cancellationToken).ConfigureAwait(false);
-        var start = SortKey(after ?? "");
         var entries = new List<DoozerEntry>();
         await foreach (var entry in doozer.WalkAsync(glob, DoozerRead.At(revision), cancellationToken).ConfigureAwait(false))
         {
@@ -17,7 +16,7 @@ internal static class WalkedPage
                 return new([.. entries], revision, HasMore: true);
             }
 
-            if (string.CompareOrdinal(SortKey(entry.Path), start) > 0)
+            if (Follows(entry.Path, after ?? ""))
             {
                 entries.Add(entry);
             }
@@ -25,6 +24,9 @@ internal static class WalkedPage
 
         return new([.. entries], revision, HasMore: false);
     }
+
+    /// <summary>Determines whether a walk reaches a path after another.</summary>
+    public static bool Follows(string path, string other) => string.CompareOrdinal(SortKey(path), SortKey(other)) > 0;
 
     // A walk compares name by name, so the separator sorts before every character of a name.
     private static string SortKey(string path) => path.Replace('/', '\0');

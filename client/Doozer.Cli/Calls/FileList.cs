@@ -10,9 +10,6 @@ internal static class FileList
 {
     private const int ReadExactly = (int)ReadConsistency.At;
 
-    /// <summary>Bounds the listing if a server keeps reporting more files.</summary>
-    private const int FilesMax = 20_000;
-
     /// <summary>Lists the matching files at a revision, or with a linearizable read if the revision is null.</summary>
     /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<List<Response>> ReadAsync(
@@ -29,7 +26,7 @@ internal static class FileList
             Consistency = revision is null ? 0 : ReadExactly,
             Revision = revision ?? 0,
         };
-        while (files.Count < FilesMax)
+        while (true)
         {
             var request = new Request { Verb = DoozerVerb.Read, Value = call.ToByteString() };
             if (call.Consistency == ReadExactly)
@@ -55,9 +52,13 @@ internal static class FileList
                 return files;
             }
 
-            (call.Consistency, call.Revision, call.After) = (ReadExactly, page.Revision, page.Files[^1].Path);
-        }
+            string last = page.Files[^1].Path;
+            if (!WalkedPage.Follows(last, call.After))
+            {
+                throw new CommandException($"cannot list {glob}: the node repeats files that it has sent; try another node");
+            }
 
-        throw new CommandException($"more than {FilesMax} files match {glob}");
+            (call.Consistency, call.Revision, call.After) = (ReadExactly, page.Revision, last);
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -201,10 +202,16 @@ internal sealed class Session : IDisposable
     internal async Task<IReadOnlyList<int>> QueryLeasesAsync(
         IEnumerable<long> leases, bool renew, CancellationToken cancellationToken)
     {
-        var call = new LeaseCall { Leases = { leases }, Prolong = renew };
-        var request = new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() };
-        Response response = await ReadAsync(request, cancellationToken);
-        return LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs;
+        var remaining = new List<int>();
+        foreach (long[] page in leases.Chunk(StoreBatches.MaxLeases))
+        {
+            var call = new LeaseCall { Leases = { page }, Prolong = renew };
+            var request = new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() };
+            Response response = await ReadAsync(request, cancellationToken);
+            remaining.AddRange(LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs);
+        }
+
+        return remaining;
     }
 
     /// <summary>Returns the store's current revision.</summary>

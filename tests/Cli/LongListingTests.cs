@@ -1,0 +1,51 @@
+using Doozer.Cli.Calls;
+using Doozer.Cli.Tests.Support;
+using Google.Protobuf;
+using Orleans.Doozer;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
+
+namespace Doozer.Cli.Tests;
+
+/// <summary>Tests listings of many pages.</summary>
+public sealed class LongListingTests : GatewayTest
+{
+    [Theory]
+    [Trait(Tier.Name, Tier.Ci)]
+    [InlineData("locks", 2_500)]
+    [InlineData("locks", 25_000)]
+    [InlineData("lease", 2_500)]
+    [InlineData("lease", 25_000)]
+    public async Task List_AnyNumberOfFiles_PrintsAllWithOneReadForEachPage(string verb, int files)
+    {
+        for (int number = 1; number <= files; number++)
+        {
+            Store.Set(verb == "lease" ? new LeaseId(number).Path : $"/lock/order{number}/{number:d16}", "7200000 shop");
+        }
+
+        int reads = 0;
+        Store.OnRead = (_, _) => Task.FromResult(Interlocked.Increment(ref reads));
+
+        CommandResult result = await RunAsync(verb);
+
+        Assert.Equal((0, "", 1 + files), (result.ExitCode, result.Error, result.Output.Count(character => character == '\n')));
+        Assert.InRange(reads, 1, 10 + (files / 1000));
+    }
+
+    [Fact]
+    public async Task List_NodeRepeatsAPage_Fails()
+    {
+        // A walk reaches the files of /a before /a-b, although '/' is the greater character.
+        var paths = new Queue<string>(["/a/x", "/a-b", "/a/x"]);
+
+        await Assert.ThrowsAsync<CommandException>(() => FileList.ReadAsync(AnswerAsync, "/**", 1, CancellationToken.None));
+
+        Assert.Empty(paths);
+
+        Task<Response> AnswerAsync(Request request, CancellationToken cancellationToken)
+        {
+            var page = new ReadAnswer { More = true, Files = { new FileState { Path = paths.Dequeue() } } };
+            return Task.FromResult(new Response { Value = page.ToByteString() });
+        }
+    }
+}
