@@ -43,7 +43,7 @@ public sealed class CallbackTraceTests(OverOrleans shared) : IClassFixture<OverO
     {
         using var known = new KnownEndpoints(shared.Client, NullLogger<KnownEndpoints>.Instance);
         await known.EnsureLoadedAsync().WaitAsync(TestTimes.Hang);
-        using var listening = (await known.ReadAsync(default)).Changed.RegisterChangeCallback(_ => MakeRequest(), null);
+        using var listening = (await known.ReadAsync(Name, default)).Changed.RegisterChangeCallback(_ => MakeRequest(), null);
 
         using var host = await StartAsync(services => services.AnnounceDoozerEndpoint(Name, new Uri("http://shop.invalid")));
 

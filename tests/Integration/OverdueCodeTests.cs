@@ -96,7 +96,7 @@ public sealed class OverdueCodeTests(OverTcp shared) : IClassFixture<OverTcp>
         using var known = new KnownEndpoints(store.Client, NullLogger<KnownEndpoints>.Instance, _time);
         _builder.Services.AddDoozerEndpoints().AddSingleton(known);
         using var host = await StartAsync();
-        using var listener = (await known.ReadAsync(default)).Changed.RegisterChangeCallback(_ => _work.Block(), null);
+        using var listener = (await known.ReadAsync("shop", default)).Changed.RegisterChangeCallback(_ => _work.Block(), null);
 
         await store.Client.CreateAsync($"{ServiceFiles.DirectoryOf("shop")}/1", "http://127.0.0.1:1");
 

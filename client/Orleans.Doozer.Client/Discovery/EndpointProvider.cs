@@ -21,13 +21,11 @@ internal sealed class EndpointProvider(KnownEndpoints cache, string service, str
             return;
         }
 
-        var (all, changed) = await cache.ReadAsync(cancellationToken).ConfigureAwait(false);
-        endpoints.AddChangeToken(changed);
-        var addresses = all[string.IsNullOrEmpty(endpoint) ? service : $"_{endpoint}.{service}"].ToList();
+        var addresses = await ReadAsync(string.IsNullOrEmpty(endpoint) ? service : $"_{endpoint}.{service}").ConfigureAwait(false);
         if (addresses.Count == 0 && !string.IsNullOrEmpty(endpoint))
         {
             // An unnamed endpoint is addressed by its scheme.
-            addresses = [.. all[service].Where(address => address.Scheme == endpoint)];
+            addresses = (await ReadAsync(service).ConfigureAwait(false)).FindAll(address => address.Scheme == endpoint);
         }
 
         if (addresses.Count == 0 && _hadAddresses)
@@ -41,6 +39,13 @@ internal sealed class EndpointProvider(KnownEndpoints cache, string service, str
         {
             cache.ProxyPaths.Check(service, address);
             endpoints.Endpoints.Add(EndpointOf(address));
+        }
+
+        async Task<List<Uri>> ReadAsync(string name)
+        {
+            var (found, changed) = await cache.ReadAsync(name, cancellationToken).ConfigureAwait(false);
+            endpoints.AddChangeToken(changed);
+            return found;
         }
     }
 

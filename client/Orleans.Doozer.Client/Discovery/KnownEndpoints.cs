@@ -19,14 +19,17 @@ internal sealed partial class KnownEndpoints(
     IServiceProviderIsService? registered = null)
     : IServiceEndpointProviderFactory, IDisposable
 {
+    // The names without an address share one change token, because an application may call any number of other hosts.
+    private const string UnknownNames = "";
+
     // This wait lets an application that starts together with its cluster find its services on the first attempt.
     private static readonly TimeSpan InitialLoadTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly StallMonitor _stalls = new(time ?? TimeProvider.System, logger);
+    private readonly Dictionary<string, CancellationTokenSource> _changed = new(StringComparer.OrdinalIgnoreCase);
     private ServiceAddresses _addresses = ServiceAddresses.Empty;
-    private CancellationTokenSource _changed = new();
     private Task? _loaded;
     private Task? _initialWait;
     private bool _isLoaded;
@@ -52,13 +55,20 @@ internal sealed partial class KnownEndpoints(
         return provider is not null;
     }
 
-    /// <summary>Returns the addresses by service name, and a token that signals their next change.</summary>
-    public async Task<(ServiceAddresses Addresses, IChangeToken Changed)> ReadAsync(CancellationToken cancellationToken)
+    /// <summary>Returns the addresses of a service, and a token that signals their next change.</summary>
+    public async Task<(List<Uri> Addresses, IChangeToken Changed)> ReadAsync(string service, CancellationToken cancellationToken)
     {
         await WaitForInitialLoadAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         lock (_lock)
         {
-            return (_addresses, new CancellationChangeToken(_changed.Token));
+            var key = TokenKeyOf(service);
+            if (!_changed.TryGetValue(key, out var changed))
+            {
+                changed = new();
+                _changed.Add(key, changed);
+            }
+
+            return ([.. _addresses[service]], new CancellationChangeToken(changed.Token));
         }
     }
 
@@ -126,10 +136,12 @@ internal sealed partial class KnownEndpoints(
             try
             {
                 var addresses = ServiceAddresses.Empty;
+                var isFirst = true;
                 await foreach (var state in doozer.FollowAsync(ServiceFiles.Root + "/**", _stop.Token).ConfigureAwait(false))
                 {
                     addresses = state.Changes.Aggregate(addresses, static (known, change) => known.Apply(change));
-                    Publish(addresses);
+                    Publish(addresses, state.Changes, isFirst);
+                    isFirst = false;
                     loaded.TrySetResult();
                     _error = null;
                 }
@@ -153,18 +165,34 @@ internal sealed partial class KnownEndpoints(
         }
     }
 
-    private void Publish(ServiceAddresses addresses)
+    private string TokenKeyOf(string service) => _addresses.Contains(service) ? service : UnknownNames;
+
+    /// <summary>
+    /// Replaces the addresses, and signals the services that have changed. The first state of a watch signals all, because its
+    /// changes omit the deletions since the previous watch failed.
+    /// </summary>
+    private void Publish(ServiceAddresses addresses, IReadOnlyList<DoozerEvent> changes, bool isFirst)
     {
-        CancellationTokenSource changed;
+        List<CancellationTokenSource> changed = [];
         lock (_lock)
         {
-            (_addresses, _isLoaded, changed, _changed) = (addresses, true, _changed, new());
+            var keys = isFirst ? [.. _changed.Keys] : changes.Select(change => TokenKeyOf(ServiceFiles.NameOf(change.Path)));
+            foreach (var key in keys)
+            {
+                if (_changed.Remove(key, out var source))
+                {
+                    changed.Add(source);
+                }
+            }
+
+            _addresses = addresses;
+            _isLoaded = true;
         }
 
         using var watch = _stalls.Watch(
             "the addresses of services are not updated, because a change listener does not return; do not block in listeners",
             StallMonitor.CallbackLimit);
-        BackgroundWork.RunUnmarked(changed.Cancel);
+        BackgroundWork.RunUnmarked(() => changed.ForEach(source => source.Cancel()));
     }
 
     [LoggerMessage(3, LogLevel.Warning, "The service '{Service}' has no instance left: all are stopped or unhealthy.")]

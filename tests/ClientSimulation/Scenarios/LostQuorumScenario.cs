@@ -59,8 +59,8 @@ internal sealed class LostQuorumScenario(World world) : Scenario
         using var known = new KnownEndpoints(process.Client, NullLogger<KnownEndpoints>.Instance, process.Machine);
         while (true)
         {
-            var (addresses, token) = await known.ReadAsync(process.Stopping);
-            _discovered = [.. addresses[Service]];
+            var (addresses, token) = await known.ReadAsync(Service, process.Stopping);
+            _discovered = [.. addresses];
             Check();
             var changed = new TaskCompletionSource();
             using var registration = token.RegisterChangeCallback(_ => changed.TrySetResult(), null);
