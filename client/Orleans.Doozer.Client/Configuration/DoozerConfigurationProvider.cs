@@ -27,6 +27,7 @@ internal sealed class DoozerConfigurationProvider(
     private readonly SettingDecoder _decoder = new(ValueCodec.Create(source.EncryptionKeys), hasDecrypted);
     private readonly KeyLog _keyLog = new($"the settings below {source.Directory}", () => source.Logger, source.Warn);
     private readonly ConcurrentDictionary<string, bool> _reportedWarnings = [];
+    private volatile SettingTable _settings = SettingTable.Empty;
     private volatile IDoozer? _client;
     private volatile string? _problem;
     private volatile bool _isReloading;
@@ -83,14 +84,18 @@ internal sealed class DoozerConfigurationProvider(
         return problem is null ? _cache?.Problem : $"the settings below {source.Directory} may be stale: {problem}";
     }
 
-    /// <summary>Overrides a setting until the next change arrives. It writes to a copy, because that change builds on the original.</summary>
+    /// <summary>Overrides a setting until the next change arrives.</summary>
     public override void Set(string key, string? value)
     {
         lock (_lock)
         {
-            Data = new Dictionary<string, string?>(Data, StringComparer.OrdinalIgnoreCase) { [key] = value };
+            Use(_settings.With(key, value));
         }
     }
+
+    /// <summary>Lists a section's children. Binding calls this for every key, and the base method scans all keys.</summary>
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        [.. _settings.ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
 
     /// <inheritdoc/>
     /// <exception cref="DoozerUnavailableException">The cluster did not answer, and there is no last copy.</exception>
@@ -181,11 +186,17 @@ internal sealed class DoozerConfigurationProvider(
         doozer is DoozerClient { Connection: var connection }
         && !SpinWait.SpinUntil(() => !connection.IsUnstarted(), HostStartTimeout);
 
+    private void Use(SettingTable settings)
+    {
+        Data = settings.Values;
+        _settings = settings;
+    }
+
     private void StartFrom(Dictionary<string, string?> copy)
     {
         try
         {
-            Data = _decoder.Decrypt(source.Directory, copy);
+            Use(SettingTable.Of(_decoder.Decrypt(source.Directory, copy)));
             _hasSettings = true;
         }
         catch (ValueCodecException exception)
@@ -341,7 +352,7 @@ internal sealed class DoozerConfigurationProvider(
         var settings = files.Apply(state);
 
         // A deletion that the watch delivered is deliberate, whichever cluster the copy names.
-        if (settings.Count == 0 && !isContinuous && _cache?.FindSettingsToKeep(version) is { } kept)
+        if (settings.Keys.IsEmpty && !isContinuous && _cache?.FindSettingsToKeep(version) is { } kept)
         {
             var problem = $"they come from the last copy, {source.LastCopy}, because the cluster at {source.Cluster} has none "
                 + "and may have lost its data; restore or import them, or delete the copy and restart";
@@ -350,11 +361,11 @@ internal sealed class DoozerConfigurationProvider(
                 source.Warn($"The settings below {source.Directory} may be stale: {problem}.");
             }
 
-            Publish(_decoder.Decrypt(source.Directory, kept), problem);
+            Publish(SettingTable.Of(_decoder.Decrypt(source.Directory, kept)), problem);
             return;
         }
 
-        if (settings.Count == 0 && !_initialLoad.Task.IsCompleted)
+        if (settings.Keys.IsEmpty && !_initialLoad.Task.IsCompleted)
         {
             source.Warn($"There are no settings below {source.Directory} in the cluster at {source.Cluster}. If that is the "
                 + "wrong directory, correct it; 'doozer find /' lists all files.");
@@ -364,12 +375,12 @@ internal sealed class DoozerConfigurationProvider(
         await (_cache?.SaveAsync(files.CopyForDisk(state), version) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
-    private void Publish(Dictionary<string, string?> settings, string? problem)
+    private void Publish(SettingTable settings, string? problem)
     {
         bool isInitialLoad;
         lock (_lock)
         {
-            Data = settings;
+            Use(settings);
             _hasSettings = true;
             _problem = problem;
             isInitialLoad = _initialLoad.TrySetResult();

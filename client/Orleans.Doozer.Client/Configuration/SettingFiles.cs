@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 
 namespace Orleans.Doozer;
@@ -8,25 +9,16 @@ namespace Orleans.Doozer;
 internal sealed class SettingFiles(string directory, Action<string> report)
 {
     private readonly Dictionary<string, string> _paths = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<string, string> _keys = new(StringComparer.Ordinal);
     private readonly HashSet<string> _ambiguous = new(StringComparer.OrdinalIgnoreCase);
-    private Dictionary<string, string?> _settings = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ImmutableDictionary<string, string?>.Builder _values = SettingTable.Empty.Values.ToBuilder();
+    private readonly ImmutableSortedSet<string>.Builder _keys = SettingTable.Empty.Keys.ToBuilder();
 
     public SettingDecoder Decoder { get; init; } = new(ValueCodec.Create(), new());
 
-    /// <summary>Converts the changed files of the next state, and returns all settings. The caller must not modify them.</summary>
+    /// <summary>Converts the changed files of the next state, and returns all settings.</summary>
     /// <exception cref="ValueCodecException">The previous result is unchanged, and this object must be discarded.</exception>
-    public Dictionary<string, string?> Apply(DoozerState state)
+    public SettingTable Apply(DoozerState state)
     {
-        // Other threads read the previous result. Only the replacement of one value is atomic, and leaves their enumerators valid.
-        var replacesOneValue = state.Changes is [{ Kind: DoozerEventKind.Set } only]
-            && _settings.ContainsKey(SettingFormat.KeyOf(directory, only.Path));
-        if (!replacesOneValue)
-        {
-            _settings = new(_settings, _settings.Comparer);
-        }
-
-        var hasNewKey = false;
         foreach (var change in state.Changes)
         {
             var key = SettingFormat.KeyOf(directory, change.Path);
@@ -37,29 +29,23 @@ internal sealed class SettingFiles(string directory, Action<string> report)
 
             if (state.Files.TryGetValue(change.Path, out var file))
             {
-                hasNewKey |= !_settings.ContainsKey(key);
                 Add(file);
             }
             else
             {
-                _settings.Remove(key);
+                _values.Remove(key);
+                _keys.Remove(key);
                 _paths.Remove(key);
-                _keys.Remove(change.Path);
             }
         }
 
-        if (hasNewKey)
-        {
-            OrderBy(state.Files.Keys);
-        }
-
-        return _settings;
+        return ToTable();
     }
 
     /// <summary>Converts all files in order, and returns the settings.</summary>
-    public Dictionary<string, string?> Read(IEnumerable<DoozerEntry> files)
+    public SettingTable Read(IEnumerable<DoozerEntry> files)
     {
-        _settings = new(_settings.Comparer);
+        _values.Clear();
         _paths.Clear();
         _keys.Clear();
         _ambiguous.Clear();
@@ -68,16 +54,16 @@ internal sealed class SettingFiles(string directory, Action<string> report)
             Add(file);
         }
 
-        return _settings;
+        return ToTable();
     }
 
     /// <summary>Returns a copy of the settings of the last applied state, in which the encrypted ones are ciphertext.</summary>
     public Dictionary<string, string?> CopyForDisk(DoozerState state)
     {
-        var copy = new Dictionary<string, string?>(_settings, _settings.Comparer);
+        var copy = _keys.ToDictionary(key => key, key => _values[key], _values.KeyComparer);
         foreach (var file in state.Files.Values.Where(file => ValueCodec.IsEncrypted(file.Value.Span)))
         {
-            var key = _keys[file.Path];
+            var key = SettingFormat.KeyOf(directory, file.Path);
             if (_paths[key] == file.Path)
             {
                 copy[key] = SettingFormat.TextOf(file.Value);
@@ -87,18 +73,7 @@ internal sealed class SettingFiles(string directory, Action<string> report)
         return copy;
     }
 
-    /// <summary>Restores the order of a full read, because .NET takes a section's spelling from the order of its keys.</summary>
-    private void OrderBy(IEnumerable<string> paths)
-    {
-        var ordered = new Dictionary<string, string?>(_settings.Count, _settings.Comparer);
-        foreach (var path in paths)
-        {
-            var key = _keys[path];
-            ordered[key] = _settings[key];
-        }
-
-        _settings = ordered;
-    }
+    private SettingTable ToTable() => new(_values.ToImmutable(), _keys.ToImmutable());
 
     private void Add(DoozerEntry file)
     {
@@ -134,9 +109,9 @@ internal sealed class SettingFiles(string directory, Action<string> report)
                 + $"For a nested setting, move it to {directory}{name.Replace("__", "/", StringComparison.Ordinal)}.");
         }
 
-        _settings[key] = text;
+        _values[key] = text;
+        _keys.Add(key);
         _paths[key] = file.Path;
-        _keys[file.Path] = key;
     }
 
     /// <summary>Returns whether the text looks like a JSON object. Templates ({Timestamp}) and GUIDs in braces do not.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Configuration.Memory;
 
 namespace Orleans.Doozer.Client.Tests;
 
@@ -77,7 +78,7 @@ public sealed class SettingFilesTests : IDisposable
             new(DoozerEventKind.Set, encrypted, ciphertext, new(2), null),
         ]);
 
-        Assert.Equal(expected, files.Apply(state)["a"]);
+        Assert.Equal(expected, files.Apply(state).Values["a"]);
         Assert.Equal(expected == "plain" ? expected : SettingFormat.TextOf(ciphertext), files.CopyForDisk(state)["a"]);
     }
 
@@ -108,38 +109,87 @@ public sealed class SettingFilesTests : IDisposable
             state = state.Apply([.. random.GetItems(paths, random.Next(1, 4)).Select(path => new DoozerEvent(
                 (DoozerEventKind)random.Next(1, 3), path, Encoding.UTF8.GetBytes($"{path} {step}"), new(step), null))]);
 
-            // The order matters, because it decides a section's spelling.
+            // The spelling of the keys matters too, because it decides that of their sections.
             var fresh = new SettingFiles("/c", _ => { }).Read(state.Files.Values);
-            Assert.Equal(fresh.ToList(), incremental.Apply(state).ToList());
+            var applied = incremental.Apply(state);
+            Assert.Equal(fresh.Keys.ToList(), applied.Keys.ToList());
+            Assert.Equal(fresh.Values.ToDictionary(), applied.Values.ToDictionary());
         }
     }
 
     [Theory]
-    [InlineData(false, "/c/a")]
-    [InlineData(true, "/c/new")]
-    [InlineData(true, "/c/a", "/c/b")]
-    public void Apply_WhileTheSettingsAreEnumerated_CopiesThemUnlessOneValueIsReplaced(bool isCopied, params string[] paths)
+    [InlineData("/c/a")]
+    [InlineData("/c/new")]
+    [InlineData("/c/a", "/c/b")]
+    public void Apply_WhileThePreviousSettingsAreInUse_LeavesThemUnchanged(params string[] paths)
     {
         var files = new SettingFiles("/c", _ => { });
         var first = Set(DoozerState.Empty, "old", ["/c/a", "/c/b"]);
         var before = files.Apply(first);
-        using var reader = before.GetEnumerator();
 
-        var after = files.Apply(Set(first, "new", paths));
+        files.Apply(Set(first, "new", paths));
 
-        Assert.True(reader.MoveNext());
-        Assert.Equal(isCopied ? "old" : "new", reader.Current.Value);
-        Assert.Equal(isCopied, !ReferenceEquals(before, after));
+        Assert.Equal(["a", "b"], before.Keys);
+        Assert.Equal(["old", "old"], before.Values.Values);
+    }
 
-        static DoozerState Set(DoozerState state, string value, string[] paths) => state.Apply([.. paths.Select(
-            path => new DoozerEvent(DoozerEventKind.Set, path, Encoding.UTF8.GetBytes(value), state.Revision.Next, null))]);
+    [Fact]
+    public void Apply_ImportOfTenTimesTheKeys_AllocatesInProportion()
+    {
+        MeasureImport(100);
+
+        Assert.InRange(MeasureImport(10_000), 1, 13 * MeasureImport(1_000));
+
+        static long MeasureImport(int keys)
+        {
+            var files = new SettingFiles("/c", _ => { });
+            var state = Set(DoozerState.Empty, "old", Enumerable.Range(0, keys).Select(number => $"/c/Old/k{number}"));
+            files.Apply(state);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            foreach (var transaction in Enumerable.Range(0, keys).Select(number => $"/c/New/k{number}").Chunk(50))
+            {
+                state = Set(state, "new", transaction);
+                files.Apply(state);
+            }
+
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
+    public void GetChildKeys_RandomKeys_EqualThoseOfDotNet()
+    {
+        var random = new Random(1);
+        string[] names = ["a", "A", "a-", "a_", "ab", "2", "10", "ä", "Ä", ""];
+        var expected = new MemoryConfigurationProvider(new());
+        using var provider = new DoozerConfigurationProvider(new("c", "/c", () => null!), () => null!, new());
+        for (var step = 0; step < 300; step++)
+        {
+            var key = string.Join(':', random.GetItems(names, random.Next(1, 4)));
+            expected.Set(key, "");
+            provider.Set(key, "");
+
+            var section = step % 10 == 0 ? null : string.Join(':', random.GetItems(names, random.Next(1, 3)));
+            Assert.Equal(ChildrenOf(expected, section), ChildrenOf(provider, section));
+        }
+
+        static IEnumerable<string> ChildrenOf(IConfigurationProvider provider, string? section) =>
+            provider.GetChildKeys(["3", "b"], section).Select(name => name.ToUpperInvariant()).Distinct();
+    }
+
+    [Fact]
+    public void Section_WithTwoSpellings_HasTheFirstInByteOrder()
+    {
+        var state = Set(DoozerState.Empty, "", ["/c/shop/a", "/c/Shop/b"]);
+
+        Assert.Equal(["Shop"], new SettingFiles("/c", _ => { }).Apply(state).ChildrenOf(null));
     }
 
     [Fact]
     public void Names_WithEscapedCharacters_AreUnescaped()
     {
         var settings = Read(("/c/My%20Key", []), ("/c/Routes/api%2Fv1", []), ("/c/100%", []));
-        Assert.Equal(["My Key", "Routes:api/v1", "100%"], settings.Keys);
+        Assert.Equal(["100%", "My Key", "Routes:api/v1"], settings.Keys.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -388,6 +438,10 @@ public sealed class SettingFilesTests : IDisposable
         return (client, new DoozerConfigurationSource("db1", "/c", () => client) { SlowStartThreshold = TimeSpan.FromMilliseconds(1) });
     }
 
+    private static DoozerState Set(DoozerState state, string value, IEnumerable<string> paths) => state.Apply([.. paths.Select(
+        path => new DoozerEvent(DoozerEventKind.Set, path, Encoding.UTF8.GetBytes(value), state.Revision.Next, null))]);
+
     private Dictionary<string, string?> Read(params (string Path, byte[] Value)[] files) =>
-        new SettingFiles("/c", _reports.Add).Read(files.Select(file => new DoozerEntry(file.Path, file.Value, new(1))));
+        new SettingFiles("/c", _reports.Add).Read(files.Select(file => new DoozerEntry(file.Path, file.Value, new(1))))
+            .Values.ToDictionary(StringComparer.OrdinalIgnoreCase);
 }
