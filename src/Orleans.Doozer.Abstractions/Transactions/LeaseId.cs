@@ -12,6 +12,9 @@ public readonly record struct LeaseId([property: Id(0)] long Value)
     /// <summary>The directory of the lease files.</summary>
     public const string Directory = ControlPaths.Leases;
 
+    /// <summary>The maximum number of files bound to one lease. They are deleted in one step, which blocks all writes.</summary>
+    internal const int MaxFiles = 10_000;
+
     /// <summary>Gets the value that represents no lease.</summary>
     public static LeaseId None => default;
 

@@ -3,11 +3,6 @@ namespace Orleans.Doozer.KeyStore;
 /// <summary>The rules for writing lease files, attaching files to leases, and giving files a deadline.</summary>
 internal static class LeaseRules
 {
-    /// <summary>
-    /// The maximum number of files attached to one lease. They are deleted in one step, which blocks all writes.
-    /// </summary>
-    public const int MaxFiles = 10_000;
-
     /// <summary>Whether the leases allow a file to be written.</summary>
     /// <param name="view">The files, with the transaction's earlier changes.</param>
     /// <param name="write">The write. A TTL in its lease is replaced with the deadline.</param>
@@ -29,7 +24,7 @@ internal static class LeaseRules
         // The lease is looked up in the view, because the same transaction may have granted it.
         if (view.Get(write.Lease.Path).Revision.IsFile)
         {
-            return leases.CountFiles(write.Lease) >= MaxFiles ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
+            return leases.CountFiles(write.Lease) >= LeaseId.MaxFiles ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
         }
 
         if (!IsExpiry(view, write.Lease))

@@ -12,6 +12,10 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// </remarks>
 internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> onCompleted) : TaskCompletionSource<WriteReply>
 {
+    private static readonly string FullLease =
+        $"the lease already has the limit of {LeaseId.MaxFiles} files; nothing was changed; "
+        + "all locks of a client share one lease, so release some, or use another client or lease";
+
     private int _finished;
 
     public byte[] Command => command;
@@ -36,7 +40,9 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
             return;
         }
 
-        Finish(new WriteReply(result.Error, null, result.Revision, result.Slot.Value, atLeader) { TimeMs = result.TimeMs });
+        // A lease's limit is the only one that the state machine applies. The others reject a write before it is proposed.
+        var detail = result.Error == DoozerErrorCode.LimitExceeded ? FullLease : null;
+        Finish(new WriteReply(result.Error, detail, result.Revision, result.Slot.Value, atLeader) { TimeMs = result.TimeMs });
     }
 
     /// <summary>Fails the write without another retry.</summary>

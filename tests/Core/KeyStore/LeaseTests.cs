@@ -105,7 +105,7 @@ public sealed class LeaseTests
     public void Set_BoundToAFullLease_IsRefused()
     {
         Grant(Id);
-        var files = Enumerable.Range(0, LeaseRules.MaxFiles).Select(i => new Command(null, new([], [new(WriteKind.Set, $"/f/{i}", default, Id)], [])));
+        var files = Enumerable.Range(0, LeaseId.MaxFiles).Select(i => new Command(null, new([], [new(WriteKind.Set, $"/f/{i}", default, Id)], [])));
         _machine.Apply([.. files]);
 
         Assert.Equal(DoozerErrorCode.LimitExceeded, Bind("/one/more", Id).Error);
