@@ -78,7 +78,8 @@ public sealed class DoubleBarrier(IDoozer doozer, string directory, int count)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
 
         // All entries must go, so it is enough to watch one at a time. Processes tend to leave in the order of their arrival or
-        // in the reverse order, so the newest and the oldest entry take turns: one of them is then the last to go.
+        // in the reverse order, so the newest and the oldest entry take turns: one of them is then the last to go. In a
+        // random order, a waiter wakes about ln(count) times.
         var watchesNewest = false;
         await doozer.WaitWhileBlockedAsync(FindRemainingAsync, cancellationToken).ConfigureAwait(false);
 
