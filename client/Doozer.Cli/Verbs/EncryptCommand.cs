@@ -6,7 +6,6 @@ using Doozer.Cli.Copies;
 using Doozer.Cli.Secrets;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
-using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Writes;
 using Orleans.Doozer.Protocol.Wire;
 
