@@ -8,7 +8,7 @@ var root = new RootCommand("Load for Orleans.Doozer, named as in etcd's own benc
 Command[] commands =
 [
     .. ApplicationCommand.Create(), .. LoadCommands.Create(), .. HelperCommands.Create(), .. PlacementCommand.Create(),
-    .. ProvidersCommand.Create(), .. StreamsCommand.Create(),
+    .. ProvidersCommand.Create(), .. StreamsCommand.Create(), .. FeaturesCommand.Create(),
 ];
 foreach (var command in commands)
 {
