@@ -13,7 +13,7 @@ jobs:
       fail-fast: false
       matrix:
         part: [seeds, fuzzing, tests, system, kubernetes, kubernetes_silos, drills, hosts, outages, partitions,
-          disks, stops, streams, upgrade, windows, coverage, mutants]
+          disks, stops, streams, upgrade, windows, coverage, mutants, features]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

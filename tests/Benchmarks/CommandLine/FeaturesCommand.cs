@@ -66,7 +66,7 @@ internal static class FeaturesCommand
     {
         var clock = Stopwatch.StartNew();
         var result = new RowResult(row, JsonSerializer.Deserialize<Measurement>(await client.AskAsync(row.Name, cancellationToken))!);
-        Console.Error.WriteLine($"{clock.ElapsedMilliseconds,6} ms  {row.Name}  {result.CpuGrowth:0.0} {result.AllocationGrowth:0.0} {result.RequestGrowth:0.0} {result.Failure}".TrimEnd());
+        Console.Error.WriteLine($"{clock.ElapsedMilliseconds,6} ms  {row.Name}  {result.Failure}".TrimEnd());
         return result;
     }
 

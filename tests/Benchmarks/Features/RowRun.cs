@@ -72,9 +72,9 @@ internal sealed class RowRun(Row row, LoadProcess node, int seed, string scratch
     private async Task<Cost> MeasureAsync(int size)
     {
         await using var trial = new Trial(this, size, seed);
-        var operation = await row.PrepareAsync(trial).WaitAsync(TimeSpan.FromSeconds(12));
+        var operation = await row.PrepareAsync(trial).WaitAsync(TestTimes.Hang);
         var before = await SettleAsync();
-        await (Silo?.RunInGrainAsync(operation) ?? operation()).WaitAsync(TimeSpan.FromSeconds(12));
+        await (Silo?.RunInGrainAsync(operation) ?? operation()).WaitAsync(TestTimes.Hang);
         return await SampleAsync() - before;
     }
 

@@ -7,7 +7,8 @@ namespace Orleans.Doozer.Benchmarks.Features.Rows;
 /// <summary>The rows of locks, semaphores, elections and leases.</summary>
 internal static class LockRows
 {
-    private const int Waiters = 30;
+    // The first 16 waiters of a semaphore need fewer requests than the others, so a short queue would be too cheap.
+    private const int Waiters = 100;
     private const int Locks = 100;
 
     // A client starts to monitor a lock after 0.1 s, and then reads it every few seconds. Each lock is held for the same time,
