@@ -10,9 +10,11 @@ namespace Orleans.Doozer.Benchmarks.CommandLine;
 /// <summary>The command that measures every feature at two sizes, and the commands that run its client and its node.</summary>
 internal static class FeaturesCommand
 {
+    private const string Stop = "stop";
+
     private static readonly Argument<string> Scratch = new("directory");
-    private static readonly Option<int> Seed = new("--seed") { Description = "The seed of the inputs", DefaultValueFactory = _ => 1 };
-    private static readonly Option<bool> List = new("--list") { Description = "Print the names of the rows, and measure nothing" };
+    private static readonly Option<int> Seed = new("--seed") { Description = "The inputs' seed", DefaultValueFactory = _ => 1 };
+    private static readonly Option<bool> List = new("--list") { Description = "Print only the names of the rows" };
     private static readonly Option<string[]> Only = new("--only")
     {
         Description = "The rows whose name contains one of these texts, such as locks: or (Http); default all",
@@ -21,7 +23,10 @@ internal static class FeaturesCommand
 
     public static IEnumerable<Command> Create()
     {
-        var features = new Command("features", "The cost of every feature, and its growth for ten times the size") { Only, Seed, List };
+        var features = new Command("features", "The cost of every feature, and its growth for ten times the size")
+        {
+            Only, Seed, List,
+        };
         features.SetAction(MeasureAsync);
         var client = new Command("feature-client", "Run the client of the features command") { Scratch, Seed };
         client.SetAction(RunClientAsync);
@@ -55,7 +60,7 @@ internal static class FeaturesCommand
                 results.Add(await MeasureRowAsync(client, rows[results.Count], cancellationToken));
             }
             while (results.Count < rows.Count && results[^1].Measurement.Error is null);
-            await client.AskAsync("", cancellationToken);
+            await client.AskAsync(Stop, cancellationToken);
         }
 
         Console.WriteLine(FeatureReport.Format(results));
@@ -65,7 +70,8 @@ internal static class FeaturesCommand
     private static async Task<RowResult> MeasureRowAsync(LoadProcess client, Row row, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
-        var result = new RowResult(row, JsonSerializer.Deserialize<Measurement>(await client.AskAsync(row.Name, cancellationToken))!);
+        var answer = await client.AskAsync(row.Name, cancellationToken);
+        var result = new RowResult(row, JsonSerializer.Deserialize<Measurement>(answer)!);
         Console.Error.WriteLine($"{clock.ElapsedMilliseconds,6} ms  {row.Name}  {result.Failure}".TrimEnd());
         return result;
     }
@@ -86,29 +92,30 @@ internal static class FeaturesCommand
     private static async Task RunClientAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var scratch = parsed.GetRequiredValue(Scratch);
-        await using var node = await LoadProgram.Self.With("feature-node", scratch).StartAsync(cancellationToken);
-        await AnswerAsync(async name =>
+        await using (var node = await LoadProgram.Self.With("feature-node", scratch).StartAsync(cancellationToken))
         {
-            if (name.Length == 0)
-            {
-                // The parent kills this process and deletes the node's directory, so it first asks for the node's exit.
-                await node.DisposeAsync();
-                return "";
-            }
+            await AnswerAsync(async name => JsonSerializer.Serialize(await TryMeasureAsync(name, node)));
+        }
 
+        // The parent waits for this line, because it deletes the node's directory.
+        Console.WriteLine("stopped");
+
+        async Task<Measurement> TryMeasureAsync(string name, LoadProcess node)
+        {
             try
             {
-                await using var run = new RowRun(FeatureTable.All.Single(row => row.Name == name), node, parsed.GetValue(Seed), scratch);
-                return JsonSerializer.Serialize(await run.MeasureAsync());
+                var row = FeatureTable.All.Single(row => row.Name == name);
+                await using var run = new RowRun(row, node, parsed.GetValue(Seed), scratch);
+                return await run.MeasureAsync();
             }
             catch (Exception exception)
             {
-                return JsonSerializer.Serialize(new Measurement(default, default, $"{exception.GetType().Name}: {exception.Message}"));
+                return new(default, default, $"{exception.GetType().Name}: {exception.Message}");
             }
-        });
+        }
     }
 
-    /// <summary>Prints "ready", and then answers each line of the standard input until the parent closes it.</summary>
+    /// <summary>Prints "ready", and then answers each line of the standard input until the parent stops or exits.</summary>
     private static async Task AnswerAsync(Func<string, Task<string>> answerAsync)
     {
         await using var input = Console.OpenStandardInput();
@@ -117,7 +124,7 @@ internal static class FeaturesCommand
 
         // The console has only blocking reads, which would take a pool thread.
         while (await Task.Factory.StartNew(
-            lines.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } line)
+            lines.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } line and not Stop)
         {
             Console.WriteLine(await answerAsync(line));
         }

@@ -65,8 +65,9 @@ internal sealed class ApiClient(int port) : IDisposable
         Interlocked.Increment(ref _requests);
         using var socket = new ClientWebSocket();
         await socket.ConnectAsync(new($"ws://127.0.0.1:{port}/api/live"), _http, CancellationToken.None);
-        var watch = JsonSerializer.SerializeToUtf8Bytes(new { type = "watch", id = "files", glob, from = from.Value, mode = "all" });
-        await socket.SendAsync(watch, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+        var watch = new { type = "watch", id = "files", glob, from = from.Value, mode = "all" };
+        await socket.SendAsync(
+            JsonSerializer.SerializeToUtf8Bytes(watch), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
         for (var received = 0; received < count;)
         {
             await using var stream = WebSocketStream.CreateReadableMessageStream(socket);

@@ -6,7 +6,7 @@ using Orleans.Doozer.Benchmarks.Servers;
 
 namespace Orleans.Doozer.Benchmarks.Features;
 
-/// <summary>Runs the commands of <c>doozer</c> in this process, and the offline commands of <c>doozerd</c> in their own.</summary>
+/// <summary>Runs <c>doozer</c> in this process, and each offline command of <c>doozerd</c> in its own.</summary>
 internal sealed class CommandRunner(string cluster, string scratch)
 {
     /// <summary>Gets the usage of the <c>doozerd</c> processes so far.</summary>
@@ -28,6 +28,14 @@ internal sealed class CommandRunner(string cluster, string scratch)
         using var output = new LineCounter();
         await RunAsync(input, output, arguments, CancellationToken.None);
         return output.Lines;
+    }
+
+    /// <summary>Runs <c>doozer</c>, and returns its short output.</summary>
+    public async Task<string> ReadAsync(params string[] arguments)
+    {
+        using var output = new MemoryStream();
+        await RunAsync([], output, arguments, CancellationToken.None);
+        return Encoding.UTF8.GetString(output.ToArray()).Trim();
     }
 
     /// <summary>Runs a command that does not exit, and interrupts it after a number of lines.</summary>

@@ -29,7 +29,8 @@ internal sealed class FeatureSilo : IAsyncDisposable
             .AddDoozerStreams(Streams, cluster, streams => streams.MaxAttempts = 1));
 
         // An event fails after one call, so that the number of retries does not depend on time.
-        builder.Services.Configure<StreamPullingAgentOptions>(Streams, agent => agent.MaxEventDeliveryTime = TimeSpan.FromTicks(1));
+        builder.Services.Configure<StreamPullingAgentOptions>(
+            Streams, agent => agent.MaxEventDeliveryTime = TimeSpan.FromTicks(1));
         builder.Services.AddSingleton(this).AddDoozerClient(cluster);
         _host = builder.Build();
     }

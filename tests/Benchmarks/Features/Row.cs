@@ -33,7 +33,7 @@ internal enum Interfaces
 /// <param name="PrepareAsync">Runs the setup, which is not measured, and returns the operation.</param>
 internal sealed record Row(string Feature, Interfaces Interfaces, int Size, Func<Trial, Task<Func<Task>>> PrepareAsync)
 {
-    /// <summary>Gets the limit of Orleans that makes this row grow faster than its size. It exempts the row from the check.</summary>
+    /// <summary>Gets the limit of Orleans that explains this row's growth, and exempts it from the check.</summary>
     public string? OrleansLimit { get; init; }
 
     public string Name => $"{Feature} ({Interfaces})";

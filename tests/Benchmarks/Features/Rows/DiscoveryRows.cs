@@ -44,7 +44,10 @@ internal static class DiscoveryRows
     }
 
     private static Task ResolveAllAsync(Trial trial, ServiceEndpointResolver resolver) => trial.InTurnAsync(async i =>
-        Require((await resolver.GetEndpointsAsync($"http://{ServiceOf(trial, i)}", default)).Endpoints.Count, InstancesPerService));
+    {
+        var service = await resolver.GetEndpointsAsync($"http://{ServiceOf(trial, i)}", default);
+        Require(service.Endpoints.Count, InstancesPerService);
+    });
 
     /// <summary>Changes the address of a service's only instance, and waits until the resolver returns it.</summary>
     private static async Task MoveAsync(Trial trial, ServiceEndpointResolver resolver, Uri address)

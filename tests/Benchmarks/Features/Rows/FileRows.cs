@@ -80,14 +80,14 @@ internal static class FileRows
         {
             var path = $"path={t.PathOf(i)}";
             var created = await t.Api.SendAsync(HttpMethod.Put, $"raw?{path}&revision=0", new StringContent(t.Values[i]));
-            var change = JsonContent.Create(new { revision = created.GetProperty("revision"), encoding = "text", value = "changed" });
-            var changed = await t.Api.SendAsync(HttpMethod.Put, $"file?{path}", change);
+            var change = new { revision = created.GetProperty("revision"), encoding = "text", value = "changed" };
+            var changed = await t.Api.SendAsync(HttpMethod.Put, $"file?{path}", JsonContent.Create(change));
             await t.Api.SendAsync(HttpMethod.Delete, $"file?{path}&revision={changed.GetProperty("revision")}");
         })),
         Row.Of("files: get", Http, Calls, t => t.FillAsync(), t => t.EachAsync(async i =>
             Require((await t.Api.GetAsync($"file?path={t.PathOf(i)}")).GetProperty("value").GetString(), t.Values[i]))),
-        Row.Of("files: transaction", Http, Calls, t => t.EachAsync(i =>
-            t.Api.PostAsync("transaction", new { changes = new[] { new { path = t.PathOf(i), revision = 0, value = t.Values[i] } } }))),
+        Row.Of("files: transaction", Http, Calls, t => t.EachAsync(i => t.Api.PostAsync(
+            "transaction", new { changes = new[] { new { path = t.PathOf(i), revision = 0, value = t.Values[i] } } }))),
         Row.Of("files: large value, in kB", Http, 100, async t =>
         {
             await t.Api.SendAsync(HttpMethod.Put, $"raw?path={t.Root}&revision=0", new ByteArrayContent(new byte[t.Size * 1000]));

@@ -30,11 +30,12 @@ internal static class HistoryRows
 
         Row.Of("history: log", Http, Changes, t => t.FillAsync(), t => ReadBackwardAsync(t, "log", "changes")),
         Row.Of("history: log of versions", Http, Files, FillVersionedAsync, t => ReadBackwardAsync(t, "log", "changes")),
-        Row.Of("history: history of one file", Http, Changes, ChangeOneFileAsync, t => ReadBackwardAsync(t, "history", "versions")),
+        Row.Of("history: history of one file", Http, Changes, ChangeOneFileAsync, t =>
+            ReadBackwardAsync(t, "history", "versions")),
         Row.Of("history: changes", Http, Changes, t => t.FillAsync(), async t =>
             Require((await t.Api.GetAsync($"changes?glob={t.Root}/**&limit=20")).GetProperty("changes").GetArrayLength(), 20)),
-        Row.Of("history: compare", Http, Files, t => t.FillAndChangeAsync(t.DeepPathOf), async (t, old) =>
-            Require((await t.Api.GetAsync($"compare?path={t.Root}&revision={old.Value}")).GetProperty("count").GetInt32(), t.Size)),
+        Row.Of("history: compare", Http, Files, t => t.FillAndChangeAsync(t.DeepPathOf), async (t, old) => Require(
+            (await t.Api.GetAsync($"compare?path={t.Root}&revision={old.Value}")).GetProperty("count").GetInt32(), t.Size)),
         Row.Of("history: rollback", Http, Files, t => t.FillAndChangeAsync(), (t, old) =>
             t.Api.PostAsync("rollback", new { path = t.Root, revision = old.Value, force = true })),
         Row.Of("history: restore", Http, 100, t => t.FillAndChangeAsync(), (t, old) => t.EachAsync(async i =>

@@ -7,6 +7,9 @@ namespace Orleans.Doozer.Benchmarks.Features.Rows;
 /// <summary>The rows of locks, semaphores, elections and leases.</summary>
 internal static class LockRows
 {
+    // After a second, a waiter for an exclusive lock switches to a watch. That queue is short, so that it drains sooner.
+    private const int ShortQueue = 20;
+
     // The first 16 waiters of a semaphore need fewer requests than the others, so a short queue would be too cheap.
     private const int Waiters = 100;
     private const int Locks = 100;
@@ -26,7 +29,7 @@ internal static class LockRows
         })),
         Row.Of("locks: try a held lock", Library, Locks, t => HoldAsync(t, t.Name), t => t.EachAsync(async _ =>
             Require(await t.Doozer.TryAcquireLockAsync(t.Name, TimeSpan.Zero), null))),
-        Row.Of("locks: waiters", Library, Waiters, t => QueueAsync(t, _ => t.Name)),
+        Row.Of("locks: waiters", Library, ShortQueue, t => QueueAsync(t, _ => t.Name)),
         Row.Of("locks: readers and writers", Library, Waiters, t =>
             QueueAsync(t, i => new LockTarget(t.Name, isShared: i % 10 != 0, places: null))),
         Row.Of("locks: semaphore of 5", Library, Waiters, t => QueueAsync(t, _ => LockTarget.Semaphore(t.Name, 5))),
@@ -40,7 +43,7 @@ internal static class LockRows
             await (await new DoozerLockProvider(t.Doozer).AcquireLockAsync(NameOf(t, i))).DisposeAsync())),
         Row.Of("locks: one in each grain", Interfaces.Grains, Locks, t => t.Silo.RunInGrainsAsync(t, async (grain, i) =>
             await (await grain.Doozer.AcquireLockAsync(NameOf(t, i))).DisposeAsync())),
-        Row.Of("locks: candidates of an election", Library, Waiters, t => t.AtOnceAsync(async _ =>
+        Row.Of("locks: candidates of an election", Library, ShortQueue, t => t.AtOnceAsync(async _ =>
             await (await t.Doozer.CampaignAsync(t.Name, "leader"u8.ToArray())).DisposeAsync())),
         Row.Of("locks: observers of an election", Library, Locks, LeadAsync, t => t.AtOnceAsync(async _ =>
             Require((await t.Doozer.WatchLeaderAsync(t.Name).FirstAsync())?.Text, "leader"))),
@@ -87,7 +90,8 @@ internal static class LockRows
     private static async Task LeadAsync(Trial trial) =>
         trial.Defer((await trial.Doozer.CampaignAsync(trial.Name, "leader"u8.ToArray())).DisposeAsync);
 
-    private static Task GrantLeasesAsync(Trial trial) => trial.EachAsync(_ => trial.Api.PostAsync("lease?seconds=3600&owner=shop"));
+    private static Task GrantLeasesAsync(Trial trial) =>
+        trial.EachAsync(_ => trial.Api.PostAsync("lease?seconds=3600&owner=shop"));
 
     private static Task QueueAsync(Trial trial, Func<int, LockTarget> target) =>
         trial.AtOnceAsync(async i => await (await trial.Doozer.AcquireLockAsync(target(i))).DisposeAsync());

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Orleans.Doozer.Benchmarks.Features.Interfaces;
 using static Orleans.Doozer.Benchmarks.Features.Trial;
 
@@ -11,6 +13,11 @@ internal static class OperationRows
 
     public static Row[] All { get; } =
     [
+        Row.Of("operations: write with an access token", Tcp, 200, ConnectWithTokenAsync, (t, doozer) =>
+            t.EachAsync(i => doozer.SetAsync(t.PathOf(i), t.Values[i], Revision.Clobber))),
+        Row.Of("operations: health check", Client, 200, StartHealthCheckAsync, (t, health) =>
+            t.SampleAsync(async _ => Require((await health.CheckHealthAsync()).Status, HealthStatus.Healthy))),
+
         Row.Of("operations: status, members and self", Cli, 2500, LockRows.FillLocksAsync, async t =>
         {
             await t.Cli.PrintAsync(1, "status");
@@ -24,7 +31,8 @@ internal static class OperationRows
         Row.Of("operations: doozerd verify", Cli, Files, BackUpAsync, (t, backup) => t.Cli.RunOfflineAsync("verify", backup)),
         Row.Of("operations: doozerd dump", Cli, Files, BackUpAsync, (t, backup) => t.Cli.RunOfflineAsync("dump", backup)),
         Row.Of("operations: doozerd restore", Cli, Files, BackUpAsync, (t, backup) => t.Cli.RunOfflineAsync(
-            "restore", backup, "-d", t.Cli.NewPath(), "-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "--temporary", "--all-stopped")),
+            "restore", backup, "-d", t.Cli.NewPath(), "-l", $"127.0.0.1:{TestPorts.TakeForDoozerd(1)[0]}", "--temporary",
+            "--all-stopped")),
 
         Row.Of("operations: cluster and metrics", Http, Files, t => t.FillAsync(), async t =>
         {
@@ -39,6 +47,22 @@ internal static class OperationRows
 
     private static Task AddTokensAsync(Trial trial) => trial.InTurnAsync(i =>
         trial.Cli.RunAsync("access", "add", trial.Keys[i], "--write", $"{trial.PathOf(i)}/**", "--quota", "1MiB"));
+
+    private static async Task<IDoozer> ConnectWithTokenAsync(Trial trial)
+    {
+        var token = await trial.Cli.ReadAsync("access", "add", trial.Name, "--write", $"{trial.Root}/**", "--quota", "100MiB");
+        var doozer = DoozerClient.Connect(trial.Cluster, new() { SinglePort = true, Identity = new() { Token = token } });
+        trial.Defer(doozer.DisposeAsync);
+        await doozer.RevisionAsync();
+        return doozer;
+    }
+
+    private static async Task<HealthCheckService> StartHealthCheckAsync(Trial trial)
+    {
+        await trial.FillAsync();
+        var services = await trial.StartHostAsync(services => services.AddHealthChecks().AddDoozer());
+        return services.GetRequiredService<HealthCheckService>();
+    }
 
     private static async Task<string> BackUpAsync(Trial trial)
     {

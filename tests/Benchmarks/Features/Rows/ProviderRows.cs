@@ -10,7 +10,7 @@ namespace Orleans.Doozer.Benchmarks.Features.Rows;
 internal static class ProviderRows
 {
     private const int States = 200;
-    private const int Reminders = 1000;
+    private const int Reminders = 3000;
 
     // A silo has this many ranges on the ring, and reads the reminders of each one separately.
     private const int Ranges = 30;
@@ -18,8 +18,10 @@ internal static class ProviderRows
     public static Row[] All { get; } =
     [
         Row.Of("state: write", Interfaces.Grains, States, WriteAsync),
-        Row.Of("state: activate", Interfaces.Grains, States, WriteAsync, t => t.EachAsync(i => GrainOf(t, i).RequireLoadedAsync())),
-        Row.Of("state: write, read and clear secrets", Interfaces.Grains, States, t => t.EachAsync(i => CycleAsync(t, i, t.Values[i]))),
+        Row.Of("state: activate", Interfaces.Grains, States, WriteAsync, t =>
+            t.EachAsync(i => GrainOf(t, i).RequireLoadedAsync())),
+        Row.Of("state: write, read and clear secrets", Interfaces.Grains, States, t =>
+            t.EachAsync(i => CycleAsync(t, i, t.Values[i]))),
         Row.Of("state: large secret, in 100 bytes", Interfaces.Grains, 500, t => CycleAsync(t, 0, string.Concat(t.Values))),
         Row.Of("state: grain", Cli, 3000, FillStatesAsync, t => t.Cli.PrintAsync(1, "grain", $"cart/{t.Keys[0]}")),
         Row.Of("state: delall --older-than", Cli, 3000, FillStatesAsync, t =>
@@ -31,7 +33,7 @@ internal static class ProviderRows
             Require(found.GetProperty("files").GetArrayLength(), 1);
         }),
 
-        Row.Of("reminders: register, read and unregister", Interfaces.Grains, 100, t => t.Silo.RunInGrainsAsync(t, async (grain, _) =>
+        Row.Of("reminders: register and unregister", Interfaces.Grains, 100, t => t.Silo.RunInGrainsAsync(t, async (grain, _) =>
         {
             await grain.RegisterOrUpdateReminder("daily", TimeSpan.FromDays(1), TimeSpan.FromDays(1));
             await grain.UnregisterReminder((await grain.GetReminders()).Single());
@@ -53,7 +55,8 @@ internal static class ProviderRows
 
     private static Task WriteAsync(Trial trial) => trial.EachAsync(i => GrainOf(trial, i).WriteAsync(deactivate: true));
 
-    private static Task FillStatesAsync(Trial trial) => trial.FillAsync(i => $"/grain/{trial.Name}/Default/cart%2F{trial.Keys[i]}/state");
+    private static Task FillStatesAsync(Trial trial) =>
+        trial.FillAsync(i => $"/grain/{trial.Name}/Default/cart%2F{trial.Keys[i]}/state");
 
     private static async Task CycleAsync(Trial trial, int number, string text)
     {
@@ -79,19 +82,21 @@ internal static class ProviderRows
     {
         const uint Step = uint.MaxValue / Ranges;
         var table = trial.Silo.Services.GetRequiredService<IReminderTable>();
-        var ranges = await Task.WhenAll(Enumerable.Range(0, Ranges).Select(i => table.ReadRows((uint)i * Step, (uint)(i + 1) * Step)));
+        var ranges = await Task.WhenAll(
+            Enumerable.Range(0, Ranges).Select(i => table.ReadRows((uint)i * Step, (uint)(i + 1) * Step)));
         Require(ranges.Sum(range => range.Reminders.Count) >= trial.Size, true);
     }
 
-    // The silos are dead, so the running one does not try to reach them.
+    // The members are dead predecessors of the running silo, which therefore does not try to reach them.
     private static async Task<IMembershipTable> FillMembersAsync(Trial trial)
     {
         var table = trial.Silo.Services.GetRequiredService<IMembershipTable>();
+        var endpoint = trial.Silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         await trial.InTurnAsync(async i =>
         {
             var member = new MembershipEntry
             {
-                SiloAddress = SiloAddress.New(trial.Silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint, trial.Size + i),
+                SiloAddress = SiloAddress.New(endpoint, trial.Size + i),
                 SiloName = trial.Keys[i],
                 HostName = trial.Keys[i],
                 Status = SiloStatus.Dead,

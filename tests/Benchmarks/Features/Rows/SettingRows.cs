@@ -46,8 +46,8 @@ internal static class SettingRows
         Row.Of("settings: put", Cli, Settings, FillAsync, t =>
             t.SampleAsync(i => t.Cli.RunAsync("put", PathOf(t, $"New{t.Keys[i]}"), t.Values[i]))),
         Row.Of("settings: encrypt", Cli, 3 * Settings, FillAsync, EncryptAsync),
-        Row.Of("settings: put", Http, Settings, FillAsync, t => t.SampleAsync(i =>
-            t.Api.SendAsync(HttpMethod.Put, $"raw?path={PathOf(t, $"New{t.Keys[i]}")}&revision=0", new StringContent(t.Values[i])))),
+        Row.Of("settings: put", Http, Settings, FillAsync, t => t.SampleAsync(i => t.Api.SendAsync(
+            HttpMethod.Put, $"raw?path={PathOf(t, $"New{t.Keys[i]}")}&revision=0", new StringContent(t.Values[i])))),
     ];
 
     private static string DirectoryOf(Trial trial) => $"/config/{trial.Name}";

@@ -13,7 +13,8 @@ internal static class StreamRows
     [
         Row.Of("streams: events of one stream", Interfaces.Grains, 200, t => DeliverAsync(t, _ => t.Name)),
         Row.Of("streams: new streams", Interfaces.Grains, 100, t => DeliverAsync(t, i => t.Keys[i])),
-        Row.Of("streams: known streams", Interfaces.Grains, 100, t => DeliverAsync(t, i => t.Keys[i]), t => DeliverAsync(t, i => t.Keys[i])),
+        Row.Of("streams: known streams", Interfaces.Grains, 100, t => DeliverAsync(t, i => t.Keys[i]), t =>
+            DeliverAsync(t, i => t.Keys[i])),
         Row.Of("streams: events of one batch", Interfaces.Grains, 100, t =>
         {
             t.Silo.OnEvent = _ => t.SignalAsync();
@@ -24,8 +25,10 @@ internal static class StreamRows
         {
             OrleansLimit = "Orleans keeps all subscriptions of a stream in one grain state, and rewrites it for each new one",
         },
-        Row.Of("streams: subscribers of one stream", Interfaces.Grains, 10, t => SubscribeAsync(t, _ => t.Name), t => Task.WhenAll(
-            RepeatAsync(50, 1, _ => t.Silo.StreamOf(Explicit, t.Name).OnNextAsync(t.Values[0])), t.ExpectAsync(50 * t.Size))),
+        Row.Of("streams: subscribers of one stream", Interfaces.Grains, 10, t => SubscribeAsync(t, _ => t.Name), t =>
+            Task.WhenAll(
+                RepeatAsync(50, 1, _ => t.Silo.StreamOf(Explicit, t.Name).OnNextAsync(t.Values[0])),
+                t.ExpectAsync(50 * t.Size))),
         Row.Of("streams: backlog behind a slow subscriber", Interfaces.Grains, 200, DrainAsync),
         Row.Of("streams: failed events", Interfaces.Grains, 20, FailAsync),
     ];
@@ -43,7 +46,8 @@ internal static class StreamRows
     }
 
     private static Task SubscribeAsync(Trial trial, Func<int, string> stream) => trial.Silo.RunInGrainsAsync(trial, (grain, i) =>
-        grain.GetStreamProvider(FeatureSilo.Streams).GetStream<string>(Explicit, stream(i)).SubscribeAsync((_, _) => trial.SignalAsync()));
+        grain.GetStreamProvider(FeatureSilo.Streams).GetStream<string>(Explicit, stream(i))
+            .SubscribeAsync((_, _) => trial.SignalAsync()));
 
     private static async Task DrainAsync(Trial trial)
     {
