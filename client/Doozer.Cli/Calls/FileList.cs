@@ -12,10 +12,24 @@ internal static class FileList
 
     /// <summary>Lists the matching files at a revision, or with a linearizable read if the revision is null.</summary>
     /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
+    internal static Task<List<Response>> ReadAsync(
+        Func<Request, CancellationToken, Task<Response>> sendAsync,
+        string glob,
+        long? revision,
+        CancellationToken cancellationToken) =>
+        ReadAsync(sendAsync, glob, revision, pageFiles: 0, continueAfter: last => last, cancellationToken);
+
+    /// <summary>Lists the matching files, except those that the caller skips between two pages.</summary>
+    /// <remarks>
+    /// <paramref name="continueAfter"/> receives the last path of a page, and returns that or a later position.
+    /// If <paramref name="pageFiles"/> is 0, the node chooses the size of a page.
+    /// </remarks>
     internal static async Task<List<Response>> ReadAsync(
         Func<Request, CancellationToken, Task<Response>> sendAsync,
         string glob,
         long? revision,
+        int pageFiles,
+        Func<string, string> continueAfter,
         CancellationToken cancellationToken)
     {
         var files = new List<Response>();
@@ -23,6 +37,7 @@ internal static class FileList
         {
             Kind = ReadKind.Files,
             Path = glob,
+            Limit = pageFiles,
             Consistency = revision is null ? 0 : ReadExactly,
             Revision = revision ?? 0,
         };
@@ -58,7 +73,7 @@ internal static class FileList
                 throw new CommandException($"cannot list {glob}: the node repeats files that it has sent; try another node");
             }
 
-            (call.Consistency, call.Revision, call.After) = (ReadExactly, page.Revision, last);
+            (call.Consistency, call.Revision, call.After) = (ReadExactly, page.Revision, continueAfter(last));
         }
     }
 }

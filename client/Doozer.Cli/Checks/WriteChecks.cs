@@ -19,6 +19,8 @@ internal sealed record PlannedWrite(string Path, ByteString Value);
 /// </summary>
 internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mistakes)
 {
+    private const int MinSearchPage = 32;
+
     /// <summary>Gets whether a checked write encrypts a file whose plaintext then remains in the history.</summary>
     internal bool ReplacesPlaintext { get; private set; }
 
@@ -69,7 +71,10 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
             var spellings = new SettingSpellings();
             KeyCheck keys = CreateKeyCheck(application);
             List<string> paths = [.. application.Select(write => write.Path)];
-            await VisitApplicationAsync(glob, paths, Add, cancellationToken);
+
+            // Any file of the application can show which keys it uses.
+            SpellingSearch? search = keys.HasWrites ? null : new(paths);
+            await VisitApplicationAsync(glob, paths, search, Add, cancellationToken);
             mistakes.Add(keys.FindMistake());
             foreach (string path in paths)
             {
@@ -99,7 +104,7 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
         }
 
         var spellings = new SettingSpellings();
-        await VisitApplicationAsync(glob, paths, Add, cancellationToken);
+        await VisitApplicationAsync(glob, paths, search: null, Add, cancellationToken);
         paths.ForEach(path => CheckSpelling(spellings, path));
 
         void Add(string path, ByteString value)
@@ -148,33 +153,46 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
         }
     }
 
-    /// <summary>Visits an application's files. If that is denied, it visits those in the directories of some paths.</summary>
+    /// <summary>
+    /// Visits an application's files, except those that a search rules out. If that is denied, it visits those in the
+    /// directories of some paths.
+    /// </summary>
     private async Task VisitApplicationAsync(
-        string glob, List<string> paths, Action<string, ByteString> visit, CancellationToken cancellationToken)
+        string glob, List<string> paths, SpellingSearch? search, Action<string, ByteString> visit,
+        CancellationToken cancellationToken)
     {
-        if (await TryVisitAsync(glob, visit, cancellationToken))
+        if (await TryVisitAsync(glob))
         {
             return;
         }
 
         foreach (string directory in paths.Select(DoozerPath.Parent).Distinct())
         {
-            await TryVisitAsync($"{directory}/*", visit, cancellationToken);
+            await TryVisitAsync($"{directory}/*");
+        }
+
+        async Task<bool> TryVisitAsync(string files)
+        {
+            try
+            {
+                await (search is null
+                    ? VisitAsync(files, visit, cancellationToken)
+                    : SearchAsync(files, search, Math.Max(paths.Count, MinSearchPage), visit, cancellationToken));
+                return true;
+            }
+            catch (ServerErrorException exception) when (exception.IsFinal)
+            {
+                return false;
+            }
         }
     }
 
-    /// <summary>Visits the files that match a glob. Returns false if the node denies that.</summary>
-    private async Task<bool> TryVisitAsync(string glob, Action<string, ByteString> visit, CancellationToken cancellationToken)
+    private async Task SearchAsync(
+        string glob, SpellingSearch search, int pageFiles, Action<string, ByteString> visit, CancellationToken cancellationToken)
     {
-        try
-        {
-            await VisitAsync(glob, visit, cancellationToken);
-            return true;
-        }
-        catch (ServerErrorException exception) when (exception.IsFinal)
-        {
-            return false;
-        }
+        List<Response> files = await FileList.ReadAsync(
+            session.SendAsync, glob, revision: null, pageFiles, search.ContinueAfter, cancellationToken);
+        files.ForEach(file => visit(file.Path, file.Value));
     }
 
     private async Task VisitAsync(string glob, Action<string, ByteString> visit, CancellationToken cancellationToken)

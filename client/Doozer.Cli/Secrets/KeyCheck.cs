@@ -13,6 +13,9 @@ internal sealed class KeyCheck(ValueCodec codec, IReadOnlyDictionary<string, str
     private readonly Dictionary<string, string> _others = [];
     private string? _replacement;
 
+    /// <summary>Gets whether the command writes an encrypted value. Otherwise, no stored file can show a mistake.</summary>
+    internal bool HasWrites => written.Count > 0;
+
     /// <summary>Returns the ID of a value's key, or null if the value is not encrypted or names no key.</summary>
     internal static string? FindKeyId(string path, ReadOnlySpan<byte> value)
     {

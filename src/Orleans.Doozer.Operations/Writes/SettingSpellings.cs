@@ -72,11 +72,12 @@ internal sealed class SettingSpellings
         return null;
     }
 
-    private static bool IsSetting(string path) => path != Root && DoozerPath.IsAtOrBelow(path, Root) && DoozerPath.IsValid(path);
-
-    private static (string Application, string Key) Identify(string path)
+    /// <summary>Returns a value that all spellings of a setting have in common. Its key is in upper case.</summary>
+    public static (string Application, string Key) Identify(string path)
     {
         var application = FindApplication(path)!;
         return (application, SettingFormat.KeyOf(application, path).ToUpperInvariant());
     }
+
+    private static bool IsSetting(string path) => path != Root && DoozerPath.IsAtOrBelow(path, Root) && DoozerPath.IsValid(path);
 }

@@ -36,13 +36,18 @@ internal static class WriteChecks
     {
         var token = TokenAuthorization.CallerOf(context).Token;
         var spellings = new SettingSpellings();
-        foreach (var glob in written.Select(SettingSpellings.FindGlob).OfType<string>().Distinct())
+        foreach (var application in written.GroupBy(SettingSpellings.FindGlob))
         {
-            foreach (var file in view.Walk(Glob.Parse(glob)))
+            if (application.Key is not { } glob)
             {
-                if (token.Shows(file.Path) && !isIgnored(file.Path))
+                continue;
+            }
+
+            foreach (var file in FindCandidates(view, Glob.Parse(glob), new([.. application])))
+            {
+                if (token.Shows(file) && !isIgnored(file))
                 {
-                    spellings.Add(file.Path);
+                    spellings.Add(file);
                 }
             }
         }
@@ -54,6 +59,27 @@ internal static class WriteChecks
                 yield return SettingSpellings.Describe(path, other);
             }
         }
+    }
+
+    private static IEnumerable<string> FindCandidates(StoreView view, Glob files, SpellingSearch search)
+    {
+        string? after = null;
+        bool skips;
+        do
+        {
+            skips = false;
+            foreach (var file in view.Walk(files, after))
+            {
+                yield return file.Path;
+                after = search.ContinueAfter(file.Path);
+                skips = after != file.Path;
+                if (skips)
+                {
+                    break;
+                }
+            }
+        }
+        while (skips);
     }
 
     private static ViewerException Refusal(string code, string cause) =>
