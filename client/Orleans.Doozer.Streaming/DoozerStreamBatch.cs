@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;
 using Orleans.Streams;
@@ -55,6 +56,14 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets whether the batch is delivered to an implicit subscription.</summary>
     [Id(6)]
     internal bool IsImplicit { get; private init; }
+
+    /// <summary>Gets or sets the path of the batch's file. The readers of earlier releases do not send it.</summary>
+    [Id(7)]
+    internal string? Path { get; set; }
+
+    /// <summary>Gets or sets the revision of that file when these events were read from it.</summary>
+    [Id(8)]
+    internal long FileRevision { get; set; }
 
     internal Revision Revision => new(_revision);
 
@@ -126,7 +135,21 @@ public sealed class DoozerStreamBatch : IBatchContainer
     internal Dictionary<string, object>? ReadContext() =>
         _context.IsEmpty ? null : _serializer.Deserialize<Dictionary<string, object>>(_context.Span);
 
-    internal List<object?> ReadEvents() => _serializer.Deserialize<List<object?>>(_events.Span)!;
+    internal List<object?> ReadEvents()
+    {
+        try
+        {
+            return _serializer.Deserialize<List<object?>>(_events.Span)!;
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // Orleans' own message for an unknown class names neither the class nor the cause.
+            throw new SerializationException(
+                "The events cannot be deserialized, usually because a deployment has renamed, removed or changed their class. "
+                + "'doozer streams show' prints the stored class name; deploy that class again.",
+                exception);
+        }
+    }
 
     /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>
     internal DoozerStreamBatch CopyFor(string provider, long delivery, Revision revision, bool isImplicit) =>
@@ -135,5 +158,7 @@ public sealed class DoozerStreamBatch : IBatchContainer
             Provider = provider,
             Delivery = delivery,
             IsImplicit = isImplicit,
+            Path = Path,
+            FileRevision = FileRevision,
         };
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
@@ -7,8 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Orleans.Doozer.Streaming;
-using Orleans.Serialization;
 
 #pragma warning disable CA1848, CA1873 // A reader must be able to paste an example without generated logging methods.
 
@@ -130,16 +127,6 @@ internal static class Snippets
     public static void AddStreamHealthCheck(IHostApplicationBuilder builder)
     {
         builder.Services.AddHealthChecks().AddDoozerStreams();
-    }
-
-    public static async Task PrintFailedEventsAsync(IDoozer doozer, Serializer serializer, TextWriter output)
-    {
-        await foreach (var file in doozer.WalkAsync("/orleans-stream/*/events/failed/*/*"))
-        {
-            var batch = DoozerStreamBatch.Parse(file, serializer);
-            var events = batch.GetEvents<object>().Select(item => item.Item1);
-            await output.WriteLineAsync($"{file.Path} {batch.StreamId} {JsonSerializer.Serialize(events)}");
-        }
     }
 
     public static void AddWatcher(IHostApplicationBuilder builder)
