@@ -1,6 +1,5 @@
 using CsCheck;
 using Doozer.Cli.Tests.Support;
-using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Operations.Writes;
 
@@ -14,7 +13,7 @@ public sealed class SpellingSearchTests
     private const string Shop = "/config/shop";
 
     // These include the first and the last character of a name, both delimiters, and escapes of all of them.
-    private static readonly Gen<string> Name = Gen.OneOfConst(
+    private static readonly Gen<string> Name = Gen.OneOf(
         "a", "A", "b", "B", "s", "~", "+", ":", "0", "%61", "%41", "%3A", "%7e", "%C5%BF", "%").Array[1, 2].Select(string.Concat);
 
     private static readonly Gen<string> Setting = Name.Array[1, 2].Select(names => $"{Shop}/{string.Join('/', names)}");

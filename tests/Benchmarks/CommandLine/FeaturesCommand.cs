@@ -121,12 +121,13 @@ internal static class FeaturesCommand
         await using var input = Console.OpenStandardInput();
         using var lines = new StreamReader(input);
         Console.WriteLine("ready");
-
-        // The console has only blocking reads, which would take a pool thread.
-        while (await Task.Factory.StartNew(
-            lines.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default) is { } line and not Stop)
+        while (await ReadLineAsync() is { } line and not Stop)
         {
             Console.WriteLine(await answerAsync(line));
         }
+
+        // The console has only blocking reads, which would take a pool thread.
+        Task<string?> ReadLineAsync() =>
+            Task.Factory.StartNew(lines.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 }

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text;
-using Orleans.Doozer.Grains;
 using static Orleans.Doozer.Benchmarks.Features.Interfaces;
 using static Orleans.Doozer.Benchmarks.Features.Trial;
 

@@ -1,3 +1,4 @@
+using Orleans.Doozer.Benchmarks.Streams;
 using Orleans.Streams;
 using static Orleans.Doozer.Benchmarks.Features.Interfaces;
 using static Orleans.Doozer.Benchmarks.Features.Trial;
@@ -8,6 +9,7 @@ namespace Orleans.Doozer.Benchmarks.Features.Rows;
 internal static class StreamRows
 {
     private const string Explicit = "explicit";
+    private const int Failures = 100;
 
     public static Row[] All { get; } =
     [
@@ -30,7 +32,19 @@ internal static class StreamRows
                 RepeatAsync(50, 1, _ => t.Silo.StreamOf(Explicit, t.Name).OnNextAsync(t.Values[0])),
                 t.ExpectAsync(50 * t.Size))),
         Row.Of("streams: backlog behind a slow subscriber", Interfaces.Grains, 200, DrainAsync),
-        Row.Of("streams: failed events", Interfaces.Grains, 20, FailAsync),
+        Row.Of("streams: failed events", Interfaces.Grains, 20, t => FailAsync(t, t.Silo)),
+        Row.Of("streams: commit state and an event", Interfaces.Grains, 100, t =>
+            t.EachAsync(i => t.Silo.Grains.GetGrain<ICommitGrain>(t.Size + i).PlaceAsync(Calls.OneCommit))),
+
+        Row.Of("streams: streams", Cli, Failures, LeaveFailuresAsync, t =>
+            t.Cli.PrintAsync(t.Size, "streams", "--limit", $"{2 * t.Size}")),
+        Row.Of("streams: streams retry", Cli, Failures, LeaveFailuresAsync, t => t.Cli.RunAsync("streams", "retry", "--all")),
+        Row.Of("streams: streams discard", Cli, Failures, LeaveFailuresAsync, t =>
+            t.Cli.RunAsync("streams", "discard", "--all", "--force")),
+        Row.Of("streams: streams", Http, Failures, LeaveFailuresAsync, async t =>
+            Require((await t.Api.GetAsync("streams")).GetProperty("matching").GetInt32() >= t.Size, true)),
+        Row.Of("streams: discard", Http, Failures, LeaveFailuresAsync, async t =>
+            Require((await t.Api.PostAsync("streams?command=discard")).GetProperty("done").GetInt32(), t.Size)),
     ];
 
     private static IAsyncStream<string> ImplicitStream(Trial trial, string key) =>
@@ -62,11 +76,17 @@ internal static class StreamRows
         await trial.ExpectAsync(trial.Size);
     }
 
-    private static async Task FailAsync(Trial trial)
+    private static async Task LeaveFailuresAsync(Trial trial)
     {
-        trial.Silo.OnEvent = _ => throw new InvalidOperationException("the subscriber fails");
+        await using var silo = await FeatureSilo.StartAsync(trial.Cluster, trial.Name);
+        await FailAsync(trial, silo);
+    }
+
+    private static async Task FailAsync(Trial trial, FeatureSilo silo)
+    {
+        silo.OnEvent = _ => throw new InvalidOperationException("the subscriber fails");
         var from = await trial.Doozer.RevisionAsync();
-        await PublishAsync(trial, i => trial.Keys[i]);
+        await trial.EachAsync(i => silo.StreamOf(ImplicitSubscriberGrain.Namespace, trial.Keys[i]).OnNextAsync(trial.Values[i]));
         var failed = $"/orleans-stream/{FeatureSilo.ServiceId}/{FeatureSilo.Streams}/failed/*/*";
         await trial.Doozer.WatchAsync(failed, from.Next).Take(trial.Size).CountAsync();
     }
