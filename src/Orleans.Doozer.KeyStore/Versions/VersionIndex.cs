@@ -22,6 +22,42 @@ internal sealed record ChildVersions(
     /// <summary>Gets the size of the changes and of the child itself.</summary>
     public long TotalBytes => Bytes + OverheadOf(Path);
 
+    /// <summary>Returns the oldest changes that must be removed for the others to fit into a size.</summary>
+    public IReadOnlyList<VersionedChange> FindExcess(long limit)
+    {
+        if (Bytes <= limit)
+        {
+            return [];
+        }
+
+        var oldest = new List<VersionedChange>();
+        for (var bytes = Bytes; bytes > limit; bytes -= oldest[^1].Bytes)
+        {
+            oldest.Add(Changes[oldest.Count]);
+        }
+
+        return oldest;
+    }
+
+    /// <summary>Returns the child without some changes, and with its floor above them.</summary>
+    public ChildVersions Without(IReadOnlyList<VersionedChange> changes)
+    {
+        if (changes.Count == 0)
+        {
+            return this;
+        }
+
+        var floor = Floor;
+        var bytes = Bytes;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            floor = floor.RaiseTo(new(changes[i].Revision, changes[i].TimeMs));
+            bytes -= changes[i].Bytes;
+        }
+
+        return this with { Floor = floor, Changes = Changes.Except(changes), Bytes = bytes };
+    }
+
     /// <summary>Returns the empty set that orders children by a key, and then by path.</summary>
     public static ImmutableSortedSet<ChildVersions> OrderedBy(Func<ChildVersions, long> key) =>
         ImmutableSortedSet<ChildVersions>.Empty.WithComparer(Comparer<ChildVersions>.Create((left, right) =>
@@ -78,21 +114,31 @@ internal sealed record VersionIndex
     }
 
     /// <summary>
+    /// Adds a change to a child, and removes its oldest changes beyond a size. A full child does both for every write, so the
+    /// indexes of the children are updated only once.
+    /// </summary>
+    public VersionIndex Append(ChildVersions child, VersionedChange change, long limit)
+    {
+        var grown = child with { Changes = child.Changes.Add(change), Bytes = child.Bytes + change.Bytes };
+        var excess = grown.FindExcess(limit);
+        return Put(grown.Without(excess)) with
+        {
+            ByPath = ByPath.Add(change).Except(excess),
+            ByRevision = ByRevision.Add(change).Except(excess),
+            Checksum = Checksum + change.Checksum - ChecksumOf(excess),
+        };
+    }
+
+    /// <summary>
     /// Removes changes from a child, and raises its floor above them. They must be the oldest changes of their files, because a
     /// change finds its new value in the next one.
     /// </summary>
-    public VersionIndex Remove(ChildVersions child, IReadOnlyList<VersionedChange> changes)
+    public VersionIndex Remove(ChildVersions child, IReadOnlyList<VersionedChange> changes) => Put(child.Without(changes)) with
     {
-        var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
-        var bytes = child.Bytes - changes.Sum(change => change.Bytes);
-        var rest = child with { Floor = floor, Changes = child.Changes.Except(changes), Bytes = bytes };
-        return Put(rest) with
-        {
-            ByPath = ByPath.Except(changes),
-            ByRevision = ByRevision.Except(changes),
-            Checksum = Checksum - ChecksumOf(changes),
-        };
-    }
+        ByPath = ByPath.Except(changes),
+        ByRevision = ByRevision.Except(changes),
+        Checksum = Checksum - ChecksumOf(changes),
+    };
 
     /// <summary>Removes a child with its changes and its floor.</summary>
     public VersionIndex Drop(ChildVersions child)

@@ -125,8 +125,7 @@ internal sealed record VersionTable
     {
         var directory = List.Find(change.Path)!;
         var child = ChildOf(directory, change.Path);
-        var index = Index.Add(child, [change with { AgeMs = Clock.AgeMs }]);
-        return (this with { Index = LimitChild(index, child.Path, directory.Bytes) }).LimitTotal();
+        return (this with { Index = Index.Append(child, change with { AgeMs = Clock.AgeMs }, directory.Bytes) }).LimitTotal();
     }
 
     private VersionTable Configure(VersionList list, VersionFloor now)
@@ -199,12 +198,7 @@ internal sealed record VersionTable
     private static VersionIndex LimitChild(VersionIndex index, string path, long limit)
     {
         var child = index.Children[path];
-        var oldest = new List<VersionedChange>();
-        for (var bytes = child.Bytes; bytes > limit; bytes -= oldest[^1].Bytes)
-        {
-            oldest.Add(child.Changes[oldest.Count]);
-        }
-
+        var oldest = child.FindExcess(limit);
         return oldest.Count == 0 ? index : index.Remove(child, oldest);
     }
 
