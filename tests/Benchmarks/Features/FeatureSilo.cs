@@ -26,7 +26,7 @@ internal sealed class FeatureSilo : IAsyncDisposable
             .UseDoozer(cluster)
             .AddDoozerGrainStorageAsDefault(cluster)
             .AddDoozerGrainStorage(EncryptedStorage, cluster, storage => (storage.Compress, storage.Encrypt) = (true, true))
-            .AddDoozerStreams(Streams, cluster, streams => streams.MaxAttempts = 1));
+            .AddDoozerStreams(Streams, cluster, streams => (streams.MaxAttempts, streams.Encrypt) = (1, false)));
 
         // An event fails after one call, so that the number of retries does not depend on time.
         builder.Services.Configure<StreamPullingAgentOptions>(
