@@ -217,6 +217,14 @@ internal sealed class EncryptCommand : Verb
             {
                 context.Console.WriteError($"{storage}: {pass.Storages[storage].Describe(action)}");
             }
+
+            if (pass.CompressionGainBytes > 0)
+            {
+                context.Console.WriteError(
+                    "A storage that encrypts does not compress, unless CompressState is true. Without that setting, the states "
+                    + $"grow by another {ByteSize.Format(pass.CompressionGainBytes)} as their grains write them, and "
+                    + $"{pass.NeedCompression} of them exceed the limit of a value.");
+            }
         }
     }
 

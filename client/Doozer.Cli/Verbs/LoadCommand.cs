@@ -3,6 +3,8 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -11,8 +13,6 @@ namespace Doozer.Cli.Verbs;
 /// <summary><c>doozer load</c></summary>
 internal sealed class LoadCommand : Verb
 {
-    private const int InputBytesMax = 1 << 30;
-
     private static readonly VerbOption<bool> Overwrite = VerbOption.Flag("--overwrite");
 
     internal override string Name => "load";
@@ -43,11 +43,11 @@ internal sealed class LoadCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        ReadOnlyMemory<byte> input = (await context.ReadBodyAsync(cancellationToken, InputBytesMax)).Memory;
-        List<TreeFile> files = TreeText.Parse(input);
-        if (InputText.DescribeTrailingSpace(input) is { } space)
+        (List<TreeFile> files, int? spacedLine) = await context.ReadInputAsync(TreeText.Parse, cancellationToken);
+        if (spacedLine is not null)
         {
-            context.Console.WriteError(space);
+            // Such a space is invisible in an editor, and 'dump' writes it as \x20.
+            context.Console.WriteError($"doozer: line {spacedLine} ends in a space, which becomes part of its value");
         }
 
         if (files.Find(LooksLikeUnescapedWindowsPath) is { } windows)
@@ -99,6 +99,13 @@ internal sealed class LoadCommand : Verb
         }
     }
 
+    private static TreeFile ToStored(TreeFile dumped, Response there)
+    {
+        ReadOnlyMemory<byte>? existing = there.Rev == DoozerRevision.Missing ? default(ReadOnlyMemory<byte>?) : there.Value.Memory;
+        ReadOnlyMemory<byte> value = DumpedState.Shrink(dumped.Path, dumped.Value.Memory, existing);
+        return dumped with { Value = UnsafeByteOperations.UnsafeWrap(value) };
+    }
+
     /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
         Session session, WriteChecks checks, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
@@ -108,8 +115,9 @@ internal sealed class LoadCommand : Verb
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
             Response[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
-            foreach ((TreeFile file, Response there) in page.Zip(found))
+            foreach ((TreeFile dumped, Response there) in page.Zip(found))
             {
+                TreeFile file = ToStored(dumped, there);
                 if (there.Rev == DoozerRevision.Missing || there.Value != file.Value)
                 {
                     missing.Add(file);

@@ -6,20 +6,57 @@ namespace Orleans.Doozer.KeyStore;
 internal sealed record ChildVersions(
     string Directory, string Path, VersionFloor Floor, ImmutableSortedSet<VersionedChange> Changes, long Bytes)
 {
-    private static readonly ImmutableSortedSet<VersionedChange> NoChanges =
-        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
-            static (left, right) => left.Revision.CompareTo(right.Revision)));
-
     public ChildVersions(string directory, string path, VersionFloor floor)
         : this(directory, path, floor, NoChanges, 0)
     {
     }
+
+    /// <summary>Gets the empty set that orders changes by revision.</summary>
+    public static ImmutableSortedSet<VersionedChange> NoChanges { get; } =
+        ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(
+            static (left, right) => left.Revision.CompareTo(right.Revision)));
 
     /// <summary>Gets the empty set that orders children by size, smallest first.</summary>
     public static ImmutableSortedSet<ChildVersions> BySize { get; } = OrderedBy(static child => child.Bytes);
 
     /// <summary>Gets the size of the changes and of the child itself.</summary>
     public long TotalBytes => Bytes + OverheadOf(Path);
+
+    /// <summary>Returns the oldest changes that must be removed for the others to fit into a size.</summary>
+    public IReadOnlyList<VersionedChange> FindExcess(long limit)
+    {
+        if (Bytes <= limit)
+        {
+            return [];
+        }
+
+        var oldest = new List<VersionedChange>();
+        for (var bytes = Bytes; bytes > limit; bytes -= oldest[^1].Bytes)
+        {
+            oldest.Add(Changes[oldest.Count]);
+        }
+
+        return oldest;
+    }
+
+    /// <summary>Returns the child without some changes, and with its floor above them.</summary>
+    public ChildVersions Without(IReadOnlyList<VersionedChange> changes)
+    {
+        if (changes.Count == 0)
+        {
+            return this;
+        }
+
+        var floor = Floor;
+        var bytes = Bytes;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            floor = floor.RaiseTo(new(changes[i].Revision, changes[i].TimeMs));
+            bytes -= changes[i].Bytes;
+        }
+
+        return this with { Floor = floor, Changes = Changes.Except(changes), Bytes = bytes };
+    }
 
     /// <summary>Returns the empty set that orders children by a key, and then by path.</summary>
     public static ImmutableSortedSet<ChildVersions> OrderedBy(Func<ChildVersions, long> key) =>
@@ -33,7 +70,7 @@ internal sealed record ChildVersions(
     public static long OverheadOf(string path) => 256 + (2L * path.Length);
 }
 
-/// <summary>The immutable set of retained changes, indexed by child, by the child's size and by path.</summary>
+/// <summary>The immutable set of retained changes, indexed by child, by the child's size, by path and by revision.</summary>
 internal sealed record VersionIndex
 {
     /// <summary>Gets the index without changes.</summary>
@@ -55,6 +92,9 @@ internal sealed record VersionIndex
         ImmutableSortedSet<VersionedChange>.Empty.WithComparer(Comparer<VersionedChange>.Create(static (left, right) =>
             left.Path == right.Path ? left.Revision.CompareTo(right.Revision) : string.CompareOrdinal(left.Path, right.Path)));
 
+    /// <summary>Gets all changes, oldest first.</summary>
+    public ImmutableSortedSet<VersionedChange> ByRevision { get; private init; } = ChildVersions.NoChanges;
+
     /// <summary>Gets the size of all children and changes.</summary>
     public long Bytes { get; private init; }
 
@@ -68,7 +108,24 @@ internal sealed record VersionIndex
         return Put(child with { Changes = child.Changes.Union(changes), Bytes = bytes }) with
         {
             ByPath = ByPath.Union(changes),
+            ByRevision = ByRevision.Union(changes),
             Checksum = Checksum + ChecksumOf(changes),
+        };
+    }
+
+    /// <summary>
+    /// Adds a change to a child, and removes its oldest changes beyond a size. A full child does both for every write, so the
+    /// indexes of the children are updated only once.
+    /// </summary>
+    public VersionIndex Append(ChildVersions child, VersionedChange change, long limit)
+    {
+        var grown = child with { Changes = child.Changes.Add(change), Bytes = child.Bytes + change.Bytes };
+        var excess = grown.FindExcess(limit);
+        return Put(grown.Without(excess)) with
+        {
+            ByPath = ByPath.Add(change).Except(excess),
+            ByRevision = ByRevision.Add(change).Except(excess),
+            Checksum = Checksum + change.Checksum - ChecksumOf(excess),
         };
     }
 
@@ -76,13 +133,12 @@ internal sealed record VersionIndex
     /// Removes changes from a child, and raises its floor above them. They must be the oldest changes of their files, because a
     /// change finds its new value in the next one.
     /// </summary>
-    public VersionIndex Remove(ChildVersions child, IReadOnlyList<VersionedChange> changes)
+    public VersionIndex Remove(ChildVersions child, IReadOnlyList<VersionedChange> changes) => Put(child.Without(changes)) with
     {
-        var floor = changes.Aggregate(child.Floor, (floor, change) => floor.RaiseTo(new(change.Revision, change.TimeMs)));
-        var bytes = child.Bytes - changes.Sum(change => change.Bytes);
-        var rest = child with { Floor = floor, Changes = child.Changes.Except(changes), Bytes = bytes };
-        return Put(rest) with { ByPath = ByPath.Except(changes), Checksum = Checksum - ChecksumOf(changes) };
-    }
+        ByPath = ByPath.Except(changes),
+        ByRevision = ByRevision.Except(changes),
+        Checksum = Checksum - ChecksumOf(changes),
+    };
 
     /// <summary>Removes a child with its changes and its floor.</summary>
     public VersionIndex Drop(ChildVersions child)
@@ -94,6 +150,7 @@ internal sealed record VersionIndex
             Directories = parent.Bytes > 0 ? Directories.SetItem(parent.Path, parent) : Directories.Remove(parent.Path),
             BySize = BySize.Remove(child),
             ByPath = ByPath.Except(child.Changes),
+            ByRevision = ByRevision.Except(child.Changes),
             Bytes = Bytes - child.TotalBytes,
             Checksum = Checksum - ChecksumOf(child.Changes),
         };
@@ -112,6 +169,23 @@ internal sealed record VersionIndex
     {
         var index = IndexOf(path, revision.Next) - 1;
         return index >= 0 && ByPath[index].Path == path ? ByPath[index] : null;
+    }
+
+    /// <summary>Returns the change that follows another to the same file, or null if there is none.</summary>
+    public VersionedChange? FindNext(VersionedChange change)
+    {
+        var index = ByPath.IndexOf(change) + 1;
+        return index < ByPath.Count && ByPath[index].Path == change.Path ? ByPath[index] : null;
+    }
+
+    /// <summary>Enumerates the changes up to a revision, newest first.</summary>
+    public IEnumerable<VersionedChange> BackwardFrom(Revision last)
+    {
+        var found = ByRevision.IndexOf(new("", last, null));
+        for (var index = found < 0 ? ~found - 1 : found; index >= 0; index--)
+        {
+            yield return ByRevision[index];
+        }
     }
 
     private static ulong ChecksumOf(IReadOnlyList<VersionedChange> changes)
