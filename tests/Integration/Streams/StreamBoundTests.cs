@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Providers.Tests;
 using Orleans.Doozer.Runtime.Requests;
