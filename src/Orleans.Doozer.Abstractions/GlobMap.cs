@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// the path's depth and the wildcard patterns along it, not on the number of literal patterns. Not thread-safe.
 /// </summary>
 /// <typeparam name="T">The type of the values. A value occurs at most once for each glob.</typeparam>
-public sealed class GlobMap<T>
+internal sealed class GlobMap<T>
     where T : notnull
 {
     private readonly Dictionary<string, OneOrMany<T>> _files = new(StringComparer.Ordinal);

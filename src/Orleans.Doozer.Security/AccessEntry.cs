@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Security;
 /// <param name="Reads">The glob patterns that the token may read.</param>
 /// <param name="Writes">The glob patterns that the token may read and write.</param>
 /// <param name="Operates">Whether the token may also administer the cluster, below <c>/ctl</c>.</param>
-public sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates)
+internal sealed record AccessEntry(string Key, IReadOnlyList<string> Reads, IReadOnlyList<string> Writes, bool Operates)
 {
     /// <summary>The directory that holds the entries.</summary>
     public const string Directory = "/ctl/access";

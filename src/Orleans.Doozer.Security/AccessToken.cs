@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Security;
 
 /// <summary>Grants access to part of a store without the cluster secret. The client authenticates with a key derived from the
 /// token and recognizes the cluster by its public key. The store keeps the key's hash and the permissions
-/// (<see cref="AccessEntry"/>).</summary>
+/// below <c>/ctl/access</c>.</summary>
 /// <param name="Name">The name of the token, which is used in a path.</param>
 /// <param name="Secret">The secret from which the key is derived. It is never sent.</param>
 /// <param name="Nodes">The hashes of the nodes' public keys. Empty if a CA issues the nodes' certificates.</param>

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Security;
 /// with it in the TLS handshake, so the secret itself is never sent.</summary>
 /// <remarks>The P-256 key is derived with HKDF (RFC 5869) as FIPS 186-5, A.2.1 specifies. Peers pin the public key instead of
 /// trusting a CA, as in RFC 7858 and RFC 8310.</remarks>
-public static class ClusterSecret
+internal static class ClusterSecret
 {
     /// <summary>The length of a generated secret, and the minimum length of any secret.</summary>
     internal const int Length = 32;

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 namespace Orleans.Doozer.Security;
 
 /// <summary>Performs the TLS handshake, and reports the cause when it fails.</summary>
-public static class Handshake
+internal static class Handshake
 {
     // Every TLS connection starts with these bytes: the record type "handshake" and the major version 3.
     private static readonly byte[] TlsRecordPrefix = [0x16, 0x03];
@@ -138,4 +138,4 @@ public static class Handshake
 /// the configuration changes.</summary>
 /// <param name="reason">The cause, as one clause.</param>
 /// <param name="cause">The TLS error, if any.</param>
-public sealed class StrangerException(string reason, Exception? cause = null) : IOException(reason, cause);
+internal sealed class StrangerException(string reason, Exception? cause = null) : IOException(reason, cause);

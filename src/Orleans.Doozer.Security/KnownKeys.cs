@@ -2,7 +2,7 @@ namespace Orleans.Doozer.Security;
 
 /// <summary>Records, in the file <see cref="PathOf"/>, which cluster keys an access token trusts. During a secret rotation this
 /// identifies the tokens that will stop working.</summary>
-public static class KnownKeys
+internal static class KnownKeys
 {
     private const string Directory = "/ctl/access-keys";
 

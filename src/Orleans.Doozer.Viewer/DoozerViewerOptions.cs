@@ -4,7 +4,7 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Viewer;
 
 /// <summary>Options for the web UI and the HTTP API.</summary>
-public sealed class DoozerViewerOptions
+internal sealed class DoozerViewerOptions
 {
     /// <summary>Gets or sets the listen address. The default is 127.0.0.1:8000.</summary>
     public IPEndPoint Address { get; set; } = new(IPAddress.Loopback, 8000);

@@ -31,7 +31,7 @@ using Orleans.Doozer.Viewer.Pages;
 namespace Orleans.Doozer.Viewer;
 
 /// <summary>Hosts the web UI separately from the silo, so that it also responds while the silo starts or restarts.</summary>
-public sealed class ViewerHost : IAsyncDisposable
+internal sealed class ViewerHost : IAsyncDisposable
 {
     internal const string CsrfHeader = "X-Doozer-Csrf";
     private static readonly string[] CollectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"];

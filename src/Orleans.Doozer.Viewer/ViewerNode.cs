@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Viewer;
 /// The node that the web UI shows. It outlives the silo: while doozerd restarts its silo in-process, the web UI reports why
 /// the node is not serving.
 /// </summary>
-public sealed class ViewerNode : IDisposable
+internal sealed class ViewerNode : IDisposable
 {
     /// <summary>The node has not started serving yet.</summary>
     public const string Starting = "starting";

@@ -81,6 +81,6 @@ internal sealed class LocalCluster : IDisposable
         var cluster = JsonNode.Parse(await _http.GetStringAsync(new Uri(WebUI, "api/cluster"), stop))!;
         return cluster["nodes"]!.AsArray()
             .Where(node => (string?)node!["state"] == "healthy")
-            .ToDictionary(node => (string)node!["address"]!, node => (string?)node!["role"]);
+            .ToDictionary(node => (string)node!["address"]!, node => (string?)node!["clusterRole"]);
     }
 }

@@ -1,7 +1,7 @@
 namespace Orleans.Doozer.Grains;
 
 /// <summary>Builds and parses the keys of <see cref="IDirectoryGrain"/>: <c>store/node/path</c>.</summary>
-public static class DirectoryGrainKeys
+internal static class DirectoryGrainKeys
 {
     /// <summary>Returns the key of a directory's grain on a node.</summary>
     /// <exception cref="DoozerBadPathException">The path is invalid.</exception>

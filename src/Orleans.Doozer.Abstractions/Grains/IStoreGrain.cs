@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Grains;
 /// </summary>
 /// <remarks>
 /// The key is the store's name, or <c>name#n</c>. Orleans sends all of a client's calls to one key through one gateway, so a busy
-/// client uses several values of n (<see cref="StoreGrainKeys"/>).
+/// client uses several values of n.
 /// </remarks>
 [Alias("doozer.IStoreGrain")]
 public interface IStoreGrain : IGrainWithStringKey
@@ -18,7 +18,7 @@ public interface IStoreGrain : IGrainWithStringKey
     Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken);
 
     /// <summary>Submits several independent writes, and returns when all outcomes are known.</summary>
-    /// <param name="requests">At most <see cref="StoreBatches.MaxRequests"/>; more are refused.</param>
+    /// <param name="requests">At most 256; more are refused.</param>
     /// <returns>A reply to each, in the same order.</returns>
     [Alias("WriteAll"), ResponseTimeout("00:00:20")]
     Task<WriteReply[]> WriteAll(WriteRequest[] requests);
@@ -32,7 +32,7 @@ public interface IStoreGrain : IGrainWithStringKey
     Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken);
 
     /// <summary>Reads several files independently. A request must not wait for a future revision.</summary>
-    /// <param name="requests">At most <see cref="StoreBatches.MaxRequests"/>; more are refused.</param>
+    /// <param name="requests">At most 256; more are refused.</param>
     /// <returns>The replies in request order. Null means that the response was full and the request must be repeated.</returns>
     [Alias("GetAll"), ReadOnly, ResponseTimeout("00:00:20")]
     Task<GetReply?[]> GetAll(PathRequest[] requests);
@@ -59,7 +59,7 @@ public interface IStoreGrain : IGrainWithStringKey
 }
 
 /// <summary>Defines the limits of batched calls.</summary>
-public static class StoreBatches
+internal static class StoreBatches
 {
     /// <summary>The maximum number of requests in one call.</summary>
     public const int MaxRequests = 256;
@@ -72,7 +72,7 @@ public static class StoreBatches
 }
 
 /// <summary>Builds and parses the keys of <see cref="IStoreGrain"/>.</summary>
-public static class StoreGrainKeys
+internal static class StoreGrainKeys
 {
     /// <summary>Returns the key of a store's grain with the given index.</summary>
     public static string Create(string store, int index) => index == 0 ? store : $"{store}#{index}";

@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 /// the first file is the holder's. Shared holders append to its <c>shared</c> subdirectory. Each file contains a time and an
 /// owner.
 /// </summary>
-public static class LockFile
+internal static class LockFile
 {
     /// <summary>The directory of the locks.</summary>
     public const string Locks = "/lock";

@@ -65,7 +65,7 @@ public static class DoozerClusteringExtensions
     /// Adds clustering through a register node that the caller starts and stops. The node outlives restarts of the silo, so an
     /// unresponsive silo is declared dead quickly.
     /// </summary>
-    public static ISiloBuilder UseDoozerClustering(
+    internal static ISiloBuilder UseDoozerClustering(
         this ISiloBuilder builder, RegisterNode register, DoozerTableOptions? table = null)
     {
         // The container does not dispose a service that is registered as an instance.

@@ -17,7 +17,7 @@ using Orleans.Doozer.Security;
 namespace Orleans.Hosting;
 
 /// <summary>Serves the Doozer TCP protocol on a Kestrel listener.</summary>
-public static class DoozerGatewayHostingExtensions
+internal static class DoozerGatewayHostingExtensions
 {
     /// <summary>Adds the gateway's services. The host must also have <see cref="Orleans.Doozer.Runtime.IStoreNodes"/>, which
     /// <c>AddDoozer()</c> registers. Invalid options fail host startup with an error that names them.</summary>

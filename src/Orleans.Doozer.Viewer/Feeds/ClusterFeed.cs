@@ -84,7 +84,6 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
         Node = node.Value,
         Self = false,
         Reachable = false,
-        Role = "unknown",
         Address = Text(view, node, NodeFileNames.Address),
         Hostname = Text(view, node, NodeFileNames.HostName),
         Version = Text(view, node, NodeFileNames.Version),
@@ -96,15 +95,6 @@ internal sealed class ClusterFeed(ViewerNode viewer, TimeProvider time)
     private static ClusterNode Describe(ClusterNode known, NodeStatus status, long applied) => known with
     {
         Reachable = true,
-
-        // This released field is the node's own report. The page shows ClusterRole, which the shared rules decide.
-        Role = status switch
-        {
-            { HasJoined: false } => "joining",
-            _ when status.Leader == status.Node => "leader",
-            { IsVoter: true } => "voter",
-            _ => "follower",
-        },
         Address = status.Address,
         Web = WebLink.Of(status.WebUrl, status.Address),
         Hostname = status.HostName,

@@ -48,8 +48,6 @@ internal sealed record ClusterNode
 
     public IReadOnlyList<string>? Notices { get; init; }
 
-    public required string Role { get; init; }
-
     public string? ClusterRole { get; init; }
 
     public string? Address { get; init; }

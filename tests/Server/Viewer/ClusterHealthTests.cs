@@ -53,12 +53,12 @@ public sealed class ClusterHealthTests : IDisposable
     }
 
     [Theory]
-    [InlineData("joining", "joining", "joining: has not copied the data yet", true)]
-    [InlineData("nothing", "leader", "healthy", false)]
-    [InlineData("slightly behind", "leader", "behind by 2 revisions", false)]
-    [InlineData("far behind", "leader", "behind by 500 revisions", true)]
+    [InlineData("joining", "joining: has not copied the data yet", true)]
+    [InlineData("nothing", "healthy", false)]
+    [InlineData("slightly behind", "behind by 2 revisions", false)]
+    [InlineData("far behind", "behind by 500 revisions", true)]
     public async Task ClusterFeed_ByProblemOfThisNode_HasTheStateOfTheCli(
-        string problem, string role, string stateText, bool needsAttention)
+        string problem, string stateText, bool needsAttention)
     {
         _nodes.Report(problem);
         using var node = new ViewerNode();
@@ -69,7 +69,7 @@ public sealed class ClusterHealthTests : IDisposable
         var frame = await new ClusterFeed(node, new FakeTimeProvider()).ReadAsync(node.State.Serving!);
 
         var self = frame.Nodes.Single(each => each.Self);
-        Assert.Equal((role, stateText, needsAttention), (self.Role, self.StateText, self.NeedsAttention));
+        Assert.Equal((stateText, needsAttention), (self.StateText, self.NeedsAttention));
         Assert.Equal(["leader", "voter", "voter"], frame.Nodes.Select(each => each.ClusterRole));
     }
 

@@ -21,7 +21,7 @@ public sealed partial class FeedTests
         var nodes = (await page.ReceiveAsync("cluster")).GetProperty("nodes").EnumerateArray().ToList();
         Assert.Equal(cluster.Nodes.Select(node => node.Id.Value).Order(), nodes.Select(node => node.GetProperty("node").GetString()!));
         Assert.All(nodes, node => Assert.True(node.GetProperty("reachable").GetBoolean()));
-        Assert.Equal(leader.Id.Value, nodes.Single(node => node.GetProperty("role").GetString() == "leader").GetProperty("node").GetString());
+        Assert.Equal(leader.Id.Value, nodes.Single(node => node.GetProperty("clusterRole").GetString() == "leader").GetProperty("node").GetString());
         Assert.Equal(["0", "1", "2"], nodes.Select(node => node.GetProperty("calSlot").GetString()!).Order());
 
         // The first frame enabled tracing, so later writes are observed at each acceptor.

@@ -137,7 +137,7 @@ internal static partial class Names
     {
         object[] settings =
         [
-            new DoozerClientOptions(), new DoozerOptions(), new DoozerOptions().Times, new DoozerClusteringOptions(), new DoozerTableOptions(), new DoozerGatewayOptions(), new DoozerViewerOptions(),
+            new DoozerClientOptions(), new DoozerOptions(), new DoozerOptions().Times, new DoozerClusteringOptions(), new DoozerTableOptions(), new DoozerGatewayOptions(),
             new DoozerTestClusterOptions(), new ScheduledJobOptions(), new ScheduledJobsOptions(),
         ];
         return Baseline.Assemblies(Programs.Root).SelectMany(PublicTypes.ReadDefaults).Concat(settings.SelectMany(of => of.GetType().GetProperties()

@@ -17,7 +17,3 @@ internal sealed record ChangeBatch(
     [field: NonSerialized]
     public Subtree? Files { get; init; }
 }
-
-/// <summary>Reserves the alias of a released type, which no other type may take.</summary>
-[Alias("doozer.PathChange")]
-internal readonly struct PathChange;
