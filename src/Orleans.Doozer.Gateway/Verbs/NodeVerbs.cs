@@ -76,7 +76,7 @@ internal static class NodeVerbs
             Revision = view.Revision.Value,
             Position = view.Position.Value,
             FrameBytes = session.FrameBytesMax,
-            SupportsAdd = StoreFormat.Of(view) >= StoreFormat.AtomicAdd,
+            SupportsAdd = true,
             SupportsCredit = true,
             MaxValueBytes = session.Options.MaxValueBytes,
         };

@@ -10,9 +10,10 @@ namespace Orleans.Doozer.KeyStore;
 /// and stays disabled until the store reaches it.
 /// </summary>
 /// <remarks>
-/// Each node records the newest format that it reads in <c>/ctl/node/ID/format</c>. The store's format is the minimum over all
-/// members. It rises when the last member is upgraded, and never falls, because the log rejects a member with an older format
-/// (<see cref="ControlRules"/>). All nodes therefore derive it from the log alone, at the same slot.
+/// Each node records the newest format that it reads in <c>/ctl/node/ID/format</c>. The <i>recorded format</i> (<see
+/// cref="Of(StoreView)"/>) is the minimum over all members. It rises when the last member is upgraded, and never falls, because
+/// the log rejects a member with an older format (<see cref="ControlRules"/>). All nodes therefore derive it from the log alone,
+/// at the same slot, and every rule that applies the log must follow it. Only admission uses <see cref="Writable"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreFormat
@@ -20,21 +21,11 @@ public static class StoreFormat
     /// <summary>The format of commands and snapshots in migrated data. It is read but never written.</summary>
     public const int Legacy = 1;
 
-    /// <summary>The format that every version reads, including versions that do not record a format.</summary>
+    /// <summary>The format of a member that has recorded none.</summary>
     public const int First = 2;
 
     /// <summary>The first format in which batches have a time, commands may have an author, and snapshots keep both.</summary>
     public const int Stamps = 3;
-
-    /// <summary>
-    /// The first format in which an idle leader may send heartbeats less often (<see cref="Heartbeat.RestMs"/>). It was
-    /// introduced together with <see cref="Stamps"/>.
-    /// </summary>
-    public const int IdleHeartbeats = Stamps;
-
-    /// <summary>From here on a leader may rebalance votes and transfer leadership
-    /// (<see cref="Heartbeat.OffersLeadership"/>).</summary>
-    public const int Placement = 4;
 
     /// <summary>The first format in which nodes keep the changes of versioned directories, and snapshots contain them.</summary>
     public const int Versions = VersionList.Format;
@@ -42,20 +33,16 @@ public static class StoreFormat
     /// <summary>The first format in which versions are evicted by directory, and yield their memory to files.</summary>
     public const int FairVersions = 6;
 
-    /// <summary>
-    /// The first format in which a leader reports its votes (<see cref="Heartbeat.VotedTo"/>), so that followers can be ahead of
-    /// it.
-    /// </summary>
-    public const int VoteReports = Versions;
-
-    /// <summary>
-    /// The first format in which a stopping node hands over its vote (<see cref="Departures"/>), and in which embedded silos
-    /// publish the address of their membership register.
-    /// </summary>
-    public const int Handover = 6;
+    /// <summary>The first format in which a node that is not marked as in-memory is known to have a disk.</summary>
+    public const int KnownStorage = 6;
 
     /// <summary>The first format in which a command may contain <see cref="WriteKind.Add"/>.</summary>
-    public const int AtomicAdd = Handover;
+    public const int AtomicAdd = 6;
+
+    /// <summary>
+    /// The format that nodes use even if a lower one is recorded. Nodes that cannot read it must not run beside this version.
+    /// </summary>
+    public const int LowestWritten = 6;
 
     /// <summary>
     /// The first format in which a file can expire by the store's clock, and in which every node hides a purged history.
@@ -68,11 +55,15 @@ public static class StoreFormat
     /// <summary>The name of the file below <c>/ctl/node/ID</c>.</summary>
     public const string FileName = NodeFileNames.Format;
 
-    /// <summary>
-    /// Returns the newest format that all members of a store can read, which is the newest that may be written.
-    /// </summary>
+    /// <summary>Returns the recorded format: the newest that all members, including dead ones, have recorded.</summary>
     public static int Of(StoreView view) => ControlFiles.Nodes(view).Where(node => ControlFiles.Address(view, node) is not null)
         .Select(node => Of(view, node)).DefaultIfEmpty(First).Min();
+
+    /// <summary>
+    /// Returns the newest format that a leader admits. After a full stop, a dead member can keep the recorded format low
+    /// indefinitely, so the leader does not wait for it to reach <see cref="LowestWritten"/>.
+    /// </summary>
+    internal static int Writable(int recorded) => Math.Max(LowestWritten, recorded);
 
     /// <summary>Determines whether a change to a file can change the store's format.</summary>
     internal static bool DependsOn(string path) => DoozerPath.IsAtOrBelow(path, ControlPaths.Nodes)

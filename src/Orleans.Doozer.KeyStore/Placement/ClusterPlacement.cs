@@ -73,11 +73,6 @@ public sealed class ClusterPlacement
 
     private string? DescribeDisagreement(StoreView view, List<NodeId> members)
     {
-        if (StoreFormat.Of(view) < StoreFormat.Placement)
-        {
-            return "some members run a version that cannot rebalance; upgrade them (/ctl/node/*/version shows which)";
-        }
-
         var other = members.Find(node => RecordedBy(node) != Fingerprint);
         return other.IsNone
             ? null

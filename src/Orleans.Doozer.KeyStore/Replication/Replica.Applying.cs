@@ -24,8 +24,9 @@ public sealed partial class Replica
 
     private void ReadFormat()
     {
-        _format = StoreFormat.Of(_machine!.Current);
-        StoreFormat.RequireReadable(_format, _options.State.Format);
+        var recorded = StoreFormat.Of(_machine!.Current);
+        StoreFormat.RequireReadable(recorded, _options.State.Format);
+        _writableFormat = StoreFormat.Writable(recorded);
     }
 
     /// <summary>Restores the votes and applies the decided ones, with no more memory than a running node needs.</summary>

@@ -159,7 +159,7 @@ public sealed partial class Replica
         successor: _transfer.IsOffered ? _transfer.Successor : NodeId.None, nowMs, effects.Messages);
 
     // An undecided slot is sent again, which returns the followers to their short timeout.
-    private bool MayIdle() => _format >= StoreFormat.IdleHeartbeats && !_transfer.IsActive && _proposer.Next <= Applied.Next
+    private bool MayIdle() => !_transfer.IsActive && _proposer.Next <= Applied.Next
         && VoterOptions.IsLongEnough(_options.Voters.SilenceMs, _options.Times.RestMs);
 
     private Heartbeat CreateHeartbeat() =>

@@ -53,7 +53,7 @@ public sealed partial class Replica
     private ConfigurationSchedule? _schedule;
     private Slot _snapshotRequested;
     private bool _areVotesVerified;     // a leader's heartbeat has shown that the disk holds what this node confirmed
-    private int _format;
+    private int _writableFormat;
 
     /// <summary>Restores a replica from the base snapshot and the decided part of the log that follows it.</summary>
     /// <param name="self">This node.</param>
@@ -179,9 +179,6 @@ public sealed partial class Replica
     /// </summary>
     public long WallMs { get; set; }
 
-    /// <summary>Gets the newest <see cref="StoreFormat"/> that all members can read, as of the applied slot.</summary>
-    public int Format => _format;
-
     private bool CanLead => MayLead && !Disk.PreventsLeading;
 
     /// <summary>
@@ -235,7 +232,7 @@ public sealed partial class Replica
         {
             effects.Completions.Add(completion);
         }
-        else if (!origin.IsNone && _format >= StoreFormat.VoteReports)
+        else if (!origin.IsNone)
         {
             _reporter.OnForwarded(origin);
         }
@@ -287,8 +284,7 @@ public sealed partial class Replica
             else if (_commands.Waiting > 0 && !_transfer.IsActive && IsBatchDue(nowMs, effects))
             {
                 var waiting = _commands.Waiting;
-                var timeMs = _format >= StoreFormat.Stamps ? Math.Clamp(WallMs, 0, StoreTime.MaxMs) : 0;
-                var batch = _commands.TakeBatch(_proposer.Next, timeMs);
+                var batch = _commands.TakeBatch(_proposer.Next, Math.Clamp(WallMs, 0, StoreTime.MaxMs));
                 _pacer.OnProposed(_proposer.Next, waiting - _commands.Waiting, nowMs, batch.Length);
                 if (_commands.Taken is { } commands)
                 {
@@ -332,7 +328,7 @@ public sealed partial class Replica
         }
 
         // Under load, the next Accept announces this batch, so watches would gain little from a report.
-        var reportsToWatches = _proposer.InFlight == 1 && !_leadership.IsBusy && _format >= StoreFormat.VoteReports;
+        var reportsToWatches = _proposer.InFlight == 1 && !_leadership.IsBusy;
         _reporter.OnProposed(
             CollectionsMarshal.AsSpan(effects.Messages)[first..], voters, isQueueEmpty: _commands.Waiting == 0, reportsToWatches);
     }
@@ -473,7 +469,7 @@ public sealed partial class Replica
 
         // The command may come from a node with another version. Once decided, it would permanently stop every member that
         // cannot read it.
-        if (!CommandCodec.TryDecode(command, out var decoded, _format))
+        if (!CommandCodec.TryDecode(command, out var decoded, _writableFormat))
         {
             // Until the slots that other nodes may have applied are applied here, the store's format may be newer.
             var mayLag = Applied < Slot.Max(_proposer.FillTo, _reporter.ReportedTo);

@@ -54,7 +54,7 @@ public static class Backup
         var requests = new RequestTable(options.Requests).Window;
         var state = new CapturedState(files.MoveTo(Slot.Zero), 0, null, 0, requests, options.Requests)
         {
-            IsStamped = StoreFormat.Of(view) >= StoreFormat.Stamps,
+            IsStamped = true,
             Selection = glob,
         };
         return SnapshotCodec.Encode(state, [], ChunkBytes, verify);

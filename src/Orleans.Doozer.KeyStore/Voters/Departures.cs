@@ -91,7 +91,7 @@ internal static class Departures
     /// <summary>Makes each change of a plan fail if one of its new voters has begun to stop or was removed meanwhile.</summary>
     public static List<Command> Guard(StoreView view, List<Command> changes)
     {
-        if (changes.Count == 0 || StoreFormat.Of(view) < StoreFormat.Handover)
+        if (changes.Count == 0)
         {
             return changes;
         }

@@ -74,11 +74,11 @@ public static class VoteEligibility
     internal static bool IsInMemory(StoreView view, NodeId node) =>
         view.Get(ControlFiles.NodeFile(node, NodeFileNames.InMemory)).Revision.IsFile;
 
-    // Older versions do not publish their storage, but their in-memory voters must be replaced during an upgrade.
+    // The records of older versions do not show the storage, but their in-memory voters must be replaced after an upgrade.
     private static bool SeemsInMemory(StoreView view, NodeId voter, NodeId successor) => !IsKnownDurable(view, voter)
         && (ControlFiles.Address(view, voter) == ControlFiles.Address(view, successor)
             || !ControlFiles.Voters(view).Any(other => IsKnownDurable(view, other)));
 
     private static bool IsKnownDurable(StoreView view, NodeId node) =>
-        !IsInMemory(view, node) && StoreFormat.Of(view, node) >= StoreFormat.Handover;
+        !IsInMemory(view, node) && StoreFormat.Of(view, node) >= StoreFormat.KnownStorage;
 }

@@ -15,7 +15,7 @@ internal sealed partial class VoterReconciler
     private List<Command> PlanHandover(StoreView view, IReadOnlyList<NodeId> registered, NodeId self, long nowMs)
     {
         var waiting = registered.Where(node => Departures.IsLeaving(view, node) && !Departures.IsApproved(view, node)).ToList();
-        if (waiting.Count == 0 || StoreFormat.Of(view) < StoreFormat.Handover)
+        if (waiting.Count == 0)
         {
             return [];
         }

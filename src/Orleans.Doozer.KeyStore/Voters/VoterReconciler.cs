@@ -150,7 +150,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             && (ShouldDeregister(view, node, nowMs) || IsReplaced(view, node, registered, nowMs)));
         if (!gone.IsNone)
         {
-            if (ControlFiles.IsStandby(view, gone) && StoreFormat.Of(view) >= StoreFormat.Handover)
+            if (ControlFiles.IsStandby(view, gone))
             {
                 writes.AddRange(Departures.RecordRemoval(view, gone));
             }
@@ -159,7 +159,7 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
         }
 
         var isIdle = writes.Count == 0 && Successor.IsNone;
-        if (isIdle && HasDiskTimedOut(self, nowMs) && StoreFormat.Of(view) >= StoreFormat.Placement)
+        if (isIdle && HasDiskTimedOut(self, nowMs))
         {
             // A leader never moves its own vote, so another voter must lead and replace this one.
             Successor = answering.Find(voter => voter != self && IsSteady(voter, options.SteadyMs, nowMs));
@@ -256,9 +256,8 @@ internal sealed partial class VoterReconciler(VoterOptions options, ConsensusTim
             return hasTimedOut;
         }
 
-        // An older version that returns would not restore its standby file.
         var hasStopped = Departures.IsLeaving(view, node) && IsSilent(node, times.LeaderSilenceMs, nowMs);
-        return (hasTimedOut || hasStopped) && StoreFormat.Of(view) >= StoreFormat.Handover;
+        return hasTimedOut || hasStopped;
     }
 
     private bool IsSilent(NodeId node, long limitMs, long nowMs) => limitMs > 0 && SilenceMs(node, nowMs) > limitMs;

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Concurrency;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Directories;
 using Orleans.Doozer.Runtime.Placement;
 using Orleans.Doozer.Runtime.Requests;
@@ -70,7 +69,7 @@ internal sealed class StoreGrain(
             return Task.FromResult(route with
             {
                 Status = new(DoozerErrorCode.None, null, now.Revision, now.Position.Value, Node.Status.ClusterId),
-                SupportsAdd = StoreFormat.Of(now) >= StoreFormat.AtomicAdd,
+                SupportsAdd = true,
                 ServesWatches = true,
                 MaxValueBytes = options!.Value.MaxValueBytes,
             });

@@ -40,10 +40,7 @@ internal static class NodeServices
 
     /// <summary>Creates a transport, which caches the grain references of the stores that use it.</summary>
     public static GrainPeers CreatePeers(IServiceProvider silo) =>
-        new(silo.GetRequiredService<IGrainFactory>(), silo.GetRequiredService<NodeLocator>())
-        {
-            FormatOf = silo.GetRequiredService<StoreHosts>().FormatOf,
-        };
+        new(silo.GetRequiredService<IGrainFactory>(), silo.GetRequiredService<NodeLocator>());
 
     private static async Task ReportAsync(Exception reason, NodeJournal journal, NodeFault fault, ILogger logger)
     {

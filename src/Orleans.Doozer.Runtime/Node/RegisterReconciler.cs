@@ -18,9 +18,6 @@ internal sealed partial class RegisterReconciler(
     private readonly CancellationTokenSource _stop = new();
     private Task _loop = Task.CompletedTask;
 
-    // Older embedded silos publish no address, and enlist in the register themselves.
-    private bool FollowsStore => !register.HasOwnRule || host.Machine is null || host.Format >= StoreFormat.Handover;
-
     /// <summary>Adds the register's address to the node's files, and starts. The register must be listening.</summary>
     public void Start()
     {
@@ -30,7 +27,7 @@ internal sealed partial class RegisterReconciler(
             options.NodeFiles[NodeFileNames.Embedded] = register.Self.Id;
         }
 
-        register.FollowsStore = FollowsStore;
+        register.FollowsStore = true;
         _loop = Task.WhenAll(Task.Run(RunAsync), Task.Run(FollowMovesAsync));
     }
 
@@ -70,7 +67,7 @@ internal sealed partial class RegisterReconciler(
     private bool HasStep(RegisterPlan? plan) => !options.StoresWithFixedVoters.Contains(host.Store)
         && plan?.NextStep(options.Voters, register.AcceptorCount) is not null;
 
-    private RegisterPlan? CreatePlan() => FollowsStore && host.Machine is { } machine && locator.Find(host.Self.Value) is not null
+    private RegisterPlan? CreatePlan() => host.Machine is { } machine && locator.Find(host.Self.Value) is not null
         ? new(machine.Current, register.Acceptors, node => locator.Find(node.Value) is not null)
         {
             HasVoterTimeout = options.VoterTimeout > TimeSpan.Zero,
@@ -82,7 +79,6 @@ internal sealed partial class RegisterReconciler(
         while (!_stop.IsCancellationRequested)
         {
             var applied = host.NextApplied;
-            register.FollowsStore = FollowsStore;
             if (host.Leader.Node != host.Self || !HasStep(CreatePlan()))
             {
                 await applied.WaitAsync(IdleInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Paxos;
 
@@ -30,8 +29,6 @@ internal sealed class StoreHosts(NodeIdentity identity, IOptions<DoozerOptions> 
     public StoreInspector GetInspector(string store) => GetStore(store).Inspector;
 
     IStoreInspector IStoreInspectors.Inspect(string store) => GetInspector(store);
-
-    public int FormatOf(string store) => _stores.GetValueOrDefault(store)?.Host.Format ?? StoreFormat.First;
 
     public void Add(OpenStore store) =>
         Invariant.Require(_stores.TryAdd(store.Host.Store, store), $"store '{store.Host.Store}' is already open");

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Diagnostics;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Placement;
@@ -14,9 +13,6 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
 {
     // The references are cached because the grain factory inspects attributes on every call.
     private readonly ConcurrentDictionary<(string Store, NodeId Node), GrainPeer> _known = [];
-
-    /// <summary>Gets the function that returns a store's current <see cref="StoreFormat"/>.</summary>
-    public Func<string, int> FormatOf { get; init; } = _ => StoreFormat.First;
 
     /// <summary>Returns the key of a node's <see cref="IHeartbeatGrain"/>, which serves all its stores.</summary>
     public static string HeartbeatKeyOf(NodeId node) => NodeGrainKeys.Create("*", node.Value);
@@ -31,18 +27,14 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
             return null;
         }
 
-        return _known.GetOrAdd(
-            (store, node),
-            static (key, shared) => new GrainPeer(shared.grains, key.Store, key.Node, shared.FormatOf),
-            (grains, FormatOf));
+        return _known.GetOrAdd((store, node), static (key, factory) => new GrainPeer(factory, key.Store, key.Node), grains);
     }
 
     public IReadOnlyList<NodeId> ActiveNodes() => locator.ActiveNodes();
 
     public bool IsActive(NodeId node) => locator.Find(node.Value) is not null;
 
-    private sealed class GrainPeer(IGrainFactory grains, string store, NodeId node, Func<string, int> formatOf)
-        : IPeer, IHeartbeatRoute
+    private sealed class GrainPeer(IGrainFactory grains, string store, NodeId node) : IPeer, IHeartbeatRoute
     {
         private readonly IAcceptorGrain _acceptor = grains.GetGrain<IAcceptorGrain>(NodeGrainKeys.Create(store, node.Value));
         private readonly IKeyStoreGrain _keyStore = grains.GetGrain<IKeyStoreGrain>(NodeGrainKeys.Create(store, node.Value));
@@ -66,9 +58,7 @@ internal sealed class GrainPeers(IGrainFactory grains, NodeLocator locator) : IP
         {
             Prepare prepare => _acceptor.Prepare(envelope, prepare),
             HighestAcceptedQuery query => _acceptor.HighestAccepted(envelope, query),
-            Heartbeat heartbeat when formatOf(store) >= StoreFormat.Handover =>
-                HeartbeatBatch.SendAsync(this, envelope, heartbeat),
-            Heartbeat heartbeat => SendAloneAsync(envelope, heartbeat),
+            Heartbeat heartbeat => HeartbeatBatch.SendAsync(this, envelope, heartbeat),
             AppliedQuery query => _keyStore.Applied(envelope, query),
             PreVote preVote => _keyStore.PreVote(envelope, preVote),
             Fetch fetch => _keyStore.Fetch(envelope, fetch),

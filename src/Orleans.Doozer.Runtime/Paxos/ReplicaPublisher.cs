@@ -31,14 +31,11 @@ internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices service
 
     public RepairStatus Repair { get; private set; } = RepairStatus.None;
 
-    public int Format { get; private set; }
-
     public Task NextApplied => _applied.Task;
 
     /// <summary>Publishes the replica's state. Only a step or the load may call it.</summary>
     public void Publish(Replica replica)
     {
-        Format = replica.Format;
         PublishRepair(replica);
         PublishLeader(replica);
         PublishVoters(replica);

@@ -98,8 +98,7 @@ internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostS
         }
 
         var started = services.Time.GetTimestamp();
-        var author = host.Format >= StoreFormat.Stamps ? request.Author : null;
-        var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = author });
+        var command = CommandCodec.Encode(new Command(request.Id, request.Transaction) { Author = request.Author });
         var owner = MemoryOwner.Of(token, request.Transaction);
         var reply = await _forwarder.WriteAsync(command, request.Id, cancellationToken, owner).ConfigureAwait(false);
         services.Metrics.RecordWrite(services.Time.GetElapsedTime(started), reply.Error);

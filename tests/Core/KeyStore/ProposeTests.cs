@@ -66,6 +66,22 @@ public sealed class ProposeTests
     }
 
     [Fact]
+    public void Propose_DeadMemberKeepsTheRecordedFormatLow_AdmitsAndStampsFormat6()
+    {
+        Propose(1, Set("/ctl/node/DEAD/addr"));
+        Pump();
+        _replica.WallMs = 1_000;
+        var addition = new DoozerTransaction([], [new(WriteKind.Add, "/n", "2"u8.ToArray())], []);
+
+        Propose(2, new(Request(1), addition) { Author = "ann" });
+        Pump();
+
+        Assert.Equal(StoreFormat.First, StoreFormat.Of(_replica.Machine!.Current));
+        Assert.Equal((2, CommandStatus.Applied), Fates.Last());
+        Assert.Equal((DoozerErrorCode.None, 1_000), (_completions[^1].Outcome.Error, _completions[^1].Outcome.TimeMs));
+    }
+
+    [Fact]
     public void Propose_QueueIsFull_IsRejectedUntilThereIsRoom()
     {
         Propose(1, Set("/large", new string('x', 1000)));

@@ -94,15 +94,13 @@ public sealed class RebalancingTests
     }
 
     [Theory]
-    [InlineData("quorum-placement", "another policy")]
-    [InlineData("quorum-placement", "")]
-    [InlineData("format", "3")]
-    public void Stores_OneMemberDiffers_WaitUntilItAgrees(string file, string text)
+    [InlineData("another policy")]
+    [InlineData("")]
+    public void Stores_OneMemberDiffers_WaitUntilItAgrees(string fingerprint)
     {
         // The store refuses a member with an older format than its own, so the differing member must be the first.
         _stores.ForEach(store => store.Machine = NewMachine());
-        Write(Set("/ctl/node/E/format", "4"), Set("/ctl/node/E/quorum-placement", _placement.Fingerprint));
-        Write(Set($"/ctl/node/E/{file}", text), Set("/ctl/node/E/addr", "E"));
+        Write(Set("/ctl/node/E/quorum-placement", fingerprint), Set("/ctl/node/E/addr", "E"));
         _running.Clear();
         Join("A", "B", "C", "D");
         _running.Add(Node("E"));
@@ -111,7 +109,7 @@ public sealed class RebalancingTests
         AssertNothingMoves();
         Assert.Equal((20, 20), (Votes(Node("A")), Leads(Node("A"))));
 
-        Write(Set("/ctl/node/E/format", "4"), Set("/ctl/node/E/quorum-placement", _placement.Fingerprint));
+        Write(Set("/ctl/node/E/quorum-placement", _placement.Fingerprint));
         Run(15_000);
         AssertBalanced(votes: 12, maxLeads: 7);
     }

@@ -87,6 +87,13 @@ internal sealed class Checker
         return _configurations[Math.Max(first, 0)..].Select(change => change.Configuration);
     }
 
+    /// <summary>Records a vote that a node had acknowledged before the run began.</summary>
+    public void Planted(SimNode node, AcceptedEntry entry)
+    {
+        _votes.Proposed(entry);
+        _votes.Answered(node, new Accepted(entry.Ballot, entry.Slot));
+    }
+
     /// <summary>Checks that a restarted node still honors its earlier replies.</summary>
     public void Started(SimNode node, PersistedState persisted)
     {

@@ -91,11 +91,6 @@ internal sealed class Liveness(World world, Operator @operator, Expirer? expirer
     private bool IsPlaced()
     {
         var view = world.Checker.Current;
-        if (StoreFormat.Of(view) < StoreFormat.Placement)
-        {
-            return true;
-        }
-
         if (world.Find(Lead().Node)?.Placement?.FindTarget(SimNode.StoreName, view, out _) is not { } target
             || !PlacementFiles.PresentMembers(view).SequenceEqual(Live().Select(node => node.Id).Order()))
         {

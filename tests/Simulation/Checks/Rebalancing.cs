@@ -22,15 +22,11 @@ internal sealed class Rebalancing(World world)
 
     public void Started(SimNode node) => _transferSinceMs.Remove(node.Index);
 
-    /// <summary>Checks that leadership is offered only in a format that all members read, and claimed only by a voter that has an
-    /// offer and has caught up.</summary>
+    /// <summary>Checks that leadership is claimed only by a voter that has an offer and has caught up.</summary>
     public void Sent(SimNode node, Outgoing outgoing)
     {
         if (outgoing.Message is Heartbeat { OffersLeadership: true } offer)
         {
-            SimFailure.Require(
-                StoreFormat.Of(world.Checker.Current) >= StoreFormat.Placement,
-                "format", $"node {node.Index} offers leadership, but a member cannot read the offer");
             _offers.TryAdd((offer.Ballot, outgoing.To), offer.DecidedTo);
             Offered?.Invoke(node, world.Find(outgoing.To)!);
         }

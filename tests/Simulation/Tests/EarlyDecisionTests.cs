@@ -75,12 +75,11 @@ public class EarlyDecisionTests
     }
 
     [Theory]
-    [InlineData(true, 2, true)]
-    [InlineData(true, 0, false)]
-    [InlineData(false, 2, false)]
-    public void Leader_ForwardedWrite_IsReportedAfterItsSyncOnASlowLinkOfNewNodes(bool areNew, long roundTripMs, bool isReported)
+    [InlineData(2, true)]
+    [InlineData(0, false)]
+    public void Leader_ForwardedWrite_IsReportedAfterItsSyncOnASlowLink(long roundTripMs, bool isReported)
     {
-        var node = new OneNode([Self, A, B], slots: 1, areNew: areNew);
+        var node = new OneNode([Self, A, B], slots: 1);
         node.Lead(1_000);
         MeasureRoundTrip(node, 1_100, roundTripMs);
 

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Simulation;
 public class IdleLeaderTests
 {
     private static readonly ConsensusTimes Times = new();
-    private readonly OneNode _node = new([Self, A], areNew: true);
+    private readonly OneNode _node = new([Self, A]);
 
     [Fact]
     public void Leader_Idle_AnnouncesALongerHeartbeatInterval()
@@ -21,18 +21,6 @@ public class IdleLeaderTests
         Assert.InRange(_node.SentTo<Heartbeat>(A).Count(), 2_000 / Times.HeartbeatMs, (3_000 / Times.HeartbeatMs) + (6_000 / Times.RestMs));
     }
 
-    /// <summary>Old nodes would mistake the longer interval for a leader failure.</summary>
-    [Fact]
-    public void Leader_OldNodesFollow_KeepsTheNormalHeartbeatInterval()
-    {
-        var node = new OneNode([Self, A]);
-        node.Lead(1_000);
-        Answer(node, 1_000, 9_000);
-
-        Assert.All(node.SentTo<Heartbeat>(A), beat => Assert.Equal(0, beat.RestMs));
-        Assert.InRange(node.SentTo<Heartbeat>(A).Count(), 7_000 / Times.HeartbeatMs, 8_500 / Times.HeartbeatMs);
-    }
-
     /// <summary>With a shorter timeout, every node would look unresponsive when the leader plans the voters.</summary>
     [Theory]
     [InlineData(250, 0)]
@@ -41,7 +29,7 @@ public class IdleLeaderTests
     [InlineData(0, 300)]
     public void Leader_Idle_LengthensTheIntervalOnlyWithinTheVoterTimeout(long voterTimeoutMs, long restMs)
     {
-        var node = new OneNode([Self, A], areNew: true, voterTimeoutMs: voterTimeoutMs);
+        var node = new OneNode([Self, A], voterTimeoutMs: voterTimeoutMs);
         node.Lead(1_000);
         Answer(node, 1_000, 9_000);
 

@@ -8,7 +8,7 @@ public sealed class LeadershipTransferTests
 {
     private static readonly Ballot BallotOfA = new(1, A);
     private readonly OneNode _node =
-        new([Self, A, B], areNew: true, placement: ClusterPlacement.Create(new PrefersB(), ["default"]));
+        new([Self, A, B], placement: ClusterPlacement.Create(new PrefersB(), ["default"]));
     private long _nowMs = 1_000;
 
     [Fact]

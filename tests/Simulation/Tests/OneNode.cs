@@ -13,11 +13,11 @@ internal sealed class OneNode
     public static readonly NodeId B = NodeId.Parse("B");
 
     public OneNode(IEnumerable<NodeId> voters, PersistedState? persisted = null, int slots = 0, long alpha = Alpha,
-        long logMemoryBytes = 16 << 20, NodeId[]? others = null, bool areNew = false, ClusterPlacement? placement = null,
+        long logMemoryBytes = 16 << 20, NodeId[]? others = null, ClusterPlacement? placement = null,
         long voterTimeoutMs = 60_000)
     {
         var genesis = voters.Concat(others ?? []).Select(Registered).Concat(voters.Select((voter, i) => Cal(i, voter.Value)))
-            .Concat(areNew ? voters.Select(ControlFiles.RecordFormat) : []).ToList();
+            .Concat(voters.Select(ControlFiles.RecordFormat)).ToList();
         genesis.AddRange(placement is null ? [] : voters.Select(voter => new Command(
             null, WriteKind.Set, ControlFiles.NodeFile(voter, PlacementFiles.Fingerprint),
             Encoding.UTF8.GetBytes(placement.Fingerprint), Revision.Missing)));

@@ -12,7 +12,7 @@ public class WatchedFollowerTests
     private const long StartMs = 1_010;
     private const long LateMs = StartMs + 3;
     private static readonly NodeId C = NodeId.Parse("C");
-    private OneNode _node = new([Self, A, B], slots: 1, areNew: true);
+    private OneNode _node = new([Self, A, B], slots: 1);
     private Func<HeartbeatReply, HeartbeatReply?> _alterReply = reply => reply;
     private long _nowMs = StartMs;
 
@@ -150,14 +150,11 @@ public class WatchedFollowerTests
         Assert.Equal("report announcement", SentBy(LateMs, A));
     }
 
-    [Theory]
-    [InlineData(5, true)]
-    [InlineData(3, false)]
-    public void Leader_FiveVotersOrAnOldFormat_OnlyAnnounces(int voters, bool areNew)
+    [Fact]
+    public void Leader_FiveVoters_OnlyAnnounces()
     {
-        NodeId[] all = [Self, A, B, C, NodeId.Parse("D")];
-        _node = new(all[..voters], slots: 1, areNew: areNew);
-        Lead(watched: [A], supporters: voters == 5 ? [A, B] : [A]);
+        _node = new([Self, A, B, C, NodeId.Parse("D")], slots: 1);
+        Lead(watched: [A], supporters: [A, B]);
 
         Write(Self, A, B);
 
@@ -167,7 +164,7 @@ public class WatchedFollowerTests
     [Fact]
     public void Leader_NonVoterHasWatches_AnnouncesToIt()
     {
-        _node = new([Self, A, B], slots: 1, others: [C], areNew: true);
+        _node = new([Self, A, B], slots: 1, others: [C]);
         _node.Receive(A, new Fetched([Entry(ControlFiles.RecordFormat(C))], new(2), false, NodeId.None, Ballot.Zero));
         Lead(watched: [A, C]);
 

@@ -35,7 +35,7 @@ internal sealed class Call
         // Use the position of any replica, since the first attempt comes later.
         var entryNode = random.Pick(world.Nodes);
         // This mirrors the runtime's request handling.
-        var author = command.Request is { } named && entryNode.Replica?.Format >= StoreFormat.Stamps ? $"{named.Client:N}"[..4] : null;
+        var author = command.Request is { } named ? $"{named.Client:N}"[..4] : null;
         (_plain, _id) = (command with { Author = author }, (command.Request ?? default) with { Since = entryNode.Replica?.Applied.Value ?? 0 });
         Encode();
         Attempt();

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Simulation;
 
@@ -75,7 +74,7 @@ internal sealed class Committer
                 3 => new(WriteKind.Delete, _lease.Path),
                 4 or 5 => new(WriteKind.Set, Other(), value, _lease),
                 6 or 7 or 8 => new(WriteKind.Delete, File()),
-                9 or 10 when MayAdd() => Addition(),
+                9 or 10 => Addition(),
                 _ => new(WriteKind.Set, File(), value),
             };
         }
@@ -83,9 +82,6 @@ internal sealed class Committer
         _lease = _random.Chance(50) ? NewLease(_random) : _lease;
         return writes;
     }
-
-    // A few additions come too early. The leader must reject them, or an older member would stop.
-    private bool MayAdd() => _world.Nodes.Any(node => node.Replica?.Format >= StoreFormat.AtomicAdd) || _random.Chance(20);
 
     private DoozerWrite Addition()
     {

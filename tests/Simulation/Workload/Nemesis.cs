@@ -368,7 +368,7 @@ internal sealed class Nemesis
     {
         _world.Trace.Add("upgrade", node.Index);
         CrashOne(node);
-        node.Format = (int)_random.Of(World.Newer, World.Newer, StoreFormat.Newest, StoreFormat.Stamps, StoreFormat.First);
+        node.Format = (int)_random.Of(World.Newer, World.Newer, StoreFormat.Newest, StoreFormat.Newest, StoreFormat.LowestWritten);
     }
 
     private bool CanLoseDisk(SimNode node) =>

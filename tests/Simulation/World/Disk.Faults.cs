@@ -52,6 +52,9 @@ internal sealed partial class Disk
     /// <summary>Plants a forged promise before the node's first start.</summary>
     public void Forge(Ballot promised) => _settled.Promised = promised;
 
+    /// <summary>Plants a durable write of an earlier version before the node's first start.</summary>
+    public void Plant(JournalWrite write) => _settled.Fold(write);
+
     /// <summary>Empties the disk but keeps the node ID, which a real wipe must never do.</summary>
     public void Wipe()
     {

@@ -19,7 +19,7 @@ internal sealed partial class SimNode
         IQuorumPlacementPolicy policy =
             _world.InjectedBug == InjectedBug.PolicyDiffersByNode ? new SelfAvoidingPolicy(this) : new BalancedPlacementPolicy();
         var others = Enumerable.Range(1, _world.Options.Stores - (HasExtraStore ? 0 : 1)).Select(number => $"other-{number}");
-        return Placement = Format < StoreFormat.Placement ? null : ClusterPlacement.Create(policy, [.. others, StoreName]);
+        return Placement = ClusterPlacement.Create(policy, [.. others, StoreName]);
     }
 
     /// <summary>Has the same name on every node, but never prefers the node that evaluates it as the leader.</summary>

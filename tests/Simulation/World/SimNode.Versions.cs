@@ -13,7 +13,7 @@ internal sealed partial class SimNode
         get;
         set => (_wasNewer, field) = (_wasNewer || value < field, value);
     }
-        = StoreFormat.First;
+        = StoreFormat.LowestWritten;
 
     /// <summary>
     /// Stops a node that is too old for the store, after which the operator upgrades it. This may happen to a member only if it

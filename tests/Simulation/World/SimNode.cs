@@ -38,7 +38,7 @@ internal sealed partial class SimNode
         _mangler = new(world, this);
         _leaps = new DeterministicRandom(world.Seed + ((ulong)index << 32));
         _watchRandom = new DeterministicRandom(~world.Seed + ((ulong)index << 32));
-        Format = world.Options.Upgrades ? StoreFormat.First : StoreFormat.Newest;
+        Format = world.Options.Upgrades ? StoreFormat.LowestWritten : StoreFormat.Newest;
         _clockBaseMs = random.Between(0, 1_000_000);
         _clockPermille = random.Between(world.Options.SlowestClockPermille, world.Options.FastestClockPermille);
     }

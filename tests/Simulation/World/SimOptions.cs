@@ -430,7 +430,7 @@ internal sealed partial record SimOptions
         };
     }
 
-    public ReplicaOptions ForReplica(long alphaError, int format = StoreFormat.First, ClusterPlacement? placement = null) => new()
+    public ReplicaOptions ForReplica(long alphaError, int format = StoreFormat.LowestWritten, ClusterPlacement? placement = null) => new()
     {
         Alpha = Math.Max(Alpha + alphaError, 1),
         Times = Times,

@@ -40,6 +40,9 @@ internal sealed class World
     /// <summary>Gets whether a client writes expiring files.</summary>
     public bool HasExpiringFiles => Seed % 5 == 4 || InjectedBug == InjectedBug.DeadlinesKnownOnlyToLeader;
 
+    /// <summary>Gets whether the nodes start from an <see cref="OldLog"/>, in a store whose members have recorded no format.</summary>
+    public bool HasOldLog => Options.Upgrades && Seed % 2 == 0;
+
     public InjectedBug InjectedBug { get; }
 
     public SimOptions Options { get; }
@@ -131,7 +134,7 @@ internal sealed class World
 
         commands.AddRange(
             Nodes.Where(node => node.IsInMemory).Select(node => Set(ControlFiles.NodeFile(node.Id, "in-memory"), "true")));
-        if (!Options.Upgrades)
+        if (!HasOldLog)
         {
             commands.AddRange(Nodes.Select(node => Set(ControlFiles.NodeFile(node.Id, StoreFormat.FileName), $"{node.Format}")));
         }
@@ -156,6 +159,11 @@ internal sealed class World
 
     private void Start(List<byte[]> genesis)
     {
+        if (HasOldLog)
+        {
+            new OldLog(this, _random.Fork()).Plant();
+        }
+
         if (Options.ForgedPromise)
         {
             Nodes[0].Disk.Forge(new(long.MaxValue - 3, Nodes[^1].Id));

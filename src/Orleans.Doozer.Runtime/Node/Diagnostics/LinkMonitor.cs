@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Orleans.Doozer.Consensus;
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Runtime.Grains;
 using Orleans.Doozer.Runtime.Node;
 using Orleans.Doozer.Runtime.Paxos;
@@ -30,9 +29,7 @@ internal sealed partial class LinkMonitor(
     private static bool NeedsProbe(StoreHost host, NodeId voter)
     {
         var leader = host.Leader.Node;
-
-        // The nodes of an earlier format lack the grain that answers the probe.
-        return leader != host.Self && leader != voter && host.Format >= StoreFormat.Handover;
+        return leader != host.Self && leader != voter;
     }
 
     private async Task RunAsync()

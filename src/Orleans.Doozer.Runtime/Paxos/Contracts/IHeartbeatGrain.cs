@@ -3,7 +3,7 @@ using Orleans.Doozer.Consensus;
 
 namespace Orleans.Doozer.Runtime.Grains;
 
-/// <summary>Receives the heartbeats of several stores, from store format 6. Each node has one such grain.</summary>
+/// <summary>Receives the heartbeats of several stores. Each node has one such grain.</summary>
 [Alias("doozer.IHeartbeatGrain")]
 internal interface IHeartbeatGrain : IGrainWithStringKey
 {
