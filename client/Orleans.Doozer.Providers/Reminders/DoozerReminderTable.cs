@@ -27,7 +27,7 @@ internal sealed partial class DoozerReminderTable(
 
     // Orleans' cancellation token limits how long a silo waits here for an unreachable cluster.
     public Task StartAsync(CancellationToken cancellationToken) => WaitsAtStart
-        ? WaitForStoreAsync(token => doozer.GetAsync(files.Changed, default, token), cancellationToken)
+        ? WaitForStoreAsync(token => doozer.GetAsync(files.Probe, default, token), cancellationToken)
         : Task.CompletedTask;
 
     public Task<ReminderTableData> ReadRows(uint begin, uint end) => ReadRows(begin, end, CancellationToken.None);
@@ -67,25 +67,14 @@ internal sealed partial class DoozerReminderTable(
             return false;
         }
 
-        try
-        {
-            var removed = await doozer.If(path).IsAt(new(revision))
-                .Delete(path)
-                .Set(files.Changed, default(ReadOnlyMemory<byte>))
-                .CommitAsync().ConfigureAwait(false);
-            return removed.Succeeded;
-        }
-        catch (DoozerException exception) when (exception.LacksRoom)
-        {
-            // A full store may reject the marker. Without the marker, released silos see the change slightly later.
-            return (await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false)).Succeeded;
-        }
+        var removed = await doozer.If(path).IsAt(new(revision)).Delete(path).CommitAsync().ConfigureAwait(false);
+        return removed.Succeeded;
     }
 
     public async Task TestOnlyClearTable()
     {
         var all = await ReadRows(0, 0).ConfigureAwait(false);
-        foreach (var batch in all.Reminders.Chunk(DoozerTransaction.MaxParts - 1))
+        foreach (var batch in all.Reminders.Chunk(DoozerTransaction.MaxParts))
         {
             var transaction = doozer.Transaction();
             foreach (var reminder in batch)
@@ -93,7 +82,7 @@ internal sealed partial class DoozerReminderTable(
                 transaction.Delete(files.Of(reminder.GrainId, reminder.ReminderName));
             }
 
-            await transaction.Set(files.Changed, default(ReadOnlyMemory<byte>)).CommitAsync().ConfigureAwait(false);
+            await transaction.CommitAsync().ConfigureAwait(false);
         }
     }
 

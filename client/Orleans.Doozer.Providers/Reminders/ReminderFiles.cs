@@ -13,11 +13,8 @@ internal sealed class ReminderFiles(string serviceId)
 {
     public string Root { get; } = OrleansFiles.ServiceReminders(serviceId);
 
-    /// <summary>
-    /// Gets the marker file that each transaction also writes. Released silos cache all reminders, and learn from its revision
-    /// whether their cache is current.
-    /// </summary>
-    public string Changed => Root + "/changed";
+    /// <summary>Gets the file whose read shows that the store answers. Preview 12 writes it, and nothing needs its content.</summary>
+    public string Probe => Root + "/changed";
 
     public string Of(GrainId grain) => OrleansFiles.GrainReminders(Root, grain.GetUniformHashCode(), grain.ToString());
 

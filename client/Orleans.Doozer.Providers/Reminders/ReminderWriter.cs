@@ -1,9 +1,6 @@
 namespace Orleans.Doozer;
 
-/// <summary>
-/// Writes reminders. Concurrent registrations share one transaction, and with it one revision of
-/// <see cref="ReminderFiles.Changed"/>, which every node must apply, keep in its history and replay when it starts.
-/// </summary>
+/// <summary>Writes reminders. Concurrent registrations share one transaction, and with it one request and one command.</summary>
 internal sealed class ReminderWriter
 {
     // An access token's later writes wait until its rate has paid for the whole transaction.
@@ -55,10 +52,10 @@ internal sealed class ReminderWriter
             group[0].Context?.Restore();
         }
 
-        Revision marker;
+        Revision last;
         try
         {
-            marker = await CommitAsync(group).ConfigureAwait(false);
+            last = await CommitAsync(group).ConfigureAwait(false);
         }
         catch (DoozerException exception) when (group.Count > 1 && MaySucceedAlone(exception))
         {
@@ -75,14 +72,14 @@ internal sealed class ReminderWriter
         _batcher.Complete(group.Count);
 
         // Each write of a transaction has its own revision.
-        var first = marker.Value - group.Count;
+        var first = last.Value - group.Count + 1;
         for (var i = 0; i < group.Count; i++)
         {
             group[i].SetResult(new(first + i));
         }
     }
 
-    /// <summary>Writes the reminders and then the marker, and returns the marker's revision.</summary>
+    /// <summary>Writes the reminders, and returns the revision of the last.</summary>
     private async Task<Revision> CommitAsync(List<Registration> group)
     {
         var transaction = _doozer.Transaction();
@@ -91,8 +88,6 @@ internal sealed class ReminderWriter
             transaction.Set(one.Path, one.Value);
         }
 
-        // The marker is last, so that a cache that has reached its revision also has the reminders.
-        transaction.Set(_files.Changed, default(ReadOnlyMemory<byte>));
         var written = await transaction.CommitAsync().ConfigureAwait(false);
         return written.Revision;
     }

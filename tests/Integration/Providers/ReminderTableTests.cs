@@ -186,22 +186,6 @@ public sealed class ReminderTableTests(SingleNode shared) : IClassFixture<Single
     }
 
     [Fact]
-    public async Task Changes_ForTheCachesOfReleasedSilos_AreFollowedByTheMarker()
-    {
-        await using var table = shared.Reminders(_service);
-        var files = new ReminderFiles(_service);
-        var reminder = Reminder("cart/1", "tick");
-
-        var etag = await table.UpsertRow(reminder);
-        var written = (await shared.Client.StatAsync(files.Of(reminder.GrainId, "tick"))).Revision;
-        var afterWrite = (await shared.Client.StatAsync(files.Changed)).Revision;
-        await table.RemoveRow(reminder.GrainId, "tick", etag!);
-
-        Assert.Equal((etag, afterWrite), (written.ToString(), written.Next));
-        Assert.True((await shared.Client.StatAsync(files.Changed)).Revision > afterWrite);
-    }
-
-    [Fact]
     public async Task Files_ThatHoldNoReminder_AreReportedAndDoNotAffectOthers()
     {
         using var log = new LogLines();

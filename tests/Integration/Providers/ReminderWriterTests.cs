@@ -28,8 +28,7 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
         }
 
         Assert.InRange(store.Commits.Count, 1, Count / 4);
-        Assert.All(store.Commits, commit => Assert.Equal(_files.Changed, commit.Transaction.Then[^1].Path));
-        Assert.All(store.Commits, commit => Assert.InRange(commit.Transaction.Then.Length - 1, 1, 32));
+        Assert.All(store.Commits, commit => Assert.InRange(commit.Transaction.Then.Length, 1, 32));
     }
 
     [Fact]
@@ -79,7 +78,7 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
             Assert.Equal(code, error.Code);
         }
 
-        Assert.Equal(Count, store.Commits.Sum(commit => commit.Transaction.Then.Length - 1));
+        Assert.Equal(Count, store.Commits.Sum(commit => commit.Transaction.Then.Length));
     }
 
     [Theory]
@@ -94,7 +93,7 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
         await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
 
         var contexts = store.Commits
-            .SelectMany(commit => commit.Transaction.Then[..^1].Select(write => (write.Path, commit.Context)))
+            .SelectMany(commit => commit.Transaction.Then.Select(write => (write.Path, commit.Context)))
             .ToDictionary();
         Assert.All(Enumerable.Range(0, Count), i => Assert.Equal(i % 2, contexts[PathOf(i)]));
     }
