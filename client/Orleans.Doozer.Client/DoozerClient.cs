@@ -380,10 +380,6 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
     private string FailureClause =>
         _caller.Rejection is { } reason ? $"the last request was rejected: {reason}" : "no majority of its nodes answers";
 
-    /// <summary>Determines whether all nodes support <see cref="WriteKind.Add"/>.</summary>
-    internal async ValueTask<bool> SupportsAddAsync(CancellationToken cancellationToken) =>
-        _storeState.SupportsAdd ?? (await _caller.RouteAsync(cancellationToken).ConfigureAwait(false)).SupportsAdd;
-
     /// <summary>Stops renewing the shared lease until a lock needs one again.</summary>
     internal Task EndIdleLeaseAsync() => _lease.RevokeIfIdleAsync();
 

@@ -156,9 +156,6 @@ public interface IDoozer
     /// If a new leader's clock is up to a minute behind, the store's time pauses until that clock catches up. With a larger
     /// difference, the time moves back.
     /// </remarks>
-    /// <exception cref="DoozerException">
-    /// <see cref="DoozerErrorCode.UnknownVerb"/>: some nodes run a version that does not record times.
-    /// </exception>
     Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
         StoreTime.QueryAsync(this, cancellationToken);
 }

@@ -14,9 +14,6 @@ internal static class StoreTime
     public static async Task<DateTimeOffset> QueryAsync(IDoozer doozer, CancellationToken cancellationToken)
     {
         var result = await doozer.CommitAsync(new DoozerTransaction([], [], []), null, cancellationToken).ConfigureAwait(false);
-        return result.Time ?? throw new DoozerException(
-            DoozerErrorCode.UnknownVerb,
-            "the store keeps no times, because some nodes run an older version; "
-                + "upgrade them first (/ctl/node/*/version shows which)");
+        return result.Time ?? throw new DoozerException(DoozerErrorCode.UnknownVerb, "the store reported no time");
     }
 }

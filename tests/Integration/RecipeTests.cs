@@ -239,7 +239,6 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
         var values = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => counter.AddAsync(1)));
 
         Assert.Equal(Enumerable.Range(1, 200).Select(value => (long)value), values.Order());
-        Assert.True(await ((DoozerClient)_first).SupportsAddAsync(default));
     }
 
     [Theory]

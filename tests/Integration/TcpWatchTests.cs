@@ -12,21 +12,19 @@ namespace Orleans.Doozer.Integration.Tests;
 /// <summary>Tests the watch stream of the TCP transport against a real client port.</summary>
 public sealed class TcpWatchTests
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Follow_ByTheNodesVersion_GrantsACreditOnlyIfItIsSupported(bool supportsCredit)
+    [Fact]
+    public async Task Follow_WithACredit_PushesThePage()
     {
         await using var host = await GatewayHost.StartAsync();
         var wire = await WireConnection.OpenAsync(new ServerAddress("127.0.0.1", host.Address.Port), CancellationToken.None);
-        using var channel = new TcpChannel(wire, new() { FrameBytes = 1000, SupportsCredit = supportsCredit }, null);
+        using var channel = new TcpChannel(wire, new() { FrameBytes = 1000 }, null);
         var stream = Guid.NewGuid();
         await channel.Change(new(stream, 1, [new("/f", new(host.Store.Set("/f", "1")))], []));
         List<WatchStreamReply> pushed = [];
 
         var last = await channel.FollowWithCredit(new(stream, TimeSpan.Zero, 10), pushed.Add).WaitAsync(TestTimes.Hang);
 
-        Assert.Equal(supportsCredit ? (1, 0) : (0, 1), (pushed.Sum(page => page.Events.Length), last.Events.Length));
+        Assert.Equal((1, 0), (pushed.Sum(page => page.Events.Length), last.Events.Length));
     }
 
     [Fact]
@@ -34,7 +32,7 @@ public sealed class TcpWatchTests
     {
         await using var host = await GatewayHost.StartAsync();
         var wire = await WireConnection.OpenAsync(new ServerAddress("127.0.0.1", host.Address.Port), CancellationToken.None);
-        using var channel = new TcpChannel(wire, new() { FrameBytes = 1000, SupportsCredit = true }, null);
+        using var channel = new TcpChannel(wire, new() { FrameBytes = 1000 }, null);
         var stream = Guid.NewGuid();
         var first = host.Store.Set("/f", "1");
         host.Store.Set("/f", "2");

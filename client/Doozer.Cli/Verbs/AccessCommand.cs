@@ -138,11 +138,6 @@ internal sealed class AccessCommand : Verb
                 break;
         }
 
-        if (limits is not null)
-        {
-            await AccessLimits.WarnOfOldNodesAsync(session, context.Console, cancellationToken);
-        }
-
         return ExitCode.Success;
     }
 

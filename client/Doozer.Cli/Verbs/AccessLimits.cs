@@ -35,14 +35,6 @@ internal static class AccessLimits
         return (await session.CommitAsync(call, path, cancellationToken, "access tokens")).Succeeded;
     }
 
-    internal static async Task WarnOfOldNodesAsync(Session session, CliConsole console, CancellationToken cancellationToken)
-    {
-        if (await NodeFormats.IsAnyBelowAsync(session, TokenLimits.Format, cancellationToken))
-        {
-            console.WriteError("doozer: some nodes run an older version, which does not enforce limits; upgrade all nodes");
-        }
-    }
-
     /// <summary>Returns the table of the tokens' usage and limits.</summary>
     internal static async Task<string> ListUsageAsync(Session session, CancellationToken cancellationToken)
     {

@@ -12,11 +12,11 @@ internal sealed class KnownStore(TimeProvider time)
     // The store remembers 100,000 requests, which is 1.5 s at full speed; an outage does not advance the window. Never refreshing
     // the position would save an infrequent write 1.5 ms, but leave its outcome unknown if its first reply is lost.
     public static readonly TimeSpan MaxPositionAge = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan UpgradeCheckInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxLimitAge = TimeSpan.FromSeconds(5);
     private static readonly AsyncLocal<bool> IsPeeking = new();
     private readonly Lock _lock = new();
     private Task<long>? _positionRequest;
-    private Features? _features;
+    private KnownLimit? _limit;
     private string? _cluster;
     private long _revision;
     private long _position;
@@ -28,17 +28,9 @@ internal sealed class KnownStore(TimeProvider time)
     /// <summary>Gets the latest revision that a reply has reported.</summary>
     public Revision Revision => new(Volatile.Read(ref _revision));
 
-    /// <summary>Gets whether the store adds atomically, or null if that is unknown or may have changed.</summary>
-    public bool? SupportsAdd => Volatile.Read(ref _features) switch
-    {
-        { SupportsAdd: true } known when known.Cluster == Cluster => true,
-        { SupportsAdd: false } known when time.GetElapsedTime(known.At) < UpgradeCheckInterval => false,
-        _ => null,
-    };
-
     /// <summary>Gets the last <see cref="RouteReply.MaxValueBytes"/>, or null before the first route.</summary>
-    public (int Bytes, bool IsRecent)? Limit => Volatile.Read(ref _features) is { } known
-        ? (known.MaxValueBytes, time.GetElapsedTime(known.At) < UpgradeCheckInterval)
+    public (int Bytes, bool IsRecent)? Limit => Volatile.Read(ref _limit) is { } known
+        ? (known.MaxValueBytes, time.GetElapsedTime(known.At) < MaxLimitAge)
         : null;
 
     /// <summary>
@@ -51,9 +43,8 @@ internal sealed class KnownStore(TimeProvider time)
         return await read().ConfigureAwait(false);
     }
 
-    /// <summary>Records the features that a route reports.</summary>
-    public void Update(RouteReply route) =>
-        Volatile.Write(ref _features, new(route.Status.Cluster, route.SupportsAdd, route.MaxValueBytes, time.GetTimestamp()));
+    /// <summary>Records the limit that a route reports.</summary>
+    public void Update(RouteReply route) => Volatile.Write(ref _limit, new(route.MaxValueBytes, time.GetTimestamp()));
 
     /// <summary>Records the cluster, revision and position of a reply.</summary>
     public void Update(ReadStatus status)
@@ -110,5 +101,5 @@ internal sealed class KnownStore(TimeProvider time)
         }
     }
 
-    private sealed record Features(string? Cluster, bool SupportsAdd, int MaxValueBytes, long At);
+    private sealed record KnownLimit(int MaxValueBytes, long At);
 }

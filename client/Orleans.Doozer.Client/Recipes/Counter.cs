@@ -1,8 +1,8 @@
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Implements a counter that many processes can update. The store adds atomically, so callers do not conflict. While some nodes
-/// run an older version, or through a wrapper of the client, the counter uses compare-and-set instead.
+/// Implements a counter that many processes can update. The store adds atomically, so callers do not conflict. In a full store,
+/// or through a wrapper of the client, the counter uses compare-and-set instead.
 /// </summary>
 /// <param name="doozer">The store.</param>
 /// <param name="path">The counter's file.</param>
@@ -16,9 +16,7 @@ public sealed class Counter(IDoozer doozer, string path)
     public async Task<long> AddAsync(long number, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(path);
-
-        // The client asks first, because an older node's rejection could not settle an addition whose first reply was lost.
-        if (doozer is DoozerClient client && await client.SupportsAddAsync(cancellationToken).ConfigureAwait(false))
+        if (doozer is DoozerClient)
         {
             try
             {

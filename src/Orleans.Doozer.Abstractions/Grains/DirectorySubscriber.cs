@@ -250,7 +250,7 @@ public sealed class DirectorySubscriber(IGrainFactory grains, string path, Revis
     {
         if (batch.Files is null)
         {
-            var detail = $"node {_node} runs a version that cannot send a directory's files; upgrade it";
+            var detail = $"node {_node} sent changes instead of the directory's files";
             return Accept(batch.Status with { Error = DoozerErrorCode.Other, Detail = detail });
         }
 

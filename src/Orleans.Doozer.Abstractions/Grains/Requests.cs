@@ -81,7 +81,7 @@ public sealed record WriteReply(
 }
 
 /// <summary>A request to renew or query leases.</summary>
-/// <param name="Leases">At most <see cref="StoreBatches.MaxLeases"/> leases.</param>
+/// <param name="Leases">At most 10,000 leases.</param>
 /// <param name="Prolong">Whether to renew each lease for its full TTL.</param>
 [GenerateSerializer, Immutable, Alias("doozer.LeaseRequest")]
 public sealed record LeaseRequest([property: Id(0)] LeaseId[] Leases, [property: Id(1)] bool Prolong);
@@ -173,11 +173,11 @@ public sealed record WalkReply(
 public sealed record RouteReply(
     [property: Id(0)] string Node, [property: Id(1)] string[] Nodes, [property: Id(2)] ReadStatus Status)
 {
-    /// <summary>Gets whether all nodes support <see cref="WriteKind.Add"/>. Once true, it stays true for the cluster.</summary>
+    /// <summary>Gets whether the store supports <see cref="WriteKind.Add"/>. The clients of Preview 12 need it set.</summary>
     [Id(3)]
     public bool SupportsAdd { get; init; }
 
-    /// <summary>Gets whether the grain that replied implements <see cref="IStoreWatchGrain"/>.</summary>
+    /// <summary>Gets whether the grain that replied implements <see cref="IStoreWatchGrain"/>. Preview 12 reads it.</summary>
     [Id(4)]
     internal bool ServesWatches { get; init; }
 

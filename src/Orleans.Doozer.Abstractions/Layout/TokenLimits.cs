@@ -11,9 +11,6 @@ namespace Orleans.Doozer;
 /// <param name="Rate">The changes per second that each node accepts from the token, or null for no limit.</param>
 internal sealed record TokenLimits(long? Quota = null, long? Rate = null)
 {
-    /// <summary>The store format that every member must read before the limits are enforced everywhere.</summary>
-    public const int Format = 5;
-
     /// <summary>The bytes that a file counts in addition to its path and value.</summary>
     public const int FileBytes = 100;
 

@@ -115,12 +115,6 @@ internal static class ClusterNotices
                 + "(MaxStoreBytes, at most an eighth of the memory it may use)";
         }
 
-        if (report.MaxMemoryBytes == 0)
-        {
-            // An older node does not report its share.
-            return $"it has no room for more than the store's {report.Files} files";
-        }
-
         return $"the files' share of its memory, {report.MaxMemoryBytes} bytes, is used up; this store has {report.Files} files, "
             + $"and {report.VersionBytes} bytes of versions (see 'doozer versions')";
     }

@@ -8,12 +8,10 @@ public sealed class CounterTests : IDisposable
     private readonly VirtualTime _time = new();
     private readonly DoozerClient _client;
     private readonly Counter _counter;
-    private bool _supportsAdd = true;
 
     public CounterTests()
     {
         var route = _store.OnRoute();
-        _store.OnRoute = () => route with { SupportsAdd = _supportsAdd };
         _store.OnGet = request => new(route.Status, new(request.Path, "4"u8.ToArray(), new(5)));
         _store.OnWrite = _ => Reply(DoozerErrorCode.None);
         _client = _store.CreateClient(_time);
@@ -23,19 +21,6 @@ public sealed class CounterTests : IDisposable
     private IEnumerable<WriteKind> Kinds => _store.Writes.Select(write => write.Transaction.Then[0].Kind);
 
     public void Dispose() => _client.Dispose();
-
-    [Fact]
-    public async Task Add_DuringAndAfterAnUpgrade_ChangesFromCompareAndSetToAtomicAdd()
-    {
-        _supportsAdd = false;
-        await _counter.AddAsync(1);
-
-        _supportsAdd = true;
-        _time.Advance(TimeSpan.FromSeconds(5));
-        await _counter.AddAsync(1);
-
-        Assert.Equal([WriteKind.Set, WriteKind.Add], Kinds);
-    }
 
     [Fact]
     public async Task Add_DefinitelyRejected_UsesCompareAndSet()

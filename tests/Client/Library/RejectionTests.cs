@@ -14,7 +14,7 @@ public sealed class RejectionTests : IDisposable
     public RejectionTests()
     {
         var route = _store.OnRoute();
-        _store.OnRoute = () => route with { MaxValueBytes = _limit, SupportsAdd = true };
+        _store.OnRoute = () => route with { MaxValueBytes = _limit };
         _client = _store.CreateClient(_time);
     }
 

@@ -80,7 +80,7 @@ internal sealed class Transport(
             [.. world.Nodes.Select(each => each.Id.Value)],
             await to.Reads.PositionAsync(DoozerRead.Local, default))
         {
-            SupportsAdd = !IsReleased,
+            SupportsAdd = true,
         });
 
         public Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken) =>

@@ -61,16 +61,17 @@ internal sealed class OrleansTransport(Func<IGrainFactory> grains, DoozerClientO
     /// <summary>Remembers the grain that has reached a node, and forgets the routes that the reply shows to be gone.</summary>
     private void RecordRoute(IStoreGrain grain, RouteReply route)
     {
+        var isServing = route.Status.Error == DoozerErrorCode.None;
         foreach (var (node, watches) in _directWatches)
         {
-            var isGone = node == route.Node ? !route.ServesWatches : watches.Uses(grain) || !route.Nodes.Contains(node);
+            var isGone = node == route.Node ? !isServing : watches.Uses(grain) || !route.Nodes.Contains(node);
             if (isGone)
             {
                 _directWatches.TryRemove(node, out _);
             }
         }
 
-        if (route.ServesWatches)
+        if (isServing)
         {
             _directWatches[route.Node] = new(grain, route.Node, this);
         }

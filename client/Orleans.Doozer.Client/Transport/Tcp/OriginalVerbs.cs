@@ -7,7 +7,7 @@ using Request = Orleans.Doozer.Protocol.Request;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Emulates READ and FOLLOW with the verbs of the original protocol, for the Go doozerd and for nodes as old as 63f64b3.
+/// Emulates READ and FOLLOW with the verbs of the original protocol, for the Go doozerd and to copy the data of old nodes.
 /// </summary>
 internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
 {
@@ -49,7 +49,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
             ReadKind.File => Add(await SendAsync(DoozerVerb.Get).ConfigureAwait(false), call.Path),
             ReadKind.Stat => await SendAsync(DoozerVerb.Stat).ConfigureAwait(false),
             ReadKind.Files => await ListAsync(DoozerVerb.Walk, file => Add(file, file.Path)).ConfigureAwait(false),
-            ReadKind.Names when call.HasBefore => await ListBeforeAsync().ConfigureAwait(false),
+            ReadKind.Names when call.HasBefore => new() { ErrCode = ServerError.UnknownVerb },
             ReadKind.Names => await ListAsync(DoozerVerb.GetDirectory, name => answer.Names.Add(name.Path)).ConfigureAwait(false),
             _ => new(),
         };
@@ -99,27 +99,6 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
             }
 
             return new() { ErrCode = ServerError.Other, ErrDetail = $"more than {MaxEntries} files match {call.Path}" };
-        }
-
-        // A lock's queue may be long, so its position is found by binary search.
-        async Task<Response> ListBeforeAsync()
-        {
-            var last = await SendAsync(DoozerVerb.Stat).ConfigureAwait(false);
-            var (low, high) = (0, last.Len);
-            while (!last.HasErrCode && low < high)
-            {
-                var middle = (low + high) / 2;
-                last = await SendAsync(DoozerVerb.GetDirectory, middle).ConfigureAwait(false);
-                (low, high) = string.CompareOrdinal(last.Path, call.Before) < 0 ? (middle + 1, high) : (low, middle);
-            }
-
-            while (!last.HasErrCode && answer.Names.Count < Math.Min(call.Limit, low))
-            {
-                last = await SendAsync(DoozerVerb.GetDirectory, low - answer.Names.Count - 1).ConfigureAwait(false);
-                answer.Names.Add(last.Path);
-            }
-
-            return last;
         }
     }
 

@@ -138,7 +138,7 @@ internal sealed class TcpChannel(
 
     public async Task<ListReply> List(PathRequest request, CancellationToken cancellationToken)
     {
-        // Nodes before store format 6 reject the wait as an unknown field. Without it, the caller uses a watch.
+        // The route of a CompatibleConnection reports no features. Without the wait, the caller uses a watch.
         var call = TcpMessages.ToCall(ReadKind.Names, route.SupportsAdd ? request : request with { WaitMs = 0 });
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, [.. answer.Names], answer.More) { BeforeExists = answer.BeforeExists };
@@ -206,13 +206,8 @@ internal sealed class TcpChannel(
 
     public async Task<WatchStreamReply> FollowWithCredit(WatchStreamRequest request, Action<WatchStreamReply> onPushed)
     {
-        // A released node would reject the credit as an unknown field.
         var call = TcpMessages.ToCall(request);
-        if (route.SupportsCredit)
-        {
-            call.Credit = WatchCredit;
-        }
-
+        call.Credit = WatchCredit;
         var message = new Request
         {
             Verb = DoozerVerb.Follow,
