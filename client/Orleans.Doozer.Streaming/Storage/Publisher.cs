@@ -12,6 +12,7 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
     private const int MaxWaitingBytes = 64 << 20;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
 
+    private readonly SharedCommits _commits = new(doozer, time);
     private readonly ConcurrencyLimiter _window = new(new() { PermitLimit = WindowBytes, QueueLimit = MaxWaitingBytes });
 
     /// <summary>Returns what a file takes of the window.</summary>
@@ -33,8 +34,7 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
     public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
     {
         using var room = await ReserveAsync(Measure(file)).ConfigureAwait(false);
-        var result = await doozer.CommitAsync(new([condition], [new(WriteKind.Append, queue, file)], [])).ConfigureAwait(false);
-        return result.Succeeded;
+        return await _commits.TryWriteAsync(new(WriteKind.Append, queue, file), condition).ConfigureAwait(false) is not null;
     }
 
     /// <summary>Waits for room in the window, which the caller holds until its write has completed.</summary>
