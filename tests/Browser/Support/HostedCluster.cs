@@ -16,10 +16,10 @@ public sealed class HostedCluster : IAsyncLifetime
 
     public DoozerTestCluster Cluster => _cluster!;
 
-    public ViewerNode Viewer { get; } = new();
-
     /// <summary>Gets a client of the last node, which no test partitions.</summary>
     public IDoozer Client => Cluster.ClientOf(2);
+
+    internal ViewerNode Viewer { get; } = new();
 
     public Task InitializeAsync() => Task.CompletedTask;
 

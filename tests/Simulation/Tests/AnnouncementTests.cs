@@ -63,6 +63,7 @@ public class AnnouncementTests
     public void Leader_NonVoterFollows_NotifiesItSeparately()
     {
         _node.Lead(1_000);
+        Write(1_090, ControlFiles.RecordFormat(_listener));
         Write(1_100, new Command(null, WriteKind.Set, $"/ctl/node/{_listener}/addr", "a"u8.ToArray(), Revision.Clobber));
         _node.Tick(1_200);
         _node.Sent.Clear();

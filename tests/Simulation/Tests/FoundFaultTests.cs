@@ -77,7 +77,14 @@ public class FoundFaultTests
         var load = new Command(null, WriteKind.Set, "/load", default, Revision.Clobber);
         for (var now = 0L; now < 6_000; now += 5)
         {
-            var command = now switch { 1_000 => Address(A), 1_005 => Address(B), _ => load };
+            var command = now switch
+            {
+                990 => ControlFiles.RecordFormat(A),
+                995 => ControlFiles.RecordFormat(B),
+                1_000 => Address(A),
+                1_005 => Address(B),
+                _ => load,
+            };
             node.Tick(now);
             node.Run(effects => node.Replica.Propose(now + 1, CommandCodec.Encode(command), effects), now);
             node.Run(effects => node.Replica.ProcessPending(now, effects), now);
