@@ -278,7 +278,7 @@ internal sealed class DoozerGrainStorage(
     {
         try
         {
-            var plain = serializer.Serialize(state).ToMemory();
+            var plain = serializer.SerializeToBytes(state);
             var value = Codec.Encode(path, plain, Compress, Encrypt, out var encoding);
             known = new(plain.Span, encoding);
             return value;

@@ -12,8 +12,11 @@ internal static class Gzip
     private const int HeaderBytes = 10;
     private const int TrailerBytes = 8;
 
+    // Level 1 builds no Huffman tables, which take most of the time for a small value, also when it is read.
     // tests/Benchmarks/README.md compares the levels.
-    private static readonly ZLibCompressionOptions Level = new() { CompressionLevel = 6 };
+    private const int SmallBytes = 2048;
+    private static readonly ZLibCompressionOptions SmallLevel = new() { CompressionLevel = 1 };
+    private static readonly ZLibCompressionOptions LargeLevel = new() { CompressionLevel = 6 };
 
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
 
@@ -33,7 +36,8 @@ internal static class Gzip
     {
         using var output = new MemoryStream(value.Length / 2);
         output.Write(Prefix);
-        using (var gzip = new GZipStream(output, Level, leaveOpen: true))
+        var level = value.Length < SmallBytes ? SmallLevel : LargeLevel;
+        using (var gzip = new GZipStream(output, level, leaveOpen: true))
         {
             gzip.Write(value);
         }
