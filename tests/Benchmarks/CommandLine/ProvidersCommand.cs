@@ -20,12 +20,12 @@ internal static class ProvidersCommand
     private static readonly Option<string?> Redis3 = new("--redis3") { Description = "The redis-server of redis3; 7.2 or later" };
     private static readonly Option<string?> ColdSilo = new("--cold-silo") { Description = "The program of the cold phase" };
 
-    private static readonly Option<ProviderSystem[]> Systems = new("--systems")
+    private static readonly Option<ProviderSystem[]> Systems = new Option<ProviderSystem[]>("--systems")
     {
         Description = "The columns. Ratios refer to the first",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => [ProviderSystem.Redis, ProviderSystem.Doozerd, ProviderSystem.Embedded],
-    };
+    }.AcceptOnlyFromAmong("redis", "redis3", "postgres", "doozerd", "embedded");
 
     private static readonly Option<StateEncoding[]> Encodings = new("--encodings")
     {
@@ -131,6 +131,10 @@ internal static class ProvidersCommand
 
             var results = await silos.RunAsync(cancellationToken);
             samples.AddJson(column, results, Console.Error);
+            if (phase != Short)
+            {
+                servers.AddTotalMemory(samples, column, ProviderWorkload.MeanMemory);
+            }
         }
 
         Console.Write(ComparisonReport.Format(samples, allRanges: true));

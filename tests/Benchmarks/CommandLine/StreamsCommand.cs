@@ -20,12 +20,12 @@ internal static class StreamsCommand
     {
         Description = "The columns. Ratios refer to the first",
         AllowMultipleArgumentsPerToken = true,
-        DefaultValueFactory = _ => [ProviderSystem.Postgres, ProviderSystem.Embedded],
-    }.AcceptOnlyFromAmong("postgres", "embedded");
+        DefaultValueFactory = _ => [ProviderSystem.JetStream, ProviderSystem.Embedded],
+    }.AcceptOnlyFromAmong("jetstream", "postgres", "embedded");
 
     private static readonly Option<string[]> Only = new Option<string[]>("--only")
     {
-        Description = "The phases, each of which starts new servers and silos. Only load runs on PostgreSQL",
+        Description = "The phases, each of which starts new servers and silos. Only load runs on the peers",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => [Load, Idle, Backlog],
     }.AcceptOnlyFromAmong(Load, Idle, Backlog);
@@ -38,7 +38,7 @@ internal static class StreamsCommand
 
     public static IEnumerable<Command> Create()
     {
-        var streams = new Command("streams", "Orleans streams of three silos, beside ADO.NET streams on a replicated PostgreSQL")
+        var streams = new Command("streams", "Orleans streams of three silos, beside NATS JetStream and a replicated PostgreSQL")
         {
             Systems, Only, Rounds, Seconds, Sql,
         };
@@ -51,10 +51,15 @@ internal static class StreamsCommand
         var phase = new Argument<string>("phase").AcceptOnlyFromAmong(Load, Idle, Backlog);
         var system = new Argument<ProviderSystem>("system");
         var connection = new Argument<string>("connection");
-        var command = new Command("stream-silos", "Run the silos of the streams command") { phase, system, connection, Seconds };
+        var home = new Argument<string>("directory");
+        var command = new Command("stream-silos", "Run the silos of the streams command")
+        {
+            phase, system, connection, home, Seconds,
+        };
         command.SetAction(async (parsed, cancellationToken) =>
         {
-            var workload = new StreamWorkload(parsed.GetValue(system), parsed.GetRequiredValue(connection), cancellationToken);
+            var workload = new StreamWorkload(
+                parsed.GetValue(system), parsed.GetRequiredValue(connection), parsed.GetRequiredValue(home), cancellationToken);
             await workload.StartAsync();
             await (parsed.GetValue(phase) switch
             {
@@ -79,8 +84,12 @@ internal static class StreamsCommand
         foreach (var (phase, system) in runs)
         {
             await using var servers = new ProviderServers(doozerd: null, parsed.GetValue(Sql), redis3: null, cancellationToken);
-            var silos = Silos.With(phase, system, await servers.StartAsync(system), "--seconds", DurationOf(parsed));
+            var silos = Silos.With(phase, system, await servers.StartAsync(system), servers.Home, "--seconds", DurationOf(parsed));
             samples.AddJson($"{system}", await silos.RunAsync(cancellationToken), Console.Error);
+            if (phase == Load)
+            {
+                servers.AddTotalMemory(samples, $"{system}", StreamWorkload.Memory);
+            }
         }
 
         Console.Write(ComparisonReport.Format(samples, allRanges: true));

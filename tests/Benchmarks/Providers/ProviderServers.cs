@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Orleans.Doozer.Benchmarks.Compare;
 using Orleans.Doozer.Benchmarks.Servers;
 using Orleans.Doozer.Benchmarks.Sessions;
+using Orleans.Doozer.Benchmarks.Streams;
 
 namespace Orleans.Doozer.Benchmarks.Providers;
 
@@ -16,8 +17,11 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
 
     private readonly string _home = Directory.CreateTempSubdirectory("doozer-providers-").FullName;
     private readonly List<string> _databases = [];
-    private readonly List<ChildProcess> _redis = [];
+    private readonly List<ChildProcess> _processes = [];
     private MeasuredCluster? _cluster;
+
+    /// <summary>Gets the directory for the data of embedded nodes.</summary>
+    public string Home => _home;
 
     /// <summary>Checks the output of <c>redis-server --version</c> for a version that has WAITAOF.</summary>
     public static bool HasWaitAof(string versionLine) =>
@@ -30,12 +34,29 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
         ProviderSystem.Redis3 => StartReplicatedRedisAsync(),
         ProviderSystem.Postgres => StartPostgresAsync(),
         ProviderSystem.Doozerd => StartDoozerdAsync(),
+        ProviderSystem.JetStream => JetStreamServers.StartAsync(_home, _processes, cancellationToken),
         _ => Task.FromResult(_home),
     };
 
+    /// <summary>
+    /// Adds the memory of the silos and the running servers together, as the measure that follows that of the silos alone.
+    /// PostgreSQL gets none, because the RSS of its many processes would count their shared buffers repeatedly.
+    /// </summary>
+    public void AddTotalMemory(Samples samples, string column, string silosMeasure)
+    {
+        var silos = samples.All.LastOrDefault(sample => sample.System == column && sample.Measure == silosMeasure);
+        if (silos is null || _databases.Count > 0)
+        {
+            return;
+        }
+
+        var servers = _processes.Concat(_cluster?.Processes ?? []).Sum(server => UsageMeter.ReadMemoryMb(server.Id));
+        samples.Add(new(column, "RSS of silos and servers (MiB)", silos.Value + servers));
+    }
+
     public async ValueTask DisposeAsync()
     {
-        _redis.ForEach(server => server.Dispose());
+        _processes.ForEach(server => server.Dispose());
         if (_cluster is not null)
         {
             await _cluster.DisposeAsync();
@@ -99,7 +120,7 @@ internal sealed class ProviderServers(string? doozerd, string? sqlFolder, string
     {
         var data = Directory.CreateDirectory(Path.Combine(_home, $"{port}")).FullName;
         string[] durability = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
-        _redis.Add(ChildProcess.StartWithLog(
+        _processes.Add(ChildProcess.StartWithLog(
             "redis", [.. command, "--bind", "127.0.0.1", "--port", $"{port}", .. durability], data));
         var info = new LoadProgram("redis-cli", "-h", "127.0.0.1", "-p", $"{port}", "info");
         await WaitForOutputAsync(info.With("replication"), readyLine);

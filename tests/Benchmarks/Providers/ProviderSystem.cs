@@ -17,4 +17,7 @@ internal enum ProviderSystem
 
     /// <summary>A node in each silo.</summary>
     Embedded,
+
+    /// <summary>Three NATS servers with three replicas of each event. Only streams use them, and the silos embed the rest.</summary>
+    JetStream,
 }

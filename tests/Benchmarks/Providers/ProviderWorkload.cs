@@ -6,6 +6,8 @@ namespace Orleans.Doozer.Benchmarks.Providers;
 /// <summary>Measures grain state and reminders from inside the silos' process. A failed call fails the run.</summary>
 internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken cancellationToken)
 {
+    public const string MeanMemory = "Sustained, mean RSS of the three silos (MiB)";
+
     private const double MiB = 1 << 20;
     private const int Callers = 64;
     private const int ReloadedGrains = 3_000;
@@ -56,7 +58,7 @@ internal sealed class ProviderWorkload(ProviderSilos silos, CancellationToken ca
         Results["Sustained, allocated for each write (kB)"] = (GC.GetTotalAllocatedBytes() - allocated) / 1000.0 / run.Count;
         Results["Sustained, time in collections (%)"] = 100 * (GC.GetTotalPauseDuration() - paused) / run.Elapsed;
         Results["Sustained, RSS of the three silos (MiB)"] = UsageMeter.ReadMemoryMb(Environment.ProcessId);
-        Results["Sustained, mean RSS of the three silos (MiB)"] = meanMemory;
+        Results[MeanMemory] = meanMemory;
 
         Task WriteNextAsync(int caller, long call) => writeAsync(call % Grains);
     }

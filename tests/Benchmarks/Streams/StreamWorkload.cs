@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
+using NATS.Client.Core;
 using Orleans.Configuration;
 using Orleans.Doozer.Benchmarks.Providers;
 using Orleans.Doozer.Benchmarks.Servers;
 using Orleans.Providers.Streams.Common;
+using Orleans.Streaming.NATS;
+using Orleans.Streaming.NATS.Hosting;
 using Orleans.Streams;
 
 namespace Orleans.Doozer.Benchmarks.Streams;
@@ -11,6 +14,8 @@ namespace Orleans.Doozer.Benchmarks.Streams;
 /// <summary>Measures 64 implicitly subscribed streams in eight queues, from inside the silos' process.</summary>
 internal sealed class StreamWorkload
 {
+    public const string Memory = "RSS of the three silos (MiB)";
+
     private const int Streams = 64;
     private const int BodyBytes = 200;
     private const int PacedRate = 250;
@@ -25,10 +30,13 @@ internal sealed class StreamWorkload
     private readonly CancellationToken _cancellation;
     private int _published;
 
-    public StreamWorkload(ProviderSystem system, string connection, CancellationToken cancellationToken)
+    public StreamWorkload(ProviderSystem system, string connection, string home, CancellationToken cancellationToken)
     {
         _cancellation = cancellationToken;
-        _silos = new(system, connection, StateEncoding.Default) { Configure = silo => AddStreams(silo, system, connection) };
+
+        // NATS has no providers for membership and state.
+        var (store, location) = system == ProviderSystem.JetStream ? (ProviderSystem.Embedded, home) : (system, connection);
+        _silos = new(store, location, StateEncoding.Default) { Configure = silo => AddStreams(silo, system, connection) };
     }
 
     public Dictionary<string, double> Results { get; } = [];
@@ -45,6 +53,7 @@ internal sealed class StreamWorkload
         await SaturateAsync(2 * duration);
         var elapsed = await SaturateAsync(duration);
         Results["Delivered (events/s)"] = _deliveries.Count / elapsed.TotalSeconds;
+        Results[Memory] = UsageMeter.ReadMemoryMb(Environment.ProcessId);
 
         await PaceAsync(duration / 2);
         await PaceAsync(duration);
@@ -90,9 +99,30 @@ internal sealed class StreamWorkload
             return;
         }
 
+        if (system == ProviderSystem.JetStream)
+        {
+            AddJetStream(silo, connection);
+            return;
+        }
+
         silo.AddAdoNetGrainStorage("PubSubStore", sql => (sql.Invariant, sql.ConnectionString) = ("Npgsql", connection))
             .AddAdoNetStreams(SubscriberGrain.Provider, sql => (sql.Invariant, sql.ConnectionString) = ("Npgsql", connection))
             .Services.Configure<HashRingStreamQueueMapperOptions>(SubscriberGrain.Provider, queues => queues.TotalQueueCount = 8);
+    }
+
+    private static void AddJetStream(ISiloBuilder silo, string urls)
+    {
+        silo.AddDoozerGrainStorage("PubSubStore").AddNatsStreams(SubscriberGrain.Provider, (NatsOptions nats) =>
+        {
+            nats.StreamName = SubscriberGrain.Provider;
+            nats.NumReplicas = JetStreamServers.Count;
+            nats.NatsClientOptions = NatsOpts.Default with { Url = urls };
+
+            // This also limits the unacknowledged events of a queue. With the default of 100, deliveries stall for 30 s.
+            nats.BatchSize = 5 * MaxLead;
+        });
+        silo.Services.Configure<StreamPullingAgentOptions>(
+            SubscriberGrain.Provider, agent => agent.GetQueueMsgsTimerPeriod = TimeSpan.FromMilliseconds(10));
     }
 
     private Task<TimeSpan> SaturateAsync(TimeSpan duration)
