@@ -408,8 +408,6 @@ public sealed class CopyTests : IAsyncLifetime
     [InlineData("utf-8", true, "\r\n")]
     [InlineData("utf-16", true, "\r\n")]
     [InlineData("utf-16BE", true, "\n")]
-    [InlineData("utf-16", false, "\n")]
-    [InlineData("utf-8", false, "\r")]
     public async Task Load_SavedByOtherPrograms_GivesTheSameResult(string encoding, bool hasMark, string lineEnd)
     {
         Encoding format = Encoding.GetEncoding(encoding);
@@ -432,6 +430,22 @@ public sealed class CopyTests : IAsyncLifetime
 
         Assert.Equal(exitCode, result.ExitCode);
         Assert.StartsWith(error, result.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("load", "utf-16", "/a 1\n/b 2\n", "line 1: the text is not valid UTF-8")]
+    [InlineData("load", "utf-8", "/a 1\r/b 2\r", "line 1: the lines end with CR")]
+    [InlineData("txn", "utf-16BE", "set /a 1\n", "line 1: the text is not valid UTF-8")]
+    [InlineData("txn", "utf-8", "set /a 1\rset /b 2\r", "line 1: the lines end with CR")]
+    [InlineData("txn", "latin1", "set /a 1\nset /b blü\n", "line 2: the text is not valid UTF-8")]
+    [InlineData("txn", "latin1", "ï»¿set /a 1\nset /b blü", "line 2: the text is not valid UTF-8")]
+    public async Task Input_EncodingOrLineEndsWouldNeedAGuess_IsRefused(string verb, string encoding, string text, string error)
+    {
+        CommandResult result = await new CommandRun().RunAsync(
+            ["-a", $"doozer:?ca={_host.Address}", verb], Encoding.GetEncoding(encoding).GetBytes(text));
+
+        Assert.Equal((2, null), (result.ExitCode, _host.Store.Current.GetEntry("/a")));
+        Assert.Contains(error, result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,104 +1,75 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Text;
-using System.Text.Unicode;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Normalizes input text, which may have a byte order mark (BOM), UTF-16 encoding or other line endings.</summary>
+/// <summary>Reads input text, which is UTF-8 unless a byte order mark (BOM) specifies another encoding.</summary>
 internal static class InputText
 {
-    private const int BlockBytes = 64 * 1024;
-    private const byte LineFeed = (byte)'\n';
-    private const byte CarriageReturn = (byte)'\r';
+    private const int BlockCharacters = 16 * 1024;
 
-    /// <summary>Converts the text to UTF-8 without a BOM. Lines are then terminated by LF or CRLF.</summary>
+    // An exception from the decoder has no position in the input. Invalid bytes therefore become ASCII's substitute character,
+    // which RequireText rejects with its line.
+    private static readonly Encoding Utf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\x1a"));
+
+    /// <summary>Converts the text to UTF-8 without a BOM.</summary>
     /// <exception cref="CommandException">The input is not text. The message names the line.</exception>
     internal static ReadOnlyMemory<byte> Read(ReadOnlyMemory<byte> input)
     {
-        (Encoding? utf16, int markLength) = DetectEncoding(input.Span);
-        ReadOnlyMemory<byte> text = input[markLength..];
-        if (utf16 is not null)
+        ArraySegment<byte> bytes = MemoryMarshal.TryGetArray(input, out ArraySegment<byte> array) ? array : input.ToArray();
+        using var stream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count);
+        var text = new ArrayBufferWriter<byte>(input.Length + 1);
+        foreach (ReadOnlyMemory<byte> block in ReadBlocks(stream))
         {
-            text = Encoding.Convert(utf16, Encoding.UTF8, text.ToArray());
+            text.Write(block.Span);
         }
 
-        RequireText(text.Span, firstLine: 1);
-        if (!text.Span.Contains(CarriageReturn) || text.Span.Contains(LineFeed))
-        {
-            return text;
-        }
-
-        byte[] lines = text.ToArray();
-        lines.AsSpan().Replace(CarriageReturn, LineFeed);
-        return lines;
+        RequireText(text.WrittenSpan, firstLine: 1);
+        return text.WrittenMemory;
     }
 
-    /// <summary>
-    /// Reads a stream as UTF-8 without a BOM, in blocks that may end within a character. A block is valid until the next is read.
-    /// </summary>
+    /// <summary>Reads a stream as UTF-8 without a BOM. A block is valid until the next is read.</summary>
     /// <exception cref="CommandException">The input is a backup.</exception>
     internal static IEnumerable<ReadOnlyMemory<byte>> ReadBlocks(Stream input)
     {
-        byte[] buffer = new byte[BlockBytes];
-        int length = input.ReadAtLeast(buffer, BlockBytes, throwOnEndOfStream: false);
-        (Encoding? utf16, int start) = DetectEncoding(buffer.AsSpan(0, length));
-        Decoder? decoder = utf16?.GetDecoder();
-        char[] characters = new char[utf16?.GetMaxCharCount(BlockBytes) ?? 0];
-        while (true)
+        using var reader = new StreamReader(input, Utf8, detectEncodingFromByteOrderMarks: true, BlockCharacters, leaveOpen: true);
+        char[] characters = new char[BlockCharacters];
+        byte[] block = new byte[Utf8.GetMaxByteCount(BlockCharacters)];
+        Encoder encoder = Utf8.GetEncoder();
+        int length = reader.ReadBlock(characters);
+        if (characters.AsSpan(0, length).StartsWith("DZS1\0", StringComparison.Ordinal))
         {
-            bool isLast = length < BlockBytes;
-            ReadOnlyMemory<byte> block = buffer.AsMemory(start..length);
-            yield return decoder is null
-                ? block
-                : Encoding.UTF8.GetBytes(characters, 0, decoder.GetChars(block.Span, characters, flush: isLast));
-            if (isLast)
-            {
-                yield break;
-            }
+            throw new CommandException(
+                "the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written");
+        }
 
-            start = 0;
-            length = input.ReadAtLeast(buffer, BlockBytes, throwOnEndOfStream: false);
+        for (; length > 0; length = reader.ReadBlock(characters))
+        {
+            yield return block.AsMemory(0, encoder.GetBytes(characters.AsSpan(0, length), block, flush: false));
         }
     }
 
-    /// <summary>Requires UTF-8 without zero bytes.</summary>
+    /// <summary>Requires that a part of the decoded input had no zero bytes and no invalid ones.</summary>
     /// <exception cref="CommandException">The bytes are not text. The message names the line.</exception>
     internal static void RequireText(ReadOnlySpan<byte> text, int firstLine)
     {
-        if (!Utf8.IsValid(text) || text.Contains((byte)0))
+        int binary = text.IndexOfAny("\0\x1a"u8);
+        if (binary >= 0)
         {
-            throw new CommandException(
-                $"line {firstLine + FindBinary(text)}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
+            int line = firstLine + text[..binary].Count((byte)'\n');
+            throw new CommandException($"line {line}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
         }
     }
 
-    /// <summary>Returns the variant of UTF-16 with which a text begins, or null for UTF-8, and the length of its BOM.</summary>
-    private static (Encoding? Utf16, int MarkLength) DetectEncoding(ReadOnlySpan<byte> start) => start switch
+    /// <summary>Rejects a whole input whose lines end with CR alone, because it would be read as one line.</summary>
+    internal static void RequireLineFeeds(ReadOnlySpan<byte> text)
     {
-        _ when start.StartsWith("DZS1\0"u8) => throw new CommandException(
-            "the input is a backup file, not text; 'doozer help backup' explains how to restore it; nothing was written"),
-        [0xef, 0xbb, 0xbf, ..] => (null, 3),
-        [0xff, 0xfe, ..] => (Encoding.Unicode, 2),
-        [0xfe, 0xff, ..] => (Encoding.BigEndianUnicode, 2),
-
-        // The text starts with an ASCII character, so a zero byte next to it indicates UTF-16 without a BOM.
-        [not 0, 0, not 0, ..] => (Encoding.Unicode, 0),
-        [0, not 0, ..] => (Encoding.BigEndianUnicode, 0),
-        _ => (null, 0),
-    };
-
-    /// <summary>Returns the number of lines before the first that is not text.</summary>
-    private static int FindBinary(ReadOnlySpan<byte> text)
-    {
-        int number = 0;
-        int end = text.IndexOf(LineFeed);
-        while (end >= 0 && Utf8.IsValid(text[..end]) && !text[..end].Contains((byte)0))
+        if (!text.Contains((byte)'\n') && text.TrimEnd((byte)'\r').Contains((byte)'\r'))
         {
-            text = text[(end + 1)..];
-            number++;
-            end = text.IndexOf(LineFeed);
+            throw new CommandException("line 1: the lines end with CR alone; save them with LF or CRLF; nothing was written");
         }
-
-        return number;
     }
 }

@@ -40,11 +40,14 @@ internal static class TreeLines
         }
 
         InputText.RequireText(line.WrittenSpan, number);
-
-        // An input without any LF may end its lines with CR.
-        foreach (ReadOnlyMemory<byte> last in Split(number == 1 ? InputText.Read(line.WrittenMemory) : line.WrittenMemory))
+        if (number == 1)
         {
-            yield return last;
+            InputText.RequireLineFeeds(line.WrittenSpan);
+        }
+
+        if (line.WrittenCount > 0)
+        {
+            yield return line.WrittenMemory;
         }
     }
 

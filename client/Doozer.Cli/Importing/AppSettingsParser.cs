@@ -6,8 +6,8 @@ using Orleans.Doozer;
 namespace Doozer.Cli.Importing;
 
 /// <summary>
-/// Flattens <c>appsettings.json</c> into the keys and values that <c>AddJsonFile</c> gives it. That provider reports no line for
-/// a key, so it is the tests' reference rather than a dependency.
+/// Flattens <c>appsettings.json</c> into the keys and values that <c>AddJsonFile</c> gives it. An import lists every problem with
+/// its line, which that provider does not report, so it is the tests' reference rather than a dependency.
 /// </summary>
 internal static class AppSettingsParser
 {

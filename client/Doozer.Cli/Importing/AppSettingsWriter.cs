@@ -55,18 +55,12 @@ internal static class AppSettingsWriter
         return buffer.WrittenMemory;
     }
 
-    // Decoding replaces invalid bytes with U+FFFD, and the export would lose them.
-    private static string TextOf(TreeFile file)
-    {
-        string text = SettingFormat.TextOf(file.Value.Memory);
-        if (text.Contains('\uFFFD', StringComparison.Ordinal) && !Utf8.IsValid(file.Value.Span))
-        {
-            throw new CommandException(
+    // Decoding replaces invalid bytes, and the export would lose them. Applications read UTF-16 that has a byte order mark.
+    private static string TextOf(TreeFile file) =>
+        Utf8.IsValid(file.Value.Span) || file.Value.Span is [0xff, 0xfe, ..] or [0xfe, 0xff, ..]
+            ? SettingFormat.TextOf(file.Value.Memory)
+            : throw new CommandException(
                 $"cannot export {file.Path}: its value is binary, and JSON holds only text; use 'doozer dump'");
-        }
-
-        return text;
-    }
 
     private static void WriteObject(Utf8JsonWriter json, Section section)
     {

@@ -7,6 +7,10 @@ namespace Doozer.Cli.Importing;
 /// Reads a <c>.env</c> file in the syntax of Docker Compose, and maps its variables to keys as <c>AddEnvironmentVariables</c>
 /// does. Only the file's own variables are expanded, so the result does not depend on the environment of this process.
 /// </summary>
+/// <remarks>
+/// DotNetEnv 3.2.0 silently misreads ordinary files: <c>A=pa$word1</c> becomes <c>pa</c>, and <c>A="C:\temp"</c> gets a tab. It
+/// also takes variables from the process, and rejects <c>Db:Host=x</c> and <c>A=it's</c>.
+/// </remarks>
 internal sealed class EnvParser(TextReader reader, ImportFile file)
 {
     private const string Blanks = " \t";

@@ -1,10 +1,10 @@
 using System.Text.Json;
-using System.Text.Unicode;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Importing;
 
 /// <summary>Recognizes the format of an input file by the fields that only that format has.</summary>
+/// <remarks>A file extension cannot do that: four of the formats are JSON, and standard input has no name.</remarks>
 internal static class FormatDetector
 {
     /// <summary>What the objects of a JSON array have.</summary>
@@ -138,8 +138,8 @@ internal static class FormatDetector
             return found;
         }
 
-        // Text such as 8080 is valid Base64 by accident, but a .NET setting does not hold binary data.
-        bool isPlain = decoded is null || (key.Contains(':', StringComparison.Ordinal) && !Utf8.IsValid(decoded));
+        // Text such as 8080 is valid Base64 by accident, so the key of a .NET setting is evidence too.
+        bool isPlain = decoded is null || key.Contains(':', StringComparison.Ordinal);
         return found | Evidence.Pair | (isPlain ? Evidence.PlainValue : Evidence.None);
     }
 

@@ -19,6 +19,7 @@ internal static class TransactionText
         var call = new TransactionCall();
         RepeatedField<TransactionWrite> writes = call.Then;
         ReadOnlySpan<byte> lines = InputText.Read(text.Memory).Span;
+        InputText.RequireLineFeeds(lines);
         int remainingBytes = FrameReader.FrameBytesMax - text.Length;
         int number = 0;
         foreach (Range range in lines.Split((byte)'\n'))
