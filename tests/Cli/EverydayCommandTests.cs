@@ -59,6 +59,9 @@ public sealed class EverydayCommandTests : GatewayTest
     [InlineData("doozer -a URI put /app/port ", "")]
     [InlineData("doozer -a $UNEXPANDED get /", "")]
     [InlineData("doozer lock x -- l", "")]
+    [InlineData("doozer get -a URI --decode /app/d", "/app/db/")]
+    [InlineData("doozer -a URI -t ", "")]
+    [InlineData("doozer --st", "--store")]
     public async Task Completion_PartialLine_OffersMatchingCandidates(string line, string expected)
     {
         Fill();

@@ -41,14 +41,21 @@ internal sealed class CommandTree
     /// <summary>Gets the console. Once a verb runs, it has the command's options.</summary>
     internal CliConsole Console { get; private set; }
 
+    /// <summary>Gets the global options.</summary>
+    internal Options GlobalOptions => options;
+
+    /// <summary>Parses arguments literally: "@name" is not a response file, and "-12" is a number, not two flags.</summary>
+    internal ParseResult Parse(string[] args) =>
+        CommandLineParser.Parse(root, args, new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+
+    internal Verb? FindVerb(ParseResult parsed) => verbs.FirstOrDefault(verb => verb.Name == parsed.CommandResult.Command.Name);
+
     internal async Task<int> RunAsync(string[] args, CancellationToken cancellationToken)
     {
-        // Arguments are taken literally: "@name" is not a response file, and "-12" is a number rather than two flags.
-        var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         args = new FreeText(options.All, verbs).Protect(args);
-        ParseResult parsed = CommandLineParser.Parse(root, args, parser);
+        ParseResult parsed = Parse(args);
         RejectUnmatched(parsed);
-        Verb? verb = verbs.FirstOrDefault(verb => verb.Name == parsed.CommandResult.Command.Name);
+        Verb? verb = FindVerb(parsed);
         if (parsed.GetResult(options.Help) is { Implicit: false })
         {
             return await PrintAsync(HelpText.For(verb, verbs), cancellationToken);

@@ -32,53 +32,32 @@ internal static class Completer
     private static async Task<IEnumerable<string>> FindAsync(
         IReadOnlyList<Verb> verbs, string[] before, string current, CliConsole console, CancellationToken cancellationToken)
     {
-        var options = new Options();
-        List<Option> known = [.. options.All];
-        List<string> cluster = [];
-        Verb? verb = null;
-        Option? pending = null;
-        int position = 0;
-        foreach (string word in before)
+        if (before.Contains("--"))
         {
-            if (word == "--")
-            {
-                return [];
-            }
-
-            string name = word.Split(FreeText.Separators)[0];
-            Option? option = pending ?? known.Find(option => option.Name == name || option.Aliases.Contains(name));
-            if (option == options.Uri || option == options.BootUri || option == options.Store)
-            {
-                cluster.Add(word);
-            }
-
-            pending = pending is null && name == word && option is { Arity.MaximumNumberOfValues: > 0 } ? option : null;
-            if (option is not null || FreeText.IsOption(word))
-            {
-                continue;
-            }
-
-            if (verb is not null)
-            {
-                position++;
-                continue;
-            }
-
-            verb = verbs.FirstOrDefault(verb => verb.Name == word);
-            known.AddRange(verb?.CreateOptions() ?? []);
+            return [];
         }
 
+        var tree = new CommandTree(console, verbs);
+        ParseResult parsed = tree.Parse(before);
+        Verb? verb = tree.FindVerb(parsed);
+        Options options = tree.GlobalOptions;
+        List<Option> known = [.. options.All, .. verb?.CreateOptions() ?? []];
+        Option? pending = known.Find(option =>
+            option.Arity.MaximumNumberOfValues > 0 && option.Aliases.Prepend(option.Name).Contains(before.LastOrDefault()));
+        bool isFirstArgument = parsed.CommandResult.Tokens.All(token => FreeText.IsOption(token.Value));
         if (pending is null && current.StartsWith('-'))
         {
             return known.SelectMany(option => option.Aliases.Prepend(option.Name)).Where(IsDocumented);
         }
 
         bool isPath = pending is null
-            ? position == 0 && verb is not null
+            ? isFirstArgument && verb is not null
                 && (verb.Arguments.Contains("path", StringComparison.Ordinal) || verb.Arguments == "<glob>")
             : verb?.FindOption(pending.Name) is { IsPath: true };
         if (isPath)
         {
+            IEnumerable<string> cluster = new[] { options.Uri, options.BootUri, options.Store }.SelectMany(option =>
+                (parsed.GetResult(option)?.Tokens ?? []).SelectMany(token => new[] { option.Name, token.Value }));
             return await ListAsync(cluster, current[..(current.LastIndexOf('/') + 1)], console, cancellationToken);
         }
 
@@ -92,14 +71,14 @@ internal static class Completer
             return verbs.Select(verb => verb.Name);
         }
 
-        return position == 0 ? verb.Choices : [];
+        return isFirstArgument ? verb.Choices : [];
 
         static bool IsDocumented(string name) => name is ['-', _] or ['-', '-', ..];
     }
 
     /// <summary>Runs <c>doozer ls</c>. A failure only means no candidates: an error message would garble the prompt.</summary>
     private static async Task<IEnumerable<string>> ListAsync(
-        List<string> cluster, string directory, CliConsole console, CancellationToken cancellationToken)
+        IEnumerable<string> cluster, string directory, CliConsole console, CancellationToken cancellationToken)
     {
         directory = directory.Length == 0 ? DoozerPath.Root : directory;
         using var names = new MemoryStream();
@@ -114,6 +93,9 @@ internal static class Completer
     /// <summary>
     /// Splits at unquoted white space and removes quotes. The last word is the one at the cursor, and may be empty.
     /// </summary>
+    /// <remarks>
+    /// System.CommandLine's completions split the line themselves and know only double quotes, so they misread -a 'doozer:?...'.
+    /// </remarks>
     private static string[] Split(string line)
     {
         List<string> words = [];
