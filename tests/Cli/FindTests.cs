@@ -67,7 +67,7 @@ public sealed class FindTests
         var tree = new Tree("/a", "/b", "/c");
         await using var peer = new ScriptedPeer(async connection =>
         {
-            foreach (int batch in new[] { 1, 1, 3, 3 })
+            foreach (int batch in new[] { 1, 1, 64, 3 })
             {
                 // The whole batch must be in flight before the first response; sequential requests would hang here.
                 var requests = new List<Request>();
@@ -105,6 +105,21 @@ public sealed class FindTests
 
         Assert.True(result.ExitCode == 0, result.Error);
         Assert.Equal(["/", .. files], result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Theory]
+    [InlineData(ServerError.TooLate, "", "TOO_LATE: revision 9 ")]
+    [InlineData(ServerError.Other, "permission denied", "(sk=)")]
+    public async Task Find_NodeRejectsTheListing_IsExplainedLikeOtherRequests(int code, string detail, string expected)
+    {
+        var tree = new Tree("/a");
+        await using var peer = ScriptedPeer.Answering(request =>
+            request.Verb == DoozerVerb.GetDirectory ? new() { ErrCode = code, ErrDetail = detail } : tree.Answer(request));
+
+        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "find", "/", "-r", "9");
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

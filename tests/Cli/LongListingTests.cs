@@ -32,6 +32,32 @@ public sealed class LongListingTests : GatewayTest
         Assert.InRange(reads, 1, 10 + (files / 1000));
     }
 
+    [Theory]
+    [InlineData("ls")]
+    [InlineData("find")]
+    public async Task List_FilesAndDirectoriesOnSeveralPages_PrintsAllWithFewReads(string verb)
+    {
+        List<string> names = [];
+        List<string> paths = ["/app"];
+        for (int number = 1000; number < 2200; number++)
+        {
+            // The directory precedes the file, although '/' is the greater character.
+            Store.Set($"/app/{number}/a/x", "");
+            Store.Set($"/app/{number}-b", "");
+            names.AddRange($"{number}/", $"{number}-b");
+            paths.AddRange($"/app/{number}", $"/app/{number}/a", $"/app/{number}/a/x", $"/app/{number}-b");
+        }
+
+        int reads = 0;
+        Store.OnRead = (_, _) => Task.FromResult(Interlocked.Increment(ref reads));
+
+        CommandResult result = await RunAsync(verb, "/app");
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Equal(verb == "ls" ? names : paths, result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.InRange(reads, 1, 10);
+    }
+
     [Fact]
     public async Task List_NodeRepeatsAPage_Fails()
     {

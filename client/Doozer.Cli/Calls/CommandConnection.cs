@@ -49,6 +49,9 @@ internal sealed class CommandConnection : IDisposable
 
     internal bool IsOpen => latest?.IsOpen == true;
 
+    /// <summary>Gets whether the node did not identify itself in the handshake, as the original doozerd does not.</summary>
+    internal bool IsOriginalServer => latest?.Node.Node is "";
+
     internal ServerAddress? LastAddress => latest?.Wire.Address;
 
     /// <summary>Gets a task that completes when an address first accepts a connection, even if no answer follows.</summary>

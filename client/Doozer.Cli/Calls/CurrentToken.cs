@@ -1,3 +1,4 @@
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
@@ -16,7 +17,7 @@ internal sealed class CurrentToken(Session session, CliConsole console)
     {
         foreach (string path in token is null ? [] : AccessEntry.PathsOf(token.Name))
         {
-            Response file = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken);
+            Response file = await session.GetAsync(path, cancellationToken);
             if (AccessEntry.Parse(file.Value.ToStringUtf8()) is { } entry && entry.Key == token!.Key)
             {
                 return (token.Name, entry);
@@ -37,7 +38,7 @@ internal sealed class CurrentToken(Session session, CliConsole console)
 
     /// <summary>Lists all files below a directory or, if that is denied, those that the token's patterns cover.</summary>
     /// <remarks><paramref name="glob"/> is the directory followed by <c>/**</c>.</remarks>
-    internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken)
+    internal async Task<List<DoozerEntry>> ListAsync(string glob, CancellationToken cancellationToken)
     {
         try
         {
@@ -45,12 +46,12 @@ internal sealed class CurrentToken(Session session, CliConsole console)
         }
         catch (ServerErrorException exception) when (exception.IsFinal && token is not null)
         {
-            var found = new SortedDictionary<string, Response>(StringComparer.Ordinal);
+            var found = new SortedDictionary<string, DoozerEntry>(StringComparer.Ordinal);
             AccessEntry? entry = (await FindAsync(cancellationToken))?.Entry;
             IEnumerable<string> permitted = (entry?.Reads ?? []).Concat(entry?.Writes ?? []);
             foreach (string part in permitted.Where(part => part.StartsWith(glob.TrimEnd('*'), StringComparison.Ordinal)))
             {
-                foreach (Response file in await session.ListAsync(part, cancellationToken))
+                foreach (DoozerEntry file in await session.ListAsync(part, cancellationToken))
                 {
                     found[file.Path] = file;
                 }

@@ -5,14 +5,16 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Calls;
 
-/// <summary>Reads all files that match a glob, page by page.</summary>
+/// <summary>
+/// Reads the files that match a glob without the .NET client: from one particular node, or with the skips of a spelling search.
+/// </summary>
 internal static class FileList
 {
     private const int ReadExactly = (int)ReadConsistency.At;
 
     /// <summary>Lists the matching files at a revision, or with a linearizable read if the revision is null.</summary>
     /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
-    internal static Task<List<Response>> ReadAsync(
+    internal static Task<List<DoozerEntry>> ReadAsync(
         Func<Request, CancellationToken, Task<Response>> sendAsync,
         string glob,
         long? revision,
@@ -24,7 +26,7 @@ internal static class FileList
     /// <paramref name="continueAfter"/> receives the last path of a page, and returns that or a later position.
     /// If <paramref name="pageFiles"/> is 0, the node chooses the size of a page.
     /// </remarks>
-    internal static async Task<List<Response>> ReadAsync(
+    internal static async Task<List<DoozerEntry>> ReadAsync(
         Func<Request, CancellationToken, Task<Response>> sendAsync,
         string glob,
         long? revision,
@@ -32,7 +34,7 @@ internal static class FileList
         Func<string, string> continueAfter,
         CancellationToken cancellationToken)
     {
-        var files = new List<Response>();
+        var files = new List<DoozerEntry>();
         var call = new ReadCall
         {
             Kind = ReadKind.Files,
@@ -61,19 +63,24 @@ internal static class FileList
             }
 
             ReadAnswer page = ReadAnswer.Parser.ParseFrom(response.Value);
-            files.AddRange(page.Files.Select(file => new Response { Path = file.Path, Value = file.Value, Rev = file.Rev }));
+            files.AddRange(page.Files.Select(TcpMessages.ToEntry));
             if (!page.More || page.Files.Count == 0)
             {
                 return files;
             }
 
             string last = page.Files[^1].Path;
-            if (!WalkedPage.Follows(last, call.After))
-            {
-                throw new CommandException($"cannot list {glob}: the node repeats files that it has sent; try another node");
-            }
-
+            RequireProgress(glob, last, call.After);
             (call.Consistency, call.Revision, call.After) = (ReadExactly, page.Revision, continueAfter(last));
+        }
+    }
+
+    /// <summary>Requires that a walk has advanced from the previous path.</summary>
+    internal static void RequireProgress(string glob, string path, string previous)
+    {
+        if (!WalkedPage.Follows(path, previous))
+        {
+            throw new CommandException($"cannot list {glob}: the node repeats files that it has sent; try another node");
         }
     }
 }

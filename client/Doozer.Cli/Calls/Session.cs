@@ -1,15 +1,14 @@
 using System.Globalization;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Calls;
 
 /// <summary>
-/// The requests of one command. It builds them and converts a node's errors to exceptions. The .NET client's TCP transport
-/// connects, retries and checks the cluster's identity.
+/// The requests of one command. Listings use the .NET client. A single request is sent as it is, because the client would retry
+/// for its whole timeout what a command reports at once, such as a missing quorum.
 /// </summary>
 internal sealed class Session : IDisposable
 {
@@ -23,6 +22,7 @@ internal sealed class Session : IDisposable
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
     private readonly RawCaller caller;
+    private ClientReads? _reads;
 
     /// <summary>Creates a session. It connects with its first request.</summary>
     /// <param name="uri">The cluster.</param>
@@ -41,6 +41,9 @@ internal sealed class Session : IDisposable
     internal CommandConnection Connection { get; }
 
     internal QuorumCheck Quorum { get; }
+
+    /// <summary>Gets the reads of the .NET client. A request of the session must have opened the connection.</summary>
+    internal ClientReads Reads => _reads ??= new(Connection, OutageTimeout);
 
     /// <summary>Gets or sets the name that the store records with this session's writes.</summary>
     internal string Author { get; set; } = StampText.CurrentAuthor;
@@ -94,9 +97,20 @@ internal sealed class Session : IDisposable
         return await call;
     }
 
+    /// <summary>Reads a file. A missing one is empty, and has the revision 0.</summary>
+    internal Task<Response> GetAsync(string path, CancellationToken cancellationToken, long revision = DoozerRevision.Current) =>
+        ReadAsync(CreateRead(DoozerVerb.Get, path, revision), cancellationToken);
+
+    /// <summary>Reads the metadata of a path.</summary>
+    internal Task<Response> StatAsync(string path, CancellationToken cancellationToken, long revision = DoozerRevision.Current) =>
+        ReadAsync(CreateRead(DoozerVerb.Stat, path, revision), cancellationToken);
+
     /// <summary>Lists the files that match a glob at the current revision.</summary>
-    internal async Task<List<Response>> ListAsync(string glob, CancellationToken cancellationToken) =>
-        await FileList.ReadAsync(SendAsync, glob, await GetRevisionAsync(cancellationToken), cancellationToken);
+    internal async Task<List<DoozerEntry>> ListAsync(string glob, CancellationToken cancellationToken)
+    {
+        long revision = await GetRevisionAsync(cancellationToken);
+        return await Reads.WalkAsync(glob, revision, cancellationToken).ToListAsync(cancellationToken);
+    }
 
     /// <summary>Sends a write under the author's name. Only a transaction is repeated after a lost connection.</summary>
     internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken)
@@ -117,8 +131,7 @@ internal sealed class Session : IDisposable
         foreach ((string read, TransactionFound found) in omitted)
         {
             // The node omits values that would make the response too large, so they are read separately.
-            var get = new Request { Verb = DoozerVerb.Get, Path = read, Rev = answer.Revision };
-            found.Value = (await ReadAsync(get, cancellationToken)).Value;
+            found.Value = (await GetAsync(read, cancellationToken, answer.Revision)).Value;
         }
 
         return answer;
@@ -198,22 +211,6 @@ internal sealed class Session : IDisposable
         }
     }
 
-    /// <summary>Returns each lease's remaining milliseconds, optionally after renewing it; -1 if it no longer exists.</summary>
-    internal async Task<IReadOnlyList<int>> QueryLeasesAsync(
-        IEnumerable<long> leases, bool renew, CancellationToken cancellationToken)
-    {
-        var remaining = new List<int>();
-        foreach (long[] page in leases.Chunk(StoreBatches.MaxLeases))
-        {
-            var call = new LeaseCall { Leases = { page }, Prolong = renew };
-            var request = new Request { Verb = DoozerVerb.Lease, Value = call.ToByteString() };
-            Response response = await ReadAsync(request, cancellationToken);
-            remaining.AddRange(LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs);
-        }
-
-        return remaining;
-    }
-
     /// <summary>Returns the store's current revision.</summary>
     internal async Task<long> GetRevisionAsync(CancellationToken cancellationToken)
     {
@@ -249,23 +246,10 @@ internal sealed class Session : IDisposable
         CultureInfo.InvariantCulture,
         $"the content has {bytes} bytes; at most {bytesMax} bytes are allowed per value and per transaction");
 
-    /// <summary>Returns the name of a directory's n-th entry at a revision, or null past the last entry.</summary>
-    internal async Task<string?> GetDirectoryEntryAsync(
-        string path, long revision, int offset, CancellationToken cancellationToken)
-    {
-        var request = new Request { Verb = DoozerVerb.GetDirectory, Path = path, Rev = revision, Offset = offset };
-        Response response = await ReadAsync(request, cancellationToken, ServerError.Range);
-        if (response.HasErrCode)
-        {
-            return null;
-        }
-
-        return response.HasPath ? response.Path : throw new CommandException("the node's answer has no name");
-    }
-
     /// <inheritdoc/>
     public void Dispose()
     {
+        _reads?.Dispose();
         Connection.Dispose();
         caller.Dispose();
     }
@@ -277,6 +261,17 @@ internal sealed class Session : IDisposable
     /// <summary>Determines whether the node holds a read until it has a later revision. A long poll ends on its own.</summary>
     private bool WaitsForRevision(Request request) =>
         request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete) && request.Rev > Connection.NewestRevision;
+
+    private static Request CreateRead(int verb, string path, long revision)
+    {
+        var request = new Request { Verb = verb, Path = path };
+        if (revision != DoozerRevision.Current)
+        {
+            request.Rev = revision;
+        }
+
+        return request;
+    }
 
     private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
 }

@@ -78,7 +78,7 @@ internal sealed class SessionFactory(CliConsole console)
         var addresses = new List<ServerAddress>();
         try
         {
-            while (await session.GetDirectoryEntryAsync(directory, revision, addresses.Count, cancellationToken) is { } entry)
+            foreach (string entry in await session.Reads.ListAsync(directory, revision, cancellationToken))
             {
                 addresses.Add(await ReadAddressAsync(session, $"{directory}/{entry}", revision, cancellationToken));
             }
@@ -96,8 +96,7 @@ internal sealed class SessionFactory(CliConsole console)
     private static async Task<ServerAddress> ReadAddressAsync(
         Session session, string path, long revision, CancellationToken cancellationToken)
     {
-        var request = new Request { Verb = DoozerVerb.Get, Path = path, Rev = revision };
-        Response response = await session.ReadAsync(request, cancellationToken);
+        Response response = await session.GetAsync(path, cancellationToken, revision);
         string text = Encoding.UTF8.GetString(response.Value.Span);
         return ServerAddress.TryParse(text, out ServerAddress address)
             ? address

@@ -5,7 +5,6 @@ using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Writes;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Checks;
@@ -143,7 +142,7 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
     {
         try
         {
-            return (await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken)).Value;
+            return (await session.GetAsync(path, cancellationToken)).Value;
         }
         catch (ServerErrorException exception) when (exception.IsFinal || exception.Code
             is ServerError.IsDirectory or ServerError.NotDirectory or ServerError.NoEntry or ServerError.BadPath)
@@ -190,9 +189,9 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
     private async Task SearchAsync(
         string glob, SpellingSearch search, int pageFiles, Action<string, ByteString> visit, CancellationToken cancellationToken)
     {
-        List<Response> files = await FileList.ReadAsync(
+        List<DoozerEntry> files = await FileList.ReadAsync(
             session.SendAsync, glob, revision: null, pageFiles, search.ContinueAfter, cancellationToken);
-        files.ForEach(file => visit(file.Path, file.Value));
+        files.ForEach(file => visit(file.Path, UnsafeByteOperations.UnsafeWrap(file.Value)));
     }
 
     private async Task VisitAsync(string glob, Action<string, ByteString> visit, CancellationToken cancellationToken)
@@ -208,9 +207,9 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {
             // The original doozerd has no snapshots.
-            foreach (Response file in await session.ListAsync(glob, cancellationToken))
+            foreach (DoozerEntry file in await session.ListAsync(glob, cancellationToken))
             {
-                visit(file.Path, file.Value);
+                visit(file.Path, UnsafeByteOperations.UnsafeWrap(file.Value));
             }
         }
     }

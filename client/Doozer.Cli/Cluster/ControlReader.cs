@@ -1,5 +1,5 @@
-using System.Text;
 using Doozer.Cli.Calls;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;
@@ -10,7 +10,7 @@ internal sealed class ControlReader(Func<Request, CancellationToken, Task<Respon
 {
     internal async Task<MemberFiles> ReadAsync(long revision, CancellationToken cancellationToken)
     {
-        List<Response> nodes = await FileList.ReadAsync(sendAsync, MemberFiles.NodesGlob, revision, cancellationToken);
+        List<DoozerEntry> nodes = await FileList.ReadAsync(sendAsync, MemberFiles.NodesGlob, revision, cancellationToken);
         IReadOnlyList<VoteSlot> slots = await ReadSlotsAsync(revision, cancellationToken);
         return new MemberFiles(revision, slots, MemberFiles.ReadNodes(nodes.Select(Describe)));
     }
@@ -18,9 +18,9 @@ internal sealed class ControlReader(Func<Request, CancellationToken, Task<Respon
     /// <summary>Reads only the voter slots. If the revision is null, the read is linearizable.</summary>
     internal async Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(long? revision, CancellationToken cancellationToken)
     {
-        List<Response> slots = await FileList.ReadAsync(sendAsync, MemberFiles.SlotsGlob, revision, cancellationToken);
+        List<DoozerEntry> slots = await FileList.ReadAsync(sendAsync, MemberFiles.SlotsGlob, revision, cancellationToken);
         return MemberFiles.ReadSlots(slots.Select(Describe));
     }
 
-    private static ControlFile Describe(Response file) => new(file.Path, Encoding.UTF8.GetString(file.Value.Span), file.Rev);
+    private static ControlFile Describe(DoozerEntry file) => new(file.Path, file.Text, file.Revision.Value);
 }

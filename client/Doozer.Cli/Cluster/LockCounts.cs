@@ -13,11 +13,11 @@ internal sealed record LockCounts(int Leases, int Locks, int Waiting)
     internal static async Task<LockCounts> ReadAsync(
         Func<Request, CancellationToken, Task<Response>> sendAsync, long revision, CancellationToken cancellationToken)
     {
-        List<Response> leases = await ListAsync($"{LeaseId.Directory}/*");
+        List<DoozerEntry> leases = await ListAsync($"{LeaseId.Directory}/*");
         IReadOnlyList<LockEntry> entries = await LockList.ReadAsync(ListAsync);
         int locks = entries.Select(entry => string.Join('/', entry.Path.Split('/').Take(3))).Distinct().Count();
         return new LockCounts(leases.Count, locks, entries.Count(entry => entry.State == LockList.Waits));
 
-        Task<List<Response>> ListAsync(string glob) => FileList.ReadAsync(sendAsync, glob, revision, cancellationToken);
+        Task<List<DoozerEntry>> ListAsync(string glob) => FileList.ReadAsync(sendAsync, glob, revision, cancellationToken);
     }
 }

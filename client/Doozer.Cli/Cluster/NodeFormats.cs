@@ -1,7 +1,6 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;
 
@@ -11,8 +10,10 @@ internal static class NodeFormats
     /// <summary>Determines whether any member cannot read a format, and so lacks the features that came with it.</summary>
     internal static async Task<bool> IsAnyBelowAsync(Session session, int required, CancellationToken cancellationToken)
     {
-        List<Response> members = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Address), cancellationToken);
-        List<Response> formats = await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Format), cancellationToken);
+        List<DoozerEntry> members =
+            await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Address), cancellationToken);
+        List<DoozerEntry> formats =
+            await session.ListAsync(ControlPaths.NodeFile("*", NodeFileNames.Format), cancellationToken);
         IEnumerable<string> upgraded = formats
             .Where(file => int.TryParse(file.Value.Span, CultureInfo.InvariantCulture, out int format) && format >= required)
             .Select(file => DoozerPath.Parent(file.Path));

@@ -89,7 +89,7 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
 
         try
         {
-            Response found = await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = Path }, cancellationToken);
+            Response found = await session.StatAsync(Path, cancellationToken);
             return found.Rev == DoozerRevision.Directory
                 ? $"{Path} is a directory; for the files in it write '{Path.TrimEnd('/')}/**'"
                 : null;

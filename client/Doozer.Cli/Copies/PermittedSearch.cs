@@ -35,16 +35,13 @@ internal sealed class PermittedSearch(Session session, long revision)
                     visit(file);
                 }
             }
-            catch (ServerErrorException exception) when (IsDenial(exception))
+            catch (ServerErrorException exception) when (exception.IsFinal)
             {
                 IsPartial = true;
                 await VisitAsync(await NarrowAsync(glob, cancellationToken), visit, cancellationToken);
             }
         }
     }
-
-    // GETDIR has no code for a denial, which is the only final server error.
-    private static bool IsDenial(ServerErrorException exception) => exception.IsFinal;
 
     private async Task<List<string>> NarrowAsync(string glob, CancellationToken cancellationToken)
     {
@@ -53,23 +50,17 @@ internal sealed class PermittedSearch(Session session, long revision)
             return [];
         }
 
-        var globs = new List<string>();
         try
         {
-            while (await session.GetDirectoryEntryAsync(directory, revision, globs.Count, cancellationToken) is { } name)
-            {
-                globs.Add($"{directory}/{name}/{rest}");
-                if (globs.Count > NamesMax)
-                {
-                    throw new CommandException($"{directory} has more than {NamesMax} entries to search; use 'doozer dump'");
-                }
-            }
+            IReadOnlyList<string> names = await session.Reads.ListAsync(directory, revision, cancellationToken);
+            return names.Count <= NamesMax
+                ? [.. names.Select(name => $"{directory}/{name}/{rest}")]
+                : throw new CommandException($"{directory} has more than {NamesMax} entries to search; use 'doozer dump'");
         }
-        catch (ServerErrorException exception) when (IsDenial(exception) || exception.Code == ServerError.NoEntry)
+        catch (ServerErrorException exception) when (exception.IsFinal || exception.Code == ServerError.NoEntry)
         {
             // The token may read nothing there, which IsPartial reports.
+            return [];
         }
-
-        return globs;
     }
 }

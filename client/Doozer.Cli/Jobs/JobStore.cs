@@ -1,5 +1,4 @@
 using Doozer.Cli.Locks;
-using Google.Protobuf;
 using Orleans.Doozer;
 
 namespace Doozer.Cli.Jobs;
@@ -13,7 +12,7 @@ internal sealed class JobStore(IDoozer doozer)
         Revision revision = await doozer.RevisionAsync(default, cancellationToken);
         DoozerEntry? state = await doozer.GetAsync(JobFiles.StateOf(name), DoozerRead.At(revision), cancellationToken);
         DoozerEntry? claim = await doozer.GetAsync(JobFiles.ClaimOf(name), DoozerRead.At(revision), cancellationToken);
-        string? owner = claim is null ? null : LockList.Split(ByteString.CopyFrom(claim.Value.Span)).Owner;
+        string? owner = claim is null ? null : LockList.Split(claim).Owner;
         JobState? parsed = JobState.Parse(state is null ? [] : state.Value.Span);
         return new JobEntry(parsed, state?.Revision ?? Revision.Missing, owner, revision);
     }

@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Locks;
 
@@ -14,10 +12,10 @@ internal static class LockList
 
     /// <summary>Lists all holders and waiters, grouped by lock and in queue order.</summary>
     /// <param name="listAsync">Lists the files that match a glob.</param>
-    internal static async Task<IReadOnlyList<LockEntry>> ReadAsync(Func<string, Task<List<Response>>> listAsync)
+    internal static async Task<IReadOnlyList<LockEntry>> ReadAsync(Func<string, Task<List<DoozerEntry>>> listAsync)
     {
-        List<Response> locks = await listAsync($"{LockFile.Locks}/**");
-        List<Response> semaphores = await listAsync($"{LockFile.Semaphores}/**");
+        List<DoozerEntry> locks = await listAsync($"{LockFile.Locks}/**");
+        List<DoozerEntry> semaphores = await listAsync($"{LockFile.Semaphores}/**");
         return
         [
             .. locks.GroupBy(file => LockQueueFiles.NameOf(file.Path))
@@ -28,15 +26,15 @@ internal static class LockList
     }
 
     /// <summary>Splits the value of a lock or lease file into its first word and the owner.</summary>
-    internal static (string First, string Owner) Split(ByteString content)
+    internal static (string First, string Owner) Split(DoozerEntry file)
     {
-        string[] parts = content.ToStringUtf8().Split(' ', 2);
+        string[] parts = file.Text.Split(' ', 2);
         return (parts[0], parts.ElementAtOrDefault(1) ?? "");
     }
 
-    private static LockEntry Describe(Response file, LockState state)
+    private static LockEntry Describe(DoozerEntry file, LockState state)
     {
-        (string since, string owner) = Split(file.Value);
+        (string since, string owner) = Split(file);
         string text = state switch
         {
             LockState.Holds => "holds",

@@ -241,11 +241,11 @@ internal sealed class AccessCommand : Verb
         var table = new TextTable("NAME", "ALLOWS");
         try
         {
-            foreach (Response file in await session.ListAsync($"{AccessEntry.Directory}/*", cancellationToken))
+            foreach (DoozerEntry file in await session.ListAsync($"{AccessEntry.Directory}/*", cancellationToken))
             {
                 table.Add(
                     file.Path[(AccessEntry.Directory.Length + 1)..],
-                    AccessEntry.Parse(file.Value.ToStringUtf8())?.Rights ?? "nothing: the entry is not understood");
+                    AccessEntry.Parse(file.Text)?.Rights ?? "nothing: the entry is not understood");
             }
         }
         catch (ServerErrorException exception) when (exception.IsFinal)
@@ -277,7 +277,7 @@ internal sealed class AccessCommand : Verb
         var found = new List<Change>();
         foreach (string path in AccessEntry.PathsOf(name))
         {
-            Response file = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken);
+            Response file = await session.GetAsync(path, cancellationToken);
             if (file.Rev != DoozerRevision.Missing)
             {
                 found.Add(new Change(path, file.Rev, AccessEntry.Parse(file.Value.ToStringUtf8())));

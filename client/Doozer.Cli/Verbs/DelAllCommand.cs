@@ -172,9 +172,6 @@ internal sealed class DelAllCommand : Verb
             : $"to save them, together with the kept files: {dump}";
     }
 
-    private static Task<Response> StatAsync(Session session, string path, long revision, CancellationToken cancellationToken) =>
-        session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision }, cancellationToken);
-
     private static string CountFiles(int count) => count == 1 ? "1 file" : $"{count} files";
 
     private static AgeFilter? CreateFilter(VerbContext context)
@@ -243,7 +240,7 @@ internal sealed class DelAllCommand : Verb
             }
 
             Response[] found = await Task.WhenAll(
-                compared.Select(file => StatAsync(session, file.Path, answer.Revision, cancellationToken)));
+                compared.Select(file => session.StatAsync(file.Path, cancellationToken, answer.Revision)));
             var changed = compared.Zip(found).Where(pair => pair.Second.Rev != pair.First.Revision)
                 .ToDictionary(pair => pair.First.Path, pair => pair.Second.Rev);
             if (changed.Count == 0 || (age is null && compared.Any(IsRewritten)))

@@ -1,9 +1,10 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Dump;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -45,9 +46,10 @@ internal sealed class DumpCommand : Verb
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {
             // The earliest versions have no snapshots. Later versions cannot read their data, so a dump is the migration path.
-            List<Response> files = await FileList.ReadAsync(
+            List<DoozerEntry> files = await FileList.ReadAsync(
                 session.SendAsync, context.Path, await context.GetRevisionAsync(session, cancellationToken), cancellationToken);
-            IEnumerable<SnapshotFile> listed = files.Select(file => new SnapshotFile { Path = file.Path, Value = file.Value });
+            IEnumerable<SnapshotFile> listed = files.Select(
+                file => new SnapshotFile { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value) });
             isEmpty = await PrintAsync(context, listed.ToAsyncEnumerable(), cancellationToken);
         }
 

@@ -46,8 +46,7 @@ internal sealed class FileWriter(Session session)
         }
 
         long revision = await session.GetRevisionAsync(cancellationToken);
-        var request = new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision };
-        if ((await session.ReadAsync(request, cancellationToken)).Rev != expected)
+        if ((await session.StatAsync(path, cancellationToken, revision)).Rev != expected)
         {
             throw await ExplainAsync(new() { Kind = (int)WriteKind.Set, Path = path }, expected, revision, cancellationToken);
         }

@@ -23,7 +23,7 @@ internal sealed class FindCommand : Verb
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
         long revision = await context.GetRevisionAsync(session, cancellationToken);
-        using var walk = new TreeWalk(session, revision);
+        var walk = new TreeWalk(session, revision);
         TreeEntry? root = await walk.StatAsync(context.Path, cancellationToken);
         if (root is null)
         {

@@ -35,13 +35,7 @@ internal sealed class GetCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        var request = new Request { Verb = DoozerVerb.Get, Path = context.Path };
-        if (context.Options.Revision != DoozerRevision.Current)
-        {
-            request.Rev = context.Options.Revision;
-        }
-
-        Response response = await session.ReadAsync(request, cancellationToken);
+        Response response = await session.GetAsync(context.Path, cancellationToken, context.Options.Revision);
         if (response is { Rev: DoozerRevision.Missing, Value.IsEmpty: true })
         {
             context.Console.WriteError($"No such file: {context.Path}{PathErrors.GetHint(context.Path)}");

@@ -159,17 +159,16 @@ internal sealed class JobsCommand : Verb
     private static async Task ListAsync(VerbContext context, Session session, CancellationToken cancellationToken)
     {
         var token = new CurrentToken(session, context.Console);
-        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken))
-            .ToDictionary(file => file.Path, file => file.Value);
+        var files = (await token.ListAsync($"{JobFiles.Directory}/**", cancellationToken)).ToDictionary(file => file.Path);
         List<JobReport> jobs = [];
-        foreach ((string path, Google.Protobuf.ByteString content) in files)
+        foreach ((string path, DoozerEntry file) in files)
         {
             if (JobFiles.Find(path) is not (var name, IsState: true))
             {
                 continue;
             }
 
-            if (JobState.Parse(content.Span) is not { } state)
+            if (JobState.Parse(file.Value.Span) is not { } state)
             {
                 context.Console.WriteWarning($"{path} is not listed, because it is not a job's state; read it with 'doozer get'");
                 continue;

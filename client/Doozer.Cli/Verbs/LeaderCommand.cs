@@ -50,7 +50,7 @@ internal sealed class LeaderCommand : Verb
             return await WatchAsync(context, session, path, cancellationToken);
         }
 
-        Response leader = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken);
+        Response leader = await session.GetAsync(path, cancellationToken);
         if (leader.Rev == DoozerRevision.Missing)
         {
             context.Console.WriteError($"Nobody leads {context.Arguments[0]}");
@@ -72,8 +72,7 @@ internal sealed class LeaderCommand : Verb
             while (true)
             {
                 long revision = await session.GetRevisionAsync(cancellationToken);
-                var get = new Request { Verb = DoozerVerb.Get, Path = path, Rev = revision };
-                Response leader = await session.ReadAsync(get, cancellationToken);
+                Response leader = await session.GetAsync(path, cancellationToken, revision);
                 if ((leader.Rev, leader.Value) != last)
                 {
                     bool isVacant = leader.Rev == DoozerRevision.Missing;

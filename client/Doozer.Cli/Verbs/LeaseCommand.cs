@@ -4,6 +4,7 @@ using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Verbs;
@@ -47,7 +48,7 @@ internal sealed class LeaseCommand : Verb
             return ExitCode.Success;
         }
 
-        List<Response> files = await session.ListAsync($"{LeaseId.Directory}/*", cancellationToken);
+        List<DoozerEntry> files = await session.ListAsync($"{LeaseId.Directory}/*", cancellationToken);
         new CurrentToken(session, context.Console).QualifyEmptyList(files.Count, "leases");
         if (files.Count == 0)
         {
@@ -55,17 +56,19 @@ internal sealed class LeaseCommand : Verb
         }
 
         TextTable table = new TextTable("LEASE", "LEFT", "OF", "OWNER").Numeric("LEFT", "OF");
-        string[] ids = [.. files.Select(file => file.Path[(LeaseId.Directory.Length + 1)..])];
-        IReadOnlyList<int> left = await session.QueryLeasesAsync(
-            ids.Select(id => long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
-            renew: false,
-            cancellationToken);
-        for (int index = 0; index < ids.Length; index++)
+        foreach (DoozerEntry[] page in files.Chunk(StoreBatches.MaxLeases))
         {
-            (string time, string owner) = LockList.Split(files[index].Value);
-            if (left[index] >= 0)
+            string[] ids = Array.ConvertAll(page, file => file.Path[(LeaseId.Directory.Length + 1)..]);
+            LeaseId[] leases = Array.ConvertAll(
+                ids, id => new LeaseId(long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)));
+            IReadOnlyList<TimeSpan?> remaining = await session.Reads.GetRemainingAsync(leases, cancellationToken);
+            for (int index = 0; index < page.Length; index++)
             {
-                table.Add(ids[index], Seconds(left[index]), Seconds(int.Parse(time, CultureInfo.InvariantCulture)), owner);
+                (string time, string owner) = LockList.Split(page[index]);
+                if (remaining[index] is { TotalMilliseconds: var left })
+                {
+                    table.Add(ids[index], Seconds(left), Seconds(int.Parse(time, CultureInfo.InvariantCulture)), owner);
+                }
             }
         }
 
@@ -87,5 +90,5 @@ internal sealed class LeaseCommand : Verb
         }
     }
 
-    private static string Seconds(int milliseconds) => (milliseconds / 1000.0).ToString("0.0", CultureInfo.InvariantCulture);
+    private static string Seconds(double milliseconds) => (milliseconds / 1000.0).ToString("0.0", CultureInfo.InvariantCulture);
 }

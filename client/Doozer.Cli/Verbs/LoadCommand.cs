@@ -91,7 +91,7 @@ internal sealed class LoadCommand : Verb
     {
         try
         {
-            return await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = file.Path }, cancellationToken);
+            return await session.GetAsync(file.Path, cancellationToken);
         }
         catch (ServerErrorException error) when (error.Code == ServerError.IsDirectory)
         {

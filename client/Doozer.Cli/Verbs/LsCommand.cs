@@ -30,14 +30,14 @@ internal sealed class LsCommand : Verb
     {
         string path = VerbContext.DirectoryOf(context.Arguments.ElementAtOrDefault(0) ?? DoozerPath.Root, Name);
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        using var walk = new TreeWalk(session, await context.GetRevisionAsync(session, cancellationToken));
+        var walk = new TreeWalk(session, await context.GetRevisionAsync(session, cancellationToken));
         if (await walk.StatAsync(path, cancellationToken) is not { } found)
         {
             context.Console.WriteError($"No such file or directory: {path}");
             return ExitCode.NoFile;
         }
 
-        foreach (TreeEntry entry in found.IsDirectory ? await walk.ListAsync(found, cancellationToken) : [found])
+        foreach (TreeEntry entry in found.IsDirectory ? await walk.ListAsync(path, cancellationToken) : [found])
         {
             context.Output.Write(entry == found ? path : entry.Path[(entry.Path.LastIndexOf('/') + 1)..]);
             context.Output.Write(entry.IsDirectory ? "/\n" : "\n");

@@ -34,13 +34,7 @@ internal sealed class StatCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        var request = new Request { Verb = DoozerVerb.Stat, Path = context.Path };
-        if (context.Options.Revision != DoozerRevision.Current)
-        {
-            request.Rev = context.Options.Revision;
-        }
-
-        Response response = await session.ReadAsync(request, cancellationToken);
+        Response response = await session.StatAsync(context.Path, cancellationToken, context.Options.Revision);
         if (response.Rev == DoozerRevision.Missing)
         {
             context.Console.WriteError($"No such file or directory: {context.Path}{PathErrors.GetHint(context.Path)}");

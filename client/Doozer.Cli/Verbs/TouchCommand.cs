@@ -29,7 +29,7 @@ internal sealed class TouchCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        Response seen = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = context.Path }, cancellationToken);
+        Response seen = await session.GetAsync(context.Path, cancellationToken);
         if (seen.Rev == DoozerRevision.Missing && !context.Get(Mistakes.Force))
         {
             var mistakes = new Mistakes();

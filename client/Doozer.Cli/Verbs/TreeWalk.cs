@@ -1,115 +1,107 @@
 using Doozer.Cli.Calls;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>A file or directory found by a walk. A directory's entries are prefetched once.</summary>
-internal sealed class TreeEntry(string path, bool isDirectory, int length)
-{
-    internal string Path => path;
-
-    internal bool IsDirectory => isDirectory;
-
-    /// <summary>A directory's number of entries.</summary>
-    internal int Length => length;
-
-    internal Task<List<TreeEntry>>? Entries { get; set; }
-}
+/// <summary>A file or a directory.</summary>
+internal sealed record TreeEntry(string Path, bool IsDirectory);
 
 /// <summary>
-/// Walks a tree in pre-order at a fixed revision. The protocol returns one entry per request, so speed depends on pipelining:
-/// the walk requests a directory's entries concurrently, and prefetches the next directories.
+/// Lists directories at a fixed revision. A page of names does not mark the directories among them, so the files are found with
+/// a glob. If that is not possible, each name takes a STAT.
 /// </summary>
-internal sealed class TreeWalk(Session session, long revision) : IDisposable
+internal sealed class TreeWalk(Session session, long revision)
 {
-    /// <summary>The maximum number of requests in flight: enough to hide latency, too few to be rejected as a flood.</summary>
+    // This many pipelined requests hide the latency, and are too few to be rejected as a flood.
     private const int RequestsMax = 128;
 
-    /// <summary>Directories loaded ahead of the one being visited.</summary>
-    private const int DirectoriesAhead = 32;
-
-    private readonly SemaphoreSlim requests = new(RequestsMax, RequestsMax);
-
-    /// <summary>Returns the entry at a path, or null if it does not exist.</summary>
+    /// <summary>Returns the entry at a path, or null if it does not exist. It waits for a future revision.</summary>
     internal async Task<TreeEntry?> StatAsync(string path, CancellationToken cancellationToken)
     {
-        var request = new Request { Verb = DoozerVerb.Stat, Path = path, Rev = revision };
-        Response response = await session.ReadAsync(request, cancellationToken);
-        return response.Rev == DoozerRevision.Missing
-            ? null
-            : new TreeEntry(path, response.Rev == DoozerRevision.Directory, response.Len);
+        Response found = await session.StatAsync(path, cancellationToken, revision);
+        return found.Rev == DoozerRevision.Missing ? null : new(path, found.Rev == DoozerRevision.Directory);
     }
 
     /// <summary>Returns the entries of a directory, sorted by name.</summary>
-    internal Task<List<TreeEntry>> ListAsync(TreeEntry directory, CancellationToken cancellationToken) =>
-        Load(directory, cancellationToken);
+    internal async Task<List<TreeEntry>> ListAsync(string directory, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<string> names = await session.Reads.ListAsync(directory, revision, cancellationToken);
+        IEnumerable<string> paths = names.Select(name => DoozerPath.Combine(directory, name));
+        HashSet<string> files = [];
 
+        // A glob also transfers the values, which pays only if it saves round trips.
+        if (names.Count > RequestsMax && await TryWalkAsync(DoozerPath.Combine(directory, "*"), AddAsync, cancellationToken))
+        {
+            return [.. paths.Select(path => new TreeEntry(path, !files.Contains(path)))];
+        }
+
+        List<TreeEntry> entries = [];
+        foreach (string[] page in paths.Chunk(RequestsMax))
+        {
+            TreeEntry?[] found = await Task.WhenAll(page.Select(path => StatAsync(path, cancellationToken)));
+            entries.AddRange(page.Zip(found, (path, entry) => entry ?? new(path, IsDirectory: false)));
+        }
+
+        return entries;
+
+        Task AddAsync(string path) => Task.FromResult(files.Add(path));
+    }
+
+    /// <summary>Visits an entry and everything below it. Each directory precedes its entries.</summary>
     internal async Task VisitAsync(TreeEntry entry, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
         await visitAsync(entry.Path);
-        if (!entry.IsDirectory)
+        string previous = DoozerPath.Combine(entry.Path, "");
+        if (!entry.IsDirectory || await TryWalkAsync($"{previous}**", VisitFileAsync, cancellationToken))
         {
             return;
         }
 
-        List<TreeEntry> entries = await Load(entry, cancellationToken);
-        entry.Entries = null;
-        int ahead = 0;
-        for (int index = 0; index < entries.Count; index++)
+        foreach (TreeEntry child in await ListAsync(entry.Path, cancellationToken))
         {
-            for (; ahead < entries.Count && ahead <= index + DirectoriesAhead; ahead++)
+            await VisitAsync(child, visitAsync, cancellationToken);
+        }
+
+        // No directory is empty, so each one first appears in the path of a file.
+        async Task VisitFileAsync(string path)
+        {
+            int shared = path.AsSpan().CommonPrefixLength(previous);
+            for (int slash = path.IndexOf('/', shared); slash >= 0; slash = path.IndexOf('/', slash + 1))
             {
-                if (entries[ahead].IsDirectory)
-                {
-                    _ = Load(entries[ahead], cancellationToken);
-                }
+                await visitAsync(path[..slash]);
             }
 
-            await VisitAsync(entries[index], visitAsync, cancellationToken);
+            await visitAsync(path);
+            previous = path;
         }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => requests.Dispose();
-
-    private Task<List<TreeEntry>> Load(TreeEntry directory, CancellationToken cancellationToken) =>
-        directory.Entries ??= LoadAsync(directory, cancellationToken);
-
-    private async Task<List<TreeEntry>> LoadAsync(TreeEntry directory, CancellationToken cancellationToken)
+    /// <summary>Visits the files that match a glob, or returns false and visits none.</summary>
+    private async Task<bool> TryWalkAsync(string glob, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
-        string prefix = directory.Path.EndsWith('/') ? directory.Path : directory.Path + "/";
-        var found = new List<TreeEntry>();
-        bool isPastEnd = false;
-        while (!isPastEnd && found.Count < directory.Length)
+        // The original doozerd walks from the start again for each file.
+        if (session.Connection.IsOriginalServer)
         {
-            // Load one page at a time, because the directory length that the server reported is not trusted.
-            IEnumerable<int> page = Enumerable.Range(found.Count, Math.Min(RequestsMax, directory.Length - found.Count));
-            TreeEntry?[] entries = await Task.WhenAll(page.Select(LoadEntryAsync));
-            found.AddRange(entries.OfType<TreeEntry>());
-            isPastEnd = entries[^1] is null;
+            return false;
         }
 
-        return found;
-
-        async Task<TreeEntry?> LoadEntryAsync(int offset)
+        bool hasStarted = false;
+        try
         {
-            await requests.WaitAsync(cancellationToken);
-            try
+            await foreach (DoozerEntry file in session.Reads.WalkAsync(glob, revision, cancellationToken))
             {
-                string? name = await session.GetDirectoryEntryAsync(directory.Path, revision, offset, cancellationToken);
-                if (name is null)
-                {
-                    return null;
-                }
+                hasStarted = true;
+                await visitAsync(file.Path);
+            }
 
-                string path = prefix + name;
-                return await StatAsync(path, cancellationToken) ?? new TreeEntry(path, isDirectory: false, length: 0);
-            }
-            finally
-            {
-                requests.Release();
-            }
+            return true;
+        }
+        catch (ServerErrorException error) when (!hasStarted && (error.IsFinal || error.Reason == (int)DoozerErrorCode.BadPath))
+        {
+            // An access token may cover only a part of the directory, and a glob is limited to fewer characters than a path.
+            return false;
         }
     }
 }

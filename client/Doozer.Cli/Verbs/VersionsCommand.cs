@@ -100,8 +100,7 @@ internal sealed class VersionsCommand : Verb
 
     private static async Task<(VersionList List, long Revision)> ReadAsync(Session session, CancellationToken cancellationToken)
     {
-        Response file = await session.ReadAsync(
-            new Request { Verb = DoozerVerb.Get, Path = ControlPaths.VersionedDirectories }, cancellationToken);
+        Response file = await session.GetAsync(ControlPaths.VersionedDirectories, cancellationToken);
         if (file.Rev == DoozerRevision.Missing)
         {
             return (VersionList.Empty, file.Rev);
@@ -170,7 +169,7 @@ internal sealed class VersionsCommand : Verb
     /// <summary>Determines whether a path exists, or whether the history has a change at or below it.</summary>
     private static async Task<bool> IsKnownAsync(Session session, string path, CancellationToken cancellationToken)
     {
-        Response stat = await session.ReadAsync(new Request { Verb = DoozerVerb.Stat, Path = path }, cancellationToken);
+        Response stat = await session.StatAsync(path, cancellationToken);
         return stat.Rev != DoozerRevision.Missing || await HasChangesAsync(path) || await HasChangesAsync($"{path}/**");
 
         async Task<bool> HasChangesAsync(string glob)

@@ -14,7 +14,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
     // WALK and GETDIR return one entry for each request, so requests are pipelined.
     private const int Window = 64;
 
-    // This bounds the memory that a node can make the client use.
+    // This bounds the values that a node can make the client hold. A directory may have any number of names.
     private const int MaxEntries = 20_000;
 
     // A WAIT cannot be canceled, so one that outlives its FOLLOW is kept for the next.
@@ -84,7 +84,7 @@ internal sealed class OriginalVerbs(WireConnection wire, TimeProvider time)
 
         async Task<Response> ListAsync(int verb, Action<Response> add)
         {
-            for (var first = 0; first < MaxEntries; first += Window)
+            for (var first = 0; first < MaxEntries || verb == DoozerVerb.GetDirectory; first += Window)
             {
                 var window = Enumerable.Range(first, Window).Select(offset => SendAsync(verb, offset));
                 foreach (var entry in await Task.WhenAll(window).ConfigureAwait(false))
