@@ -89,7 +89,7 @@ internal static class SiloCommand
             }
 
             ServedSiloCommandLine.DiscardReplaced(result, external);
-            var settings = await SettingsReader.ReadAsync(
+            var settings = await TransientSettings.ReadAsync(
                 () => SiloCommandLine.Read(result, external), Console.Error.WriteLine, TimeProvider.System, stop);
             if (settings.IsOffline || RecoveryCommandLine.NamesSilo(result))
             {

@@ -1,58 +1,19 @@
-using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Silo;
 
-/// <summary>The options for the addresses of this node and its peers.</summary>
+/// <summary>Reads the addresses of this node and its peers.</summary>
 internal static class AddressCommandLine
 {
-    public static readonly Option<string> Listen = new("-l", "--listen")
-    {
-        Description = "Listen address for Doozer clients. Peers identify this node by it. "
-            + "[DOOZER_LISTEN, default 127.0.0.1:8046]",
-        HelpName = "host:port",
-    };
-
-    public static readonly Option<string> Advertise = new("--advertise")
-    {
-        Description = "Address at which peers and clients reach this node, if it differs from -l (NAT, or -l 0.0.0.0). "
-            + "The port must match -l. [DOOZER_ADVERTISE]",
-        HelpName = "host",
-    };
-
-    public static readonly Option<string[]> Attach = new("-a", "--attach")
-    {
-        Description = "Addresses (-l) of the nodes of the cluster, separated by commas. Give all nodes the same list, their own "
-            + "address included: the first one bootstraps the cluster when none of them has one, and a node that lost its disk "
-            + "joins again. A node that is not on its list only joins. "
-            + "Without -a, a node with an empty data directory bootstraps a new cluster. [DOOZER_ATTACH]",
-        HelpName = "host:port",
-    };
-
-    public static readonly Option<string> Boot = new("-b", "--boot")
-    {
-        Description = "Another Doozer cluster, in which the nodes of this one find each other by the cluster's name (-c). "
-            + "The first node with a new name bootstraps the cluster, the others join it. "
-            + "If -a is given too, the node joins at -a. [DOOZER_BOOT_URI]",
-        HelpName = "uri",
-    };
-
-    public static readonly Option<bool> DynamicPorts = new("--dynamic-ports")
-    {
-        Description = "For a launcher that reassigns addresses among clusters, as Aspire does. The node then ignores a cluster "
-            + "that is not on its -a list, even if that cluster had a member at this address. The list must name all nodes. "
-            + "[DOOZER_DYNAMIC_PORTS]",
-    };
-
     /// <summary>Reads the advertised address, both as written and resolved, and the listen address.</summary>
     /// <exception cref="SettingsException">An address is invalid or cannot be resolved.</exception>
     public static (ServerAddress Name, IPEndPoint Address, IPEndPoint Listen) ReadListen(GivenSettings given)
     {
         var own = ReadListenOption(given);
-        var (option, name) = given.Text(Advertise, Setting.Advertise) is { Length: > 0 } text
-            ? (Advertise.Name, HostAddress.Parse(Advertise.Name, text, own.Port))
+        var (option, name) = given.Text(Setting.Advertise) is { Length: > 0 } text
+            ? ("--advertise", HostAddress.Parse("--advertise", text, own.Port))
             : ("-l", own);
         if (name.Port != own.Port)
         {
@@ -78,7 +39,7 @@ internal static class AddressCommandLine
     /// <summary>Reads the value of -l.</summary>
     /// <exception cref="SettingsException">The value is not an address.</exception>
     public static ServerAddress ReadListenOption(GivenSettings given) =>
-        HostAddress.Parse("-l", given.Text(Listen, Setting.Listen) ?? "127.0.0.1", NodePorts.DefaultClient);
+        HostAddress.Parse("-l", given.TextOrDefault(Setting.Listen), NodePorts.DefaultClient);
 
     /// <summary>
     /// Returns a warning if a host name resolves to a loopback address, as the machine's own name does on Debian; otherwise
@@ -116,7 +77,7 @@ internal static class AddressCommandLine
     /// <exception cref="SettingsException">An address is invalid, or the list names only this node.</exception>
     public static List<ServerAddress> ReadAttach(GivenSettings given, ServerAddress name, IPEndPoint listen, bool hasBoot)
     {
-        var texts = given.GetList(Attach, Setting.Attach);
+        var texts = given.GetList(Setting.Peers);
         if (texts is [] && !hasBoot)
         {
             // An empty value usually comes from expanding a variable that is not set.
@@ -142,10 +103,10 @@ internal static class AddressCommandLine
     /// <exception cref="SettingsException">The URI is invalid.</exception>
     public static DoozerUri? ReadBoot(GivenSettings given, string cluster)
     {
-        var text = given.Text(Boot, Setting.BootUri);
+        var text = given.Text(Setting.BootUri);
         if (string.IsNullOrEmpty(text))
         {
-            if (text is not null && given.GetList(Attach, Setting.Attach) is null)
+            if (text is not null && given.GetList(Setting.Peers) is null)
             {
                 given.AddWarning("the boot cluster (-b, DOOZER_BOOT_URI) is set but empty; "
                     + "write its URI, or leave it out to bootstrap a cluster without one");

@@ -1,7 +1,5 @@
 using System.Collections;
-using System.Globalization;
 using Orleans.Doozer;
-using Orleans.Doozer.Operations.Console;
 
 namespace Doozer.Silo;
 
@@ -13,6 +11,13 @@ internal sealed record ExternalValue(string Name, IReadOnlyList<string> Texts);
 /// <summary>The settings in DOOZER_* variables and the "Doozer" section of appsettings.json. Variables take precedence.</summary>
 internal sealed class ExternalSettings
 {
+    // 'doozer' reads the first six, and passes the others to the commands that it runs, which may include doozerd.
+    private static readonly string[] CliVariables =
+    [
+        "URI", "TOKEN", "TOKEN_FILE", "ENCRYPTION_KEY", "ENCRYPTION_KEY_FILE", "COMPLETE_LINE",
+        "LOCK_FILE", "LOCK_TOKEN", "JOB_DUE", "JOB_COUNT", "JOB_ATTEMPT",
+    ];
+
     private readonly Dictionary<Setting, ExternalValue> _values = [];
     private readonly List<string> _notices = [];
     private readonly List<Doubt> _doubts = [];
@@ -38,45 +43,21 @@ internal sealed class ExternalSettings
     /// <exception cref="SettingsException">The file is not valid JSON.</exception>
     public static ExternalSettings Read(string directory, IDictionary variables)
     {
-        var settings = new ExternalSettings();
         var all = variables.Cast<DictionaryEntry>()
-            .Select(variable => (Name: (string)variable.Key, Value: variable.Value as string ?? ""))
+            .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value))
+            .ToLookup(variable => variable.Key.StartsWith(Setting.Prefix, StringComparison.OrdinalIgnoreCase));
+        var own = all[true]
+            .Select(variable => KeyValuePair.Create(variable.Key[Setting.Prefix.Length..], variable.Value))
+            .Where(IsForDoozerd)
+            .Select(variable => KeyValuePair.Create(variable.Key.Replace("__", ":", StringComparison.Ordinal), variable.Value))
             .ToList();
-        var prefixed = all
-            .Where(variable => variable.Name.StartsWith(SettingNames.Prefix, StringComparison.OrdinalIgnoreCase))
-            .Select(variable => (Name: variable.Name[SettingNames.Prefix.Length..], variable.Value));
-        settings.Add(Source.Variables, prefixed
-            .Where(variable => !SiloConfiguration.IsForLogging(variable.Name)
-                && (SettingNames.Find(variable.Name) is not null || !SettingNames.IsForeign(variable.Name, variable.Value)))
-            .Select(ToEntry));
-        var section = SiloConfiguration.ReadFile(directory).GetSection(SiloConfiguration.Section);
-        settings.Add(Source.File, section.AsEnumerable(makePathsRelative: true)
-            .Select(entry => IsNull(section, entry) ? KeyValuePair.Create(entry.Key, (string?)"") : entry));
-        var entries = SiloConfiguration.ReadFile(directory).AsEnumerable().Concat(prefixed.Select(ToEntry));
-        settings._notices.AddRange(SiloConfiguration.DescribeLevels(entries));
-        settings._doubts.AddRange(MisplacedSettings.OfVariables(all));
-        settings._doubts.AddRange(MisplacedSettings.OfSections(directory));
-        foreach (var (doubt, isMistake) in MisplacedSettings.OfFiles(directory))
-        {
-            if (isMistake)
-            {
-                settings._doubts.Add(doubt);
-            }
-            else
-            {
-                settings._notices.Add(doubt.Text);
-            }
-        }
-
+        var file = SiloConfiguration.ReadFile(directory);
+        var settings = new ExternalSettings();
+        settings.AddVariables(own);
+        settings.AddFile([.. file.GetSection(SiloConfiguration.Section).GetChildren()]);
+        settings._notices.AddRange(SiloConfiguration.DescribeLevels(file.AsEnumerable().Concat(own)));
+        settings._doubts.AddRange(MisplacedSettings.Find(all[false].Where(IsForDoozerd), file, directory));
         return settings;
-
-        static KeyValuePair<string, string?> ToEntry((string Name, string Value) variable) =>
-            new(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value);
-
-        // A null node list or boot URI is a mistake. For any other setting, null means that it is not set.
-        static bool IsNull(IConfigurationSection section, KeyValuePair<string, string?> entry) => entry.Value is null
-            && SettingNames.Find(entry.Key) is Setting.Attach or Setting.BootUri
-            && !section.GetSection(entry.Key).GetChildren().Any();
     }
 
     /// <summary>Discards a setting, with a notice if it was set.</summary>
@@ -88,78 +69,69 @@ internal sealed class ExternalSettings
         }
     }
 
-    private void Add(Source source, IEnumerable<KeyValuePair<string, string?>> entries)
+    /// <summary>Excludes the variables of the CLI, of the tests and of Kubernetes services, named without their prefix.</summary>
+    private static bool IsForDoozerd(KeyValuePair<string, string?> variable)
     {
-        var found = new Dictionary<Setting, ExternalValue>();
-
-        // If a setting is spelled in two ways, the canonical spelling wins.
-        var spellings = entries
-            .Where(entry => entry.Value is not null)
-            .GroupBy(entry => entry.Key.Split(':')[0], StringComparer.Ordinal)
-            .OrderBy(spelling => SettingNames.Find(spelling.Key) is { } known && spelling.Key == source.Write(known) ? 0 : 1)
-            .ThenBy(spelling => spelling.Key, StringComparer.Ordinal);
-        foreach (var spelling in spellings)
-        {
-            var name = $"{source.Prefix}{spelling.Key}{source.Suffix}";
-            var isVital = SettingNames.IsVital(source.Prefix + spelling.Key);
-            if (SettingNames.Find(spelling.Key) is not { } setting)
-            {
-                var meant = Spelling.FindNearest(spelling.Key, Enum.GetValues<Setting>().Select(source.Write));
-                var hint = meant is null ? "'doozerd -h' lists all settings" : $"did you mean {source.Prefix}{meant}?";
-                _doubts.Add(new($"{name} is not known; {hint}", isVital));
-            }
-            else if (setting.IsSecret() && source == Source.File)
-            {
-                _doubts.Add(new(
-                    $"{name} is not used, because that file is often readable by others; set {setting.Variable()}",
-                    IsFatal: !_values.ContainsKey(setting)));
-            }
-            else if (ReadTexts(setting, [.. spelling]) is not { } texts)
-            {
-                _doubts.Add(new($"{name} is a list or a section, but a single value is expected", isVital));
-            }
-            else if (setting.IsSwitch() && texts[0].Length > 0 && !bool.TryParse(texts[0], out _))
-            {
-                // An earlier version treated any other word as false, and an existing node may depend on that.
-                _doubts.Add(new($"{name}: write true or false, not '{texts[0]}'"));
-            }
-            else if (!found.TryAdd(setting, new(name, texts))
-                && !found[setting].Texts.SequenceEqual(texts, StringComparer.Ordinal))
-            {
-                _doubts.Add(new(
-                    $"{found[setting].Name} and {name} are the same setting with different values; remove one of them", isVital));
-            }
-        }
-
-        foreach (var (setting, value) in found)
-        {
-            _values.TryAdd(setting, value);
-        }
+        var isForeign = CliVariables.Contains(variable.Key, StringComparer.Ordinal)
+            || variable.Key.StartsWith("TEST_", StringComparison.Ordinal)
+            || SimilarNames.IsServiceVariable(variable.Key, variable.Value ?? "");
+        return !isForeign || SiloConfiguration.FindSetting(variable.Key) is not null;
     }
 
-    /// <summary>Reads a single value, or a list if the setting accepts one. Returns null for any other shape.</summary>
-    private string[]? ReadTexts(Setting setting, List<KeyValuePair<string, string?>> entries)
+    private void AddVariables(IEnumerable<KeyValuePair<string, string?>> variables)
     {
-        var items = entries.ConvertAll(entry => (Place: IndexOf(entry.Key), Text: Clean(setting, entry.Value!)));
-        if (items.Count == 1 && !entries[0].Key.Contains(':', StringComparison.Ordinal))
+        // A configuration ignores the case of keys, so each spelling needs its own.
+        var keys =
+            from variable in variables
+            where !SiloConfiguration.IsForLogging(variable.Key)
+            group variable by variable.Key.Split(':')[0] into spelling
+            let entries = spelling.DistinctBy(entry => entry.Key, StringComparer.OrdinalIgnoreCase)
+            select new ConfigurationBuilder().AddInMemoryCollection(entries).Build().GetSection(spelling.Key);
+        Add(new(Setting.OfDoozerd, setting => setting.Variable[Setting.Prefix.Length..], key => Setting.Prefix + key, keys));
+    }
+
+    private void AddFile(List<IConfigurationSection> keys)
+    {
+        foreach (var key in keys.ToList())
         {
-            return [items[0].Text];
+            var setting = SiloConfiguration.FindSetting(key.Key);
+            if (setting is { Kind: SettingKind.Secret } && key.Exists())
+            {
+                keys.Remove(key);
+                _doubts.Add(new(
+                    $"{NameOf(key.Key)} is not used, because that file is often readable by others; set {setting.Variable}",
+                    IsFatal: !_values.ContainsKey(setting)));
+            }
+            else if (SiloConfiguration.NamesPeers(key.Key) && !key.Exists())
+            {
+                // A null node list or boot URI is a mistake. For any other setting, null means that it is not set.
+                key.Value = "";
+            }
         }
 
-        return setting is Setting.Attach or Setting.WebHost or Setting.Stores && items.TrueForAll(item => item.Place >= 0)
-            ? [.. items.OrderBy(item => item.Place).Select(item => item.Text)]
-            : null;
+        Add(new(Setting.OfDoozerd, setting => setting.Key!, NameOf, keys));
 
-        static int IndexOf(string key) =>
-            key.Split(':') is [_, var place]
-            && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1;
+        static string NameOf(string key) => $"{SiloConfiguration.Section}:{key} in {SiloConfiguration.FileName}";
+    }
+
+    private void Add(SettingReader source)
+    {
+        _doubts.AddRange(source.FindMistakes());
+        foreach (var setting in Setting.OfDoozerd)
+        {
+            if (source.FindValid(setting) is { } key)
+            {
+                var texts = key.GetChildren().Prepend(key).Select(item => item.Value).OfType<string>();
+                _values.TryAdd(setting, new(source.NameOf(key), [.. texts.Select(text => Clean(setting, text))]));
+            }
+        }
     }
 
     private string Clean(Setting setting, string text)
     {
-        if (setting.IsSecret())
+        if (setting.Kind == SettingKind.Secret)
         {
-            if (SettingText.DescribeQuotedSecret(setting.Variable(), text) is { } notice)
+            if (SettingText.DescribeQuotedSecret(setting.Variable, text) is { } notice)
             {
                 _notices.Add(notice);
             }
@@ -168,16 +140,6 @@ internal sealed class ExternalSettings
         }
 
         var clean = SettingText.Unquote(text);
-        return setting == Setting.Data ? SettingText.ChooseDirectory(clean, earlier: text, Directory.Exists) : clean;
-    }
-
-    /// <summary>A source of settings and its naming convention.</summary>
-    private sealed record Source(string Prefix, string Suffix, Func<Setting, string> Write)
-    {
-        public static Source Variables { get; } =
-            new(SettingNames.Prefix, "", setting => setting.Variable()[SettingNames.Prefix.Length..]);
-
-        public static Source File { get; } =
-            new($"{SiloConfiguration.Section}:", $" in {SiloConfiguration.FileName}", setting => $"{setting}");
+        return setting == Setting.DataDirectory ? SettingText.ChooseDirectory(clean, earlier: text, Directory.Exists) : clean;
     }
 }

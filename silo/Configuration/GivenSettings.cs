@@ -29,30 +29,25 @@ internal sealed class GivenSettings(ParseResult result, ExternalSettings externa
     public void AddWarning(string text) => _warnings.Add(text);
 
     /// <summary>Gets the value of a setting, or null if it is not set.</summary>
-    public string? Text(Option<string> option, Setting setting) =>
-        Choose(option, result.GetValue(option) is { } given ? [given] : null, setting)?[0];
+    public string? Text(Setting setting) => Choose(setting)?[0];
 
-    /// <summary>Gets the name under which a setting was given, or the option's name if it is not set.</summary>
-    public string NameOf(Option<string> option, Setting setting) =>
-        result.GetValue(option) is null && external[setting] is { } other ? other.Name : option.Name;
+    public string TextOrDefault(Setting setting) => Text(setting) ?? setting.Default!;
 
-    /// <summary>Gets the value of a setting that has no command-line option.</summary>
-    public string? Text(Setting setting) => external[setting]?.Texts[0];
+    /// <summary>Gets the name under which a setting was given, or its option if it is not set.</summary>
+    public string NameOf(Setting setting) =>
+        result.ValuesOf(setting) is null && external[setting] is { } other ? other.Name : setting.Option!;
 
     /// <summary>Gets the items of a list, split at commas, semicolons and white space; null if it is not set.</summary>
-    public IReadOnlyList<string>? GetList(Option<string[]> option, Setting setting) =>
-        Choose(option, result.GetValue(option) is { Length: > 0 } given ? given : null, setting)?
-            .SelectMany(SettingText.SplitList).ToList();
+    public IReadOnlyList<string>? GetList(Setting setting) => Choose(setting)?.SelectMany(SettingText.SplitList).ToList();
 
-    /// <summary>Gets the value of a Boolean setting.</summary>
-    public bool Flag(Option<bool> option, Setting setting) =>
-        result.GetValue(option) || (bool.TryParse(Text(setting), out var value) && value);
+    public bool Flag(Setting setting) => bool.TryParse(Text(setting), out var value) && value;
 
-    private IReadOnlyList<string>? Choose(Option option, IReadOnlyList<string>? given, Setting setting)
+    private IReadOnlyList<string>? Choose(Setting setting)
     {
+        var given = result.ValuesOf(setting);
         if (given is not null && external[setting] is { } other && !other.Texts.SequenceEqual(given, StringComparer.Ordinal))
         {
-            AddNotice($"{other.Name} is not used, because {option.Name} is given");
+            AddNotice($"{other.Name} is not used, because {setting.Option} is given");
         }
 
         return given ?? external[setting]?.Texts;

@@ -9,7 +9,7 @@ internal sealed record NodeMembership(string? Address, IReadOnlyList<string> Pee
     public string? Directory { get; init; }
 
     /// <summary>Gets the name under which the operator configures the peers.</summary>
-    public string ListSetting { get; init; } = Setting.Attach.Variable();
+    public string ListSetting { get; init; } = Setting.Peers.Variable;
 
     /// <summary>Gets the amount by which a register's port exceeds the port in that setting.</summary>
     public int ListOffset { get; init; } = SiloSettings.RegisterOffset;

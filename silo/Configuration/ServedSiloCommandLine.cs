@@ -8,12 +8,10 @@ internal static class ServedSiloCommandLine
 {
     private const string Reason = "the node has the silo's addresses, secret and directory, and moves no vote";
 
-    private static readonly (string Option, Setting Setting)[] Replaced =
+    private static readonly Setting[] Replaced =
     [
-        ("-l", Setting.Listen), ("--advertise", Setting.Advertise), ("-a", Setting.Attach), ("-b", Setting.BootUri),
-        ("--silo-port", Setting.SiloPort), ("--gateway-port", Setting.GatewayPort), ("--dynamic-ports", Setting.DynamicPorts),
-        ("--insecure", Setting.Insecure), ("--memory", Setting.Memory), ("--timeout", Setting.Timeout),
-        ("--replace-damaged", Setting.ReplaceDamaged),
+        Setting.Listen, Setting.Advertise, Setting.Peers, Setting.BootUri, Setting.SiloPort, Setting.GatewayPort,
+        Setting.DynamicPorts, Setting.Insecure, Setting.Memory, Setting.Timeout, Setting.ReplaceDamaged,
     ];
 
     private static readonly (string Option, string Remedy)[] OtherActions =
@@ -38,7 +36,7 @@ internal static class ServedSiloCommandLine
                 $"'doozerd {result.CommandResult.Command.Name}' does not read --settings and --section; leave them out");
         }
 
-        var conflicts = Replaced.Select(replaced => (replaced.Option, Remedy: $"leave it out, because {Reason}"));
+        var conflicts = Replaced.Select(replaced => (Option: replaced.Option!, Remedy: $"leave it out, because {Reason}"));
         foreach (var (option, remedy) in conflicts.Concat(OtherActions))
         {
             if (IsGiven(result, option))
@@ -56,7 +54,7 @@ internal static class ServedSiloCommandLine
             return;
         }
 
-        foreach (var (_, setting) in Replaced)
+        foreach (var setting in Replaced)
         {
             external.Discard(setting, Reason);
         }

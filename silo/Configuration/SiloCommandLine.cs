@@ -8,106 +8,15 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Silo;
 
 /// <summary>
-/// The options of doozerd. Each can also come from a DOOZER_* variable or the "Doozer" section of appsettings.json; the command
-/// line takes precedence. The original Doozer's single-dash spellings also work. A new option needs a group in
-/// <see cref="SiloHelp"/>.
+/// Reads doozerd's settings from all sources. Its options are those of <see cref="Setting"/> and
+/// <see cref="RecoveryCommandLine"/>, and each needs a group in <see cref="SiloHelp"/>.
 /// </summary>
 internal static class SiloCommandLine
 {
-    private static readonly Option<string> Cluster = new("-c", "--cluster")
-    {
-        Description = "Name of the cluster. Use the same name on all its nodes. [DOOZER_CLUSTER, default local]",
-        HelpName = "name",
-    };
-
-    private static readonly Option<string> Data = new("-d", "--data")
-    {
-        Description = "Data directory of this node. Never copy it, and never let two nodes use the same one. "
-            + "[DOOZER_DATA, default ./doozerd-PORT]",
-        HelpName = "directory",
-    };
-
-    private static readonly Option<bool> Memory = new("--memory")
-    {
-        Description = "Keep no data on disk. When the node stops, its data is lost; it starts as a new node. [DOOZER_MEMORY]",
-    };
-
-    private static readonly Option<bool> Temporary = new("--temporary")
-    {
-        Description = "The data may be lost, as in a test. Otherwise, a node that other machines can reach creates no data in "
-            + "tmpfs, a container's own file system or an emptyDir. [DOOZER_TEMPORARY]",
-    };
-
-    private static readonly Option<bool> ReplaceDamaged = new("--replace-damaged")
-    {
-        Description = "If the journal is damaged and the other nodes have a quorum, move it aside and join as a new node. "
-            + "[DOOZER_REPLACE_DAMAGED]",
-    };
-
-    private static readonly Option<string[]> Stores = new("--stores")
-    {
-        Description = "Names of the stores, separated by commas. Each has its own log, voters and leader. The list must include "
-            + "'default'. Use the same list on all nodes. [DOOZER_STORES, default: only that store]",
-        HelpName = "names",
-    };
-
-    private static readonly Option<string> History = new("--history", "--hist", "-hist")
-    {
-        Description = "How many past revisions clients can read and watch; they take at most 256 MiB. "
-            + "[DOOZER_HISTORY, default 100000]",
-        HelpName = "revisions",
-    };
-
-    private static readonly Option<string> Pulse = new("--pulse", "-pulse")
-    {
-        Description = "Writes the node's progress to /ctl/node/ID/applied every so many seconds, which takes a revision each "
-            + "time. [DOOZER_PULSE, default 0: never]",
-        HelpName = "seconds",
-    };
-
-    private static readonly Option<string> Timeout = new("--timeout", "-timeout")
-    {
-        Description = "How long a voter may be unresponsive before another node replaces it; 0 means never. "
-            + "Use the same value on all nodes. [DOOZER_TIMEOUT, default 60]",
-        HelpName = "seconds",
-    };
-
-    private static readonly Option<string> ElectionTimeout = new("--election-timeout")
-    {
-        Description = "How long the leader may be silent before the voters elect another. Allow at least three round trips "
-            + "between the nodes, and use the same value on all of them. [DOOZER_ELECTION_TIMEOUT, default 300]",
-        HelpName = "milliseconds",
-    };
-
-    private static readonly Option<string> Voters = new("--voters")
-    {
-        Description = "Maximum number of voters, an odd number. Other nodes are non-voting replicas. With 0, only "
-            + "'doozer members' changes the voters. Use the same value on all nodes. [DOOZER_VOTERS, default 3]",
-        HelpName = "count",
-    };
-
-    private static readonly Option<string> Zone = new("--zone")
-    {
-        Description = "The rack or data center of this node. The cluster spreads its votes over different zones. [DOOZER_ZONE]",
-        HelpName = "name",
-    };
-
     private static readonly Option<string> Fill = new("--fill", "-fill")
     {
         Description = "Has no effect. It is accepted so that start scripts of the original Doozer work.",
         HelpName = "seconds",
-    };
-
-    private static readonly Option<string> SiloPort = new("--silo-port")
-    {
-        Description = $"Port for the other nodes. [DOOZER_SILO_PORT, default: port of -l + {NodePorts.SiloOffset}]",
-        HelpName = "port",
-    };
-
-    private static readonly Option<string> GatewayPort = new("--gateway-port")
-    {
-        Description = $"Port for Orleans clients. [DOOZER_GATEWAY_PORT, default: port of -l + {NodePorts.GatewayOffset}]",
-        HelpName = "port",
     };
 
     private static readonly Option<bool> Version = new("-v", "--version")
@@ -128,14 +37,7 @@ internal static class SiloCommandLine
         command.Options.Remove(command.Options.OfType<VersionOption>().Single());
         command.Options.OfType<HelpOption>().Single().Action = new SiloHelp();
 
-        Option[] all =
-        [
-            AddressCommandLine.Listen, AddressCommandLine.Advertise, WebCommandLine.Web, AddressCommandLine.Attach,
-            AddressCommandLine.Boot, Cluster, Data, .. RecoveryCommandLine.All, Memory, History, Pulse, Voters, Timeout, Zone,
-            Stores, ElectionTimeout, Fill, .. SecurityCommandLine.All, SiloPort, GatewayPort, AddressCommandLine.DynamicPorts,
-            WebCommandLine.Remote, WebCommandLine.Host, ReplaceDamaged, Temporary, Version,
-        ];
-        foreach (var option in all)
+        foreach (var option in SettingOptions.All.Concat([Fill, Version, .. RecoveryCommandLine.All]))
         {
             command.Options.Add(option);
             option.Recursive = option != Version && !RecoveryCommandLine.All.Contains(option);
@@ -178,7 +80,7 @@ internal static class SiloCommandLine
         }
 
         var (name, address, listen) = AddressCommandLine.ReadListen(given);
-        var cluster = given.Text(Cluster, Setting.Cluster) ?? "local";
+        var cluster = given.TextOrDefault(Setting.Cluster);
         var boot = AddressCommandLine.ReadBoot(given, cluster);
         var identity = SecurityCommandLine.ReadIdentity(given);
         var data = ReadData(given);
@@ -195,42 +97,50 @@ internal static class SiloCommandLine
             name,
             AddressCommandLine.ReadAttach(given, name, address, boot is not null),
             boot,
-            ReadHistory(given.Text(History, Setting.History) ?? "100000"),
-            ReadSeconds("--pulse", given.Text(Pulse, Setting.Pulse) ?? "0"),
-            ReadVoters(given.Text(Voters, Setting.Voters) ?? "3"),
-            ReadTimeout(given.Text(Timeout, Setting.Timeout) ?? "60"),
-            given.Text(Zone, Setting.Zone),
-            ReadPort(given, SiloPort, Setting.SiloPort, listen.Port + NodePorts.SiloOffset),
-            ReadPort(given, GatewayPort, Setting.GatewayPort, listen.Port + NodePorts.GatewayOffset),
+            ReadHistory(given.TextOrDefault(Setting.History)),
+            ReadSeconds("--pulse", given.TextOrDefault(Setting.Pulse)),
+            ReadVoters(given.TextOrDefault(Setting.Voters)),
+            ReadTimeout(given.TextOrDefault(Setting.Timeout)),
+            given.Text(Setting.Zone),
+            ReadPort(given, Setting.SiloPort, listen.Port + NodePorts.SiloOffset),
+            ReadPort(given, Setting.GatewayPort, listen.Port + NodePorts.GatewayOffset),
             name.Plus("-l", SiloSettings.RegisterOffset).Port,
             given.Notices)
         {
             Address = address.Address,
             ClusterName = cluster,
             DataDirectory = data,
-            IsTemporary = given.Flag(Temporary, Setting.Temporary),
-            Identity = SecurityCommandLine.RequireProtection(given, identity, name, listen),
+            IsTemporary = given.Flag(Setting.Temporary),
+            Identity = identity,
             OrleansIdentity = identity is { AsksOthers: true } ? identity : null,
             Web = WebCommandLine.Read(given, name.Host),
-            ReadWriteSecret = given.Text(Setting.Rwsecret),
-            ReadOnlySecret = given.Text(Setting.Rosecret),
-            AcceptsInsecure = SecurityCommandLine.AcceptsInsecure(given),
-            HasDynamicPorts = given.Flag(AddressCommandLine.DynamicPorts, Setting.DynamicPorts),
-            ReplacesDamaged = given.Flag(ReplaceDamaged, Setting.ReplaceDamaged),
-            Stores = ReadStores(given.GetList(Stores, Setting.Stores) ?? [DoozerOptions.DefaultStore]),
-            Times = ReadTimes(given.Text(ElectionTimeout, Setting.ElectionTimeout)),
+            ReadWriteSecret = given.Text(Setting.ReadWriteSecret),
+            ReadOnlySecret = given.Text(Setting.ReadOnlySecret),
+            AcceptsInsecure = given.Flag(Setting.Insecure),
+            HasDynamicPorts = given.Flag(Setting.DynamicPorts),
+            ReplacesDamaged = given.Flag(Setting.ReplaceDamaged),
+            Stores = ReadStores(given.GetList(Setting.Stores) ?? [DoozerOptions.DefaultStore]),
+            Times = ReadTimes(given.TextOrDefault(Setting.ElectionTimeout)),
             Warnings = [.. given.Warnings, .. DiskWarnings.OfUnmounted(data)],
         };
+        if (settings is { IsInsecure: true, AcceptsInsecure: false })
+        {
+            throw new SettingsException(
+                $"-l {name} lets other machines connect, without authentication: set DOOZER_SECRET on all nodes and clients "
+                + "('doozer secret' generates one), or pass --insecure on a trusted network");
+        }
+
         return RecoveryCommandLine.Read(result, settings).Validate();
     }
 
     /// <summary>Reads only the data directory, because the host names of a superseded cluster may no longer resolve.</summary>
-    public static string? ReadData(ParseResult result, ExternalSettings external) => ReadData(new GivenSettings(result, external));
+    public static string? ReadData(ParseResult result, ExternalSettings external) =>
+        ReadData(new GivenSettings(result, external));
 
     private static string? ReadData(GivenSettings given)
     {
-        var data = given.Text(Data, Setting.Data);
-        if (given.Flag(Memory, Setting.Memory))
+        var data = given.Text(Setting.DataDirectory);
+        if (given.Flag(Setting.Memory))
         {
             return data is null
                 ? null
@@ -282,13 +192,8 @@ internal static class SiloCommandLine
             : throw new SettingsException($"--timeout: '{text}' is too short; give at least 1 second, or 0 to disable it");
     }
 
-    private static ConsensusTimes ReadTimes(string? text)
+    private static ConsensusTimes ReadTimes(string text)
     {
-        if (text is null)
-        {
-            return new();
-        }
-
         // A longer election would outlast the requests that wait for it.
         return GoDuration.TryParse(text, "ms", out var timeout) && timeout.TotalMilliseconds is >= 100 and <= 2_000
             ? ConsensusTimes.ForElectionTimeout((int)timeout.TotalMilliseconds)
@@ -296,13 +201,13 @@ internal static class SiloCommandLine
                 + "or such a duration with units, like 1s");
     }
 
-    private static int ReadPort(GivenSettings given, Option<string> option, Setting setting, int derived)
+    private static int ReadPort(GivenSettings given, Setting setting, int derived)
     {
-        var text = given.Text(option, setting);
+        var text = given.Text(setting);
         if (text is not null && SimilarNames.IsServiceAddress(text))
         {
-            given.AddNotice($"{setting.Variable()}={text} is ignored: Kubernetes sets it for a service with this name; "
-                + $"use {option.Name} to choose the port");
+            given.AddNotice($"{setting.Variable}={text} is ignored: Kubernetes sets it for a service with this name; "
+                + $"use {setting.Option} to choose the port");
             text = null;
         }
 
@@ -311,12 +216,12 @@ internal static class SiloCommandLine
             return derived <= 65535
                 ? derived
                 : throw new SettingsException(
-                    $"{option.Name}: the default port {derived} is beyond 65535; "
-                    + $"choose a lower port for -l, or set {option.Name}");
+                    $"{setting.Option}: the default port {derived} is beyond 65535; "
+                    + $"choose a lower port for -l, or set {setting.Option}");
         }
 
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is >= 1 and <= 65535
             ? port
-            : throw new SettingsException($"{option.Name}: '{text}' is not a port from 1 to 65535");
+            : throw new SettingsException($"{setting.Option}: '{text}' is not a port from 1 to 65535");
     }
 }

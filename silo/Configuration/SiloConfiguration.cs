@@ -16,7 +16,7 @@ internal static class SiloConfiguration
     public static T AddLogging<T>(T configuration, string directory)
         where T : IConfigurationBuilder
     {
-        var variables = new ConfigurationBuilder().AddEnvironmentVariables(SettingNames.Prefix).Build();
+        var variables = new ConfigurationBuilder().AddEnvironmentVariables(Setting.Prefix).Build();
         configuration
             .AddInMemoryCollection(ReadFile(directory).GetSection(Logging).AsEnumerable().Where(entry => !IsWrongLevel(entry)))
             .AddInMemoryCollection(variables.GetSection(Logging).AsEnumerable().Where(entry => !IsWrongLevel(entry)));
@@ -28,8 +28,13 @@ internal static class SiloConfiguration
         entries.Where(IsWrongLevel).Select(entry =>
             $"{entry.Key}: '{entry.Value}' is not a log level; use one of {string.Join(", ", Enum.GetNames<LogLevel>())}");
 
-    /// <summary>Determines whether a variable, named without its prefix, configures logging.</summary>
-    public static bool IsForLogging(string variable) => variable.StartsWith(Logging + "__", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Determines whether a key configures logging.</summary>
+    public static bool IsForLogging(string key) => key.StartsWith(Logging + ":", StringComparison.OrdinalIgnoreCase);
+
+    public static Setting? FindSetting(string key) => SimilarNames.FindExact(key, Setting.OfDoozerd, setting => setting.Key!);
+
+    /// <summary>Determines whether a key is that of the node list or the boot URI.</summary>
+    public static bool NamesPeers(string key) => FindSetting(key) == Setting.Peers || FindSetting(key) == Setting.BootUri;
 
     /// <summary>Reads a settings file in a directory. A missing file is empty.</summary>
     /// <exception cref="SettingsException">The file is not valid JSON.</exception>
@@ -68,7 +73,7 @@ internal static class SiloConfiguration
     }
 
     private static bool IsWrongLevel(KeyValuePair<string, string?> entry) =>
-        entry.Key.StartsWith(Logging + ":", StringComparison.OrdinalIgnoreCase)
+        IsForLogging(entry.Key)
         && entry.Key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase)
         && !string.IsNullOrEmpty(entry.Value)
         && !Enum.TryParse<LogLevel>(entry.Value, ignoreCase: true, out _);

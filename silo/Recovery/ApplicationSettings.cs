@@ -14,9 +14,7 @@ namespace Doozer.Silo;
 internal sealed class ApplicationSettings(
     ParseResult result, IConfiguration variables, string workingDirectory, Action<string> report)
 {
-    private static readonly string[] NodeOptions = ["-l", "--advertise", "-a", "-b"];
-    private static readonly Setting[] NodeKeys =
-        [Setting.Listen, Setting.Advertise, Setting.Attach, Setting.BootUri, Setting.Data];
+    private static readonly Setting[] Addresses = [Setting.Listen, Setting.Advertise, Setting.Peers, Setting.BootUri];
 
     private string SectionName => result.GetValue(Section) ?? DefaultSection;
 
@@ -45,13 +43,13 @@ internal sealed class ApplicationSettings(
         {
             IsDevelopment = EnvironmentName.Equals(Environments.Development, StringComparison.OrdinalIgnoreCase),
         };
-        var hasNodeOptions = settings.Embedded is not null || Array.Exists(NodeOptions, name => IsGiven(result, name));
+        var hasNodeOptions = settings.Embedded is not null || Array.Exists(Addresses, setting => Given(setting) is not null);
         if (NamesSilo(result))
         {
             if (hasNodeOptions)
             {
                 throw new SettingsException("--settings and --section exclude --silo, --silos, --external-membership, "
-                    + $"{string.Join(", ", NodeOptions)}; describe the node in one way");
+                    + $"{string.Join(", ", Addresses.Select(setting => setting.Option))}; describe the node in one way");
             }
 
             var named = ReadSilo();
@@ -68,7 +66,8 @@ internal sealed class ApplicationSettings(
 
         // A command that describes its node keeps its meaning, because earlier versions did not read them.
         var isRestore = settings.Restore is not null;
-        if (hasNodeOptions || NamesAnotherDirectory(isRestore) || Array.Exists(NodeKeys, key => external[key] is not null))
+        var hasNodeKeys = Addresses.Append(Setting.DataDirectory).Any(setting => external[setting] is not null);
+        if (hasNodeOptions || NamesAnotherDirectory(isRestore) || hasNodeKeys)
         {
             report("warning: the Orleans__Doozer__ variables are not used, because doozerd's own options describe the node; "
                 + $"to use the variables, omit the addresses and add --section {DefaultSection}");
@@ -76,7 +75,7 @@ internal sealed class ApplicationSettings(
         }
 
         var silo = ReadSilo();
-        if (isRestore && Given("-d") is not null
+        if (isRestore && Given(Setting.DataDirectory) is not null
             && await StoppedSilo.IsRunningAsync(silo.Plan.Self, settings, cancellationToken))
         {
             report($"warning: the Orleans__Doozer__ variables are not used, because a silo is running at {silo.Plan.Self}; "
@@ -100,7 +99,8 @@ internal sealed class ApplicationSettings(
 
     private bool NamesAnotherDirectory(bool isRestore)
     {
-        if (Given("-d") is not { } given || new SiloSection(variables, DefaultSection).DataDirectory is not { } written)
+        if (Given(Setting.DataDirectory) is not { } given
+            || new SiloSection(variables, DefaultSection).DataDirectory is not { } written)
         {
             return false;
         }
@@ -128,9 +128,10 @@ internal sealed class ApplicationSettings(
         var file = FindFile();
         var files = ListFiles(file).Where(File.Exists).ToList();
         var section = new SiloSection(ReadConfiguration(files), SectionName);
-        if (Given("-d") is { } directory)
+        if (Given(Setting.DataDirectory) is { } directory)
         {
-            section.Find(nameof(section.DataDirectory)).Value = Path.GetFullPath(directory);
+            var path = section.Reader.Find(Setting.DataDirectory)?.Path ?? section.PathOf(Setting.DataDirectory);
+            section.Configuration[path] = Path.GetFullPath(directory);
         }
 
         var source = $"the section {SectionName} of {string.Join(", ", files.Append("the environment variables"))}";
@@ -145,7 +146,8 @@ internal sealed class ApplicationSettings(
         {
             Source = silo.Source,
             DataDirectory = plan.DataDirectory,
-            ClusterName = Given("-c") ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
+            ClusterName = Given(Setting.Cluster)
+                ?? section.Configuration["Orleans:ClusterId"] ?? new DoozerOptions().ClusterName,
             OrleansIdentity = plan.Identity is { AsksOthers: true } ? plan.Identity : null,
             Embedded = new(plan.Self.Register, section.Peers.ConvertAll(peer => peer.Register)) { ListSetting = "Peers" },
             IsTemporary = settings.IsTemporary || section.Temporary,
@@ -168,7 +170,7 @@ internal sealed class ApplicationSettings(
     {
         var machine = Machine.Read(contentRoot) with { Credentials = ReadCredentials(), Variables = variables };
         var plan = SiloPlan.Create(section, machine with { WorkingDirectory = contentRoot ?? machine.WorkingDirectory });
-        var setting = section.PathOf(nameof(section.DataDirectory));
+        var setting = section.PathOf(Setting.DataDirectory);
         if (section.DataDirectory is null)
         {
             var cause = plan.DataDirectory is null ? ", so these settings describe a routing silo, which has no data" : "";
@@ -230,15 +232,15 @@ internal sealed class ApplicationSettings(
         var environment = IdentitySettings.FromEnvironment(name => variables[name]);
         return environment with
         {
-            SecretFile = Given("--secret-file") ?? environment.SecretFile,
-            Authority = Given("--tlsca") ?? environment.Authority,
-            Certificate = Given("--tlscert") ?? environment.Certificate,
-            Key = Given("--tlskey") ?? environment.Key,
-            Name = Given("--tlsname") ?? environment.Name,
+            SecretFile = Given(Setting.SecretFile) ?? environment.SecretFile,
+            Authority = Given(Setting.TlsCa) ?? environment.Authority,
+            Certificate = Given(Setting.TlsCertificate) ?? environment.Certificate,
+            Key = Given(Setting.TlsKey) ?? environment.Key,
+            Name = Given(Setting.TlsName) ?? environment.Name,
         };
     }
 
-    private string? Given(string name) => result.GetValue((Option<string>)FindOption(result, name));
+    private string? Given(Setting setting) => result.ValuesOf(setting)?[0];
 
     private sealed record DescribedSilo(SiloSection Settings, SiloPlan Plan, string Source);
 }

@@ -31,7 +31,7 @@ internal static class StoppedSilo
 
         var existing = ListStores(plan.DataDirectory!);
         var served = new ServedSilo(
-            section.PathOf(nameof(section.Address)), section.PathOf(nameof(section.Peers)), section.GrainPrefix, existing);
+            section.PathOf(Setting.Address), section.PathOf(Setting.Peers), section.GrainPrefix, existing);
         var name = HostAddress.Parse(served.AddressSetting, plan.Self.ToString(), plan.Self.Port);
         settings = settings with
         {

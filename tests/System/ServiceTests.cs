@@ -2,6 +2,7 @@ extern alias doozerd;
 
 using System.Text.RegularExpressions;
 using doozerd::Doozer.Silo;
+using Orleans.Doozer.Server;
 
 namespace Orleans.Doozer.SystemTests;
 
@@ -46,7 +47,7 @@ public sealed partial class ServiceTests
         var outside = TestSettings.Of([.. shown.Where(setting => setting[0] != "DOOZER_SECRET").Select(setting => (setting[0], $"{quote}{setting[1]}{quote}"))]);
 
         Assert.Equal((0, 0), (outside.Warnings.Count, outside.Notices.Count));
-        Assert.Equal(("db2:8046", "db1:8046,db2:8046,db3:8046"), (outside[Setting.Listen]?.Texts[0], outside[Setting.Attach]?.Texts[0]));
+        Assert.Equal(("db2:8046", "db1:8046,db2:8046,db3:8046"), (outside[Setting.Listen]?.Texts[0], outside[Setting.Peers]?.Texts[0]));
     }
 
     [Fact]

@@ -68,11 +68,11 @@ public static class EmbeddedNode
             clustering.AdvertisedAddress = plan.Self.Register;
             clustering.Identity = plan.Identity;
             clustering.IsStandalone = isStandalone;
-            clustering.ListSetting = settings.PathOf(nameof(settings.Peers));
-            clustering.ListenRemedy = $"This port follows from {settings.PathOf(nameof(settings.Address))}, which is "
+            clustering.ListSetting = settings.PathOf(Setting.Peers);
+            clustering.ListenRemedy = $"This port follows from {settings.PathOf(Setting.Address)}, which is "
                 + $"{plan.Self}. Choose another port there, or stop the silo or doozerd that uses it";
             clustering.CredentialsRemedy =
-                $"give every silo the same {settings.PathOf(nameof(settings.Secret))} or DOOZER_SECRET";
+                $"give every silo the same {settings.PathOf(Setting.Secret)} or DOOZER_SECRET";
             clustering.NameOf = register =>
                 plan.Peers.Append(plan.Self).FirstOrDefault(silo => silo.Register == register)?.ToString() ?? register;
         });
@@ -87,7 +87,7 @@ public static class EmbeddedNode
             store.DataDirectory = plan.DataDirectory;
             store.HistoryBytes = historyBytes ?? store.HistoryBytes;
             store.IsTemporary |= isTemporary;
-            store.TemporarySetting = settings.NameOf(nameof(settings.Temporary));
+            store.TemporarySetting = settings.NameOf(Setting.Temporary);
         });
         builder.AddDoozerEndpoints(endpoints =>
         {

@@ -21,7 +21,7 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan, 
         "was changed after the call had read it. Add its source before UseOrleans; with WebApplicationFactory, call UseSetting "
         + "instead of ConfigureAppConfiguration.";
 
-    private readonly ILookup<string, string> _atCall = settings.TakeSnapshot();
+    private readonly ILookup<string, string> _atCall = settings.Reader.TakeSnapshot();
     private readonly SiloEndpoints _endpoints = new(plan);
     private List<string>? _doubts;
     private volatile bool _isValidated;
@@ -44,16 +44,16 @@ internal sealed partial class StartupCheck(SiloSection settings, SiloPlan plan, 
 
     private IEnumerable<string> FindChangedKeys()
     {
-        var now = settings.TakeSnapshot();
+        var now = settings.Reader.TakeSnapshot();
         return now.Concat(_atCall).Select(values => values.Key).Distinct().Where(key => !now[key].SequenceEqual(_atCall[key]));
     }
 
     private void RequireSettingsInEffect()
     {
         // A settings file may be reloaded while the silo runs, and IOptionsSnapshot then builds the options again.
-        if (!_isValidated && FindChangedKeys().Except(SiloSection.TuningKeys).FirstOrDefault() is { } key)
+        if (!_isValidated && FindChangedKeys().FirstOrDefault(key => !SiloSection.IsTuning(key)) is { } late)
         {
-            throw settings.Invalid(key, LateRemedy);
+            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {settings.PathOf(late)} {LateRemedy}");
         }
 
         CheckDoubts();

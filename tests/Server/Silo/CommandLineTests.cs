@@ -198,7 +198,7 @@ public sealed class CommandLineTests
         var said = new List<string>();
         var tries = 0;
 
-        var settings = await SettingsReader.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new FrozenTimeProvider(), default);
+        var settings = await TransientSettings.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new FrozenTimeProvider(), default);
 
         Assert.Equal(9_000, settings.Listen!.Port);
         Assert.Contains("waiting: -l: the host 'no-such-host.invalid' cannot be resolved", Assert.Single(said), StringComparison.Ordinal);

@@ -34,10 +34,10 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("DOOZER_ATTACH", "", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
     [InlineData("DOOZER_ATTACH", " , ", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
     [InlineData("DOOZER_BOOT_URI", "", "the boot cluster (-b, DOOZER_BOOT_URI) is set but empty")]
-    [InlineData("DOOZER_MEMORY", "yes", "DOOZER_MEMORY: write true or false, not 'yes'")]
-    [InlineData("DOOZER_INSECURE", "treu", "DOOZER_INSECURE: write true or false, not 'treu'")]
-    [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE: write true or false, not '1'")]
-    [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "a single value is expected")]
+    [InlineData("DOOZER_MEMORY", "yes", "DOOZER_MEMORY is invalid; write true or false")]
+    [InlineData("DOOZER_INSECURE", "treu", "DOOZER_INSECURE is invalid; write true or false")]
+    [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE is invalid; write true or false")]
+    [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "write a single value")]
     public void Variable_NotUnderstood_Warns(string name, string value, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(TestSettings.Of((name, value))).Warnings), StringComparison.Ordinal);
 
@@ -83,6 +83,12 @@ public sealed partial class SettingsTests : IDisposable
         Assert.Equal(isFatal, Record.Exception(Read(TestSettings.In(_root)).RequireSafe) is SettingsException);
     }
 
+    [Theory]
+    [InlineData("doozer_attach")]
+    [InlineData("DOOZER_ATTACH__0")]
+    public void List_GivenTwice_FailsEveryStart(string name) =>
+        Assert.Throws<SettingsException>(Read(TestSettings.Of(("DOOZER_ATTACH", "db1,db2"), (name, "db3"))).RequireSafe);
+
     [Fact]
     public void Option_EmptyListOrNameOfAnotherCluster_Warns()
     {
@@ -95,7 +101,7 @@ public sealed partial class SettingsTests : IDisposable
     [Fact]
     public void Refusal_WithAWarning_ReportsBoth()
     {
-        Assert.EndsWith("DOOZER_INSECURE: write true or false, not 'treu'", Refuse("-l", "10.0.0.1"), StringComparison.Ordinal);
+        Assert.EndsWith("DOOZER_INSECURE is invalid; write true or false", Refuse("-l", "10.0.0.1"), StringComparison.Ordinal);
         Assert.StartsWith("-w: write host:port for the web UI or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
 
         static string Refuse(params string[] arguments) =>
@@ -157,7 +163,7 @@ public sealed partial class SettingsTests : IDisposable
 
         var outside = TestSettings.In(_root);
 
-        Assert.Equal(["db1", "db2:9000"], outside[Setting.Attach]!.Texts);
+        Assert.Equal(["db1", "db2:9000"], outside[Setting.Peers]!.Texts);
         Assert.Equal(["/none"], outside[Setting.SecretFile]!.Texts);
         Assert.Equal(["18000"], outside[Setting.SiloPort]!.Texts);
         Assert.Null(outside[Setting.Zone]);
@@ -165,10 +171,10 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\"Atach\": \"db1\"", "Doozer:Atach in appsettings.json is not known; did you mean Doozer:Attach?")]
+    [InlineData("\"Atach\": \"db1\"", "Doozer:Atach in appsettings.json is not known; did you mean Doozer:Attach in appsettings.json?")]
     [InlineData("\"Attach\": { \"First\": \"db1\" }", "Doozer:Attach in appsettings.json is a list or a section")]
     [InlineData("\"Listen\": [\"db1\", \"db2\"]", "Doozer:Listen in appsettings.json is a list or a section")]
-    [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json: write true or false, not 'on'")]
+    [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json is invalid; write true or false")]
     [InlineData("\"Secret\": \"x\"", "that file is often readable by others; set DOOZER_SECRET")]
     [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"", "Doozer:SecretFile in appsettings.json and Doozer:secret_file in appsettings.json are the same setting with different values")]
     public void File_NameOrValueNotUnderstood_WarnsWithItsName(string content, string expected)
@@ -180,7 +186,7 @@ public sealed partial class SettingsTests : IDisposable
 
     [Theory]
     [InlineData("appsettings.json", "{ \"Doozerd\": { \"Attach\": \"db1\" } }", "the section \"Doozerd\" in appsettings.json is not read; did you mean \"Doozer\"?")]
-    [InlineData("appsettings.json", "{ \"Attach\": \"db1\" }", "move it into the section \"Doozer\"")]
+    [InlineData("appsettings.json", "{ \"Attach\": \"db1\" }", "move it into the top-level section \"Doozer\"")]
     [InlineData("appsettings.json", "{ \"Doozer\": { \"Attach\": null } }", "is set but empty")]
     [InlineData("appsettings.Production.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.Production.json is not read")]
     [InlineData("appsetting.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsetting.json is not read")]
@@ -191,7 +197,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettingsjson", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettingsjson is not read")]
     [InlineData("doozerd.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozerd.json is not read")]
     [InlineData("doozer.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozer.json is not read")]
-    [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read there")]
+    [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read")]
     public void File_SettingsInAnUnreadSection_Warn(string file, string content, string expected)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
@@ -223,7 +229,7 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("settings.json", """{ "Doozer": { "Cluster": "shop" } }""")]
     [InlineData("Settings.local.jsonc", """{ "Doozer": { "Uri" "doozer:?ca=db1" } }""")]
     [InlineData("appsettings.Development.json", """{ "Doozer": { "Uri": "doozer:?ca=db1" } }""")]
-    public void File_OfAnApplicationWithADoozerSection_WarnsAndLetsANewNodeStart(string file, string content)
+    public void File_OfAnApplicationWithADoozerSection_LetsANewNodeStart(string file, string content)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
@@ -231,7 +237,6 @@ public sealed partial class SettingsTests : IDisposable
 
         NodeRun.CheckDirectory(settings.Plan);
         Assert.Empty(settings.Warnings);
-        Assert.StartsWith($"{file} is not read", Assert.Single(settings.Notices), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -347,7 +352,7 @@ public sealed partial class SettingsTests : IDisposable
         var command = SiloCommandLine.Create();
         var named = Variable().Matches(string.Join(' ', command.Options.Select(option => option.Description).Append(command.Description))).Select(match => match.Value);
 
-        Assert.Equal(Enum.GetValues<Setting>().Select(setting => setting.Variable()).Order(), named.Distinct().Order());
+        Assert.Equal(Setting.OfDoozerd.Select(setting => setting.Variable).Order(), named.Distinct().Order());
     }
 
     /// <summary>The CLI's variables are also set where doozerd runs, such as in docker-compose.yml.</summary>

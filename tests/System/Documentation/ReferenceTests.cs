@@ -8,6 +8,7 @@ using System.Text.RegularExpressions;
 using Doozer.Cli.Verbs;
 using doozerd::Doozer.Silo;
 using Orleans.Doozer.Gateway;
+using Orleans.Doozer.Server;
 
 namespace Orleans.Doozer.SystemTests.Documentation;
 
@@ -29,7 +30,7 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void ServerVariables_InTheReference_MatchTheProgram() => AssertSame(
-        Enum.GetValues<Setting>().Select(setting => setting.Variable()),
+        Setting.OfDoozerd.Select(setting => setting.Variable),
         Manual.Names(Manual.Section("docs/reference/doozerd.md", "Options"), column: 1));
 
     [Fact]

@@ -50,7 +50,9 @@ public sealed class SiloPlanTests
     }
 
     [Theory]
-    [InlineData("Peer=app1", "Doozer:Peer is not a setting")]
+    [InlineData("Peer=app1", "Doozer:Peer is not known")]
+    [InlineData("CompressState=yes", "Doozer:CompressState is invalid")]
+    [InlineData("EncryptState=''", "Doozer:EncryptState is invalid")]
     [InlineData("Peers=", "Doozer:Peers is empty")]
     [InlineData("Peers=app1,,app3", "Doozer:Peers has the invalid address ''")]
     [InlineData("Peers=,,", "Doozer:Peers is empty")]
@@ -156,7 +158,7 @@ public sealed class SiloPlanTests
     [InlineData("Orleans.Doozer.EncrptState=true", "Orleans__Doozer__EncryptState")]
     [InlineData("DOOZER_ENCRYPT_STATE=true", "Orleans__Doozer__EncryptState")]
     [InlineData("Doozer:EncryptState=true Orleans:Doozer:EncryptState=false", "Orleans__Doozer__EncryptState")]
-    [InlineData("Orleans:Doozer:EncryptState:Enabled=true", "Write a single value")]
+    [InlineData("Orleans:Doozer:EncryptState:Enabled=true", "write a single value")]
     [InlineData("ORLEANS_DOOZER_PEERS=a Orleans:Doozer:Peers=b", "Orleans__Doozer__Peers")]
     [InlineData("Doozer:Peers=a", "Orleans__Doozer__Peers")]
     [InlineData("DOOZER_PEERS=a", "Orleans__Doozer__Peers")]

@@ -1,6 +1,7 @@
 extern alias doozerd;
 
 using doozerd::Doozer.Silo;
+using Orleans.Doozer.Server;
 using YamlDotNet.RepresentationModel;
 
 namespace Orleans.Doozer.SystemTests.Kubernetes;
@@ -26,14 +27,14 @@ public sealed class ManifestTests
         var result = SiloCommandLine.Create().Parse(args);
         Assert.Empty(result.Errors);
         var given = new GivenSettings(result, TestSettings.Of());
-        var own = given.Text(AddressCommandLine.Advertise, Setting.Advertise)!;
-        var nodes = given.GetList(AddressCommandLine.Attach, Setting.Attach)!;
+        var own = given.Text(Setting.Advertise)!;
+        var nodes = given.GetList(Setting.Peers)!;
         Assert.Equal(Enumerable.Range(0, replicas).Select(number => $"{name}-{number}.{Text(service, "metadata", "name")}"), nodes);
         Assert.Contains(HostAddress.Parse("-l", own, 8046), nodes.Select(node => HostAddress.Parse("-a", node, 8046)));
 
         // Port forwarding connects to the pod's loopback address.
-        Assert.Equal("0.0.0.0:8046", given.Text(AddressCommandLine.Listen, Setting.Listen));
-        Assert.Equal("0.0.0.0:8000", given.Text(WebCommandLine.Web, Setting.Web));
+        Assert.Equal("0.0.0.0:8046", given.Text(Setting.Listen));
+        Assert.Equal("0.0.0.0:8000", given.Text(Setting.Web));
     }
 
     /// <summary>A job that omits stores still succeeds, and a restore from its backup starts them empty.</summary>

@@ -21,6 +21,7 @@ using Orleans.Doozer.Gateway.Verbs;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 using Orleans.Doozer.TestingHost;
+using Orleans.Doozer.Server;
 using Orleans.Doozer.Viewer;
 using Options = Doozer.Cli.CommandLine.Options;
 
@@ -54,7 +55,7 @@ internal static partial class Names
 
     private static IEnumerable<string> OfDoozerd() =>
         SiloCommandLine.Create().Options.SelectMany(NamesOf).Select(option => $"doozerd {option}")
-            .Concat(Enum.GetValues<Setting>().Select(setting => setting.Variable()))
+            .Concat(Setting.OfDoozerd.Select(setting => setting.Variable))
             .Concat(VariablesIn(typeof(SiloCommandLine).Assembly));
 
     private static IEnumerable<string> OfHttp()

@@ -1,3 +1,5 @@
+using Orleans.Doozer.Server;
+
 namespace Orleans.Doozer.Embedded;
 
 /// <summary>The directory to which the setting <c>DataDirectory</c> leads.</summary>
@@ -14,7 +16,7 @@ internal sealed record DataLocation(string Directory, string? Warning = null, bo
             return null;
         }
 
-        var setting = settings.PathOf(nameof(settings.DataDirectory));
+        var setting = settings.PathOf(Setting.DataDirectory);
         var earlier = Path.GetFullPath(written, machine.WorkingDirectory);
         var unquoted = SettingText.Unquote(written);
         if (unquoted is "" or ['"' or '\'', ..] or [.., '"'])

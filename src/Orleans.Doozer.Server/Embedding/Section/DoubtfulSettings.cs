@@ -13,15 +13,28 @@ internal static class DoubtfulSettings
     private static readonly string[] PeerAliases = ["DOOZERATTACH", "ORLEANSDOOZERATTACH", "ORLEANSPEERS"];
     private static readonly string[] OwnPrefixes = ["ORLEANS", "DOOZER"];
 
-    // Applications that size the history in code have their own keys with such names, and a wrong size selects no other store.
-    private static readonly string[] SoughtKeys = [.. SiloSection.Keys.Except([nameof(SiloSection.HistoryBytes)])];
+    // These decide which store a silo uses.
+    private static readonly Setting[] StoreSettings = [Setting.Peers, Setting.Address, Setting.DataDirectory];
+
+    // A silo reads these from the variables of its process, not from its configuration. Users also guess the last name.
+    private static readonly (string Key, string Variable)[] ProcessVariables =
+    [
+        .. Setting.Credentials.Select(setting => (setting.Key!, setting.Variable)),
+        ("EncryptionKey", "DOOZER_ENCRYPTION_KEY"), ("EncryptionKeyFile", "DOOZER_ENCRYPTION_KEY_FILE"),
+        ("Password", Setting.Secret.Variable),
+    ];
 
     /// <summary>Examines the silo's configuration, and the environment variables of its process.</summary>
     public static IEnumerable<Doubt> Find(SiloSection settings, IConfiguration variables)
     {
         var environment = new SiloSection(variables, settings.Name);
-        var keys = ListKeys(settings).Concat(ListKeys(environment));
-        return OfShapes(settings).Concat(OfUnreadVariables(settings, environment)).Concat(OfStrayKeys(settings, keys, variables));
+        var strays = ListKeys(settings).Concat(ListKeys(environment))
+            .Where(entry => !string.IsNullOrEmpty(entry.Value) && !SimilarNames.IsServiceVariable(entry.Path, entry.Value))
+            .Where(entry => !entry.Path.StartsWith(settings.PathOf(""), StringComparison.OrdinalIgnoreCase))
+            .Select(entry => WithoutIndex(entry.Path))
+            .Distinct().Order(StringComparer.Ordinal)
+            .Select(path => DescribeStray(settings, path, variables));
+        return settings.Reader.FindMistakes().Concat(OfSection(settings, environment)).Concat(strays.OfType<Doubt>());
     }
 
     /// <summary>Returns the doubts that permit a start.</summary>
@@ -29,7 +42,7 @@ internal static class DoubtfulSettings
     public static List<string> RequireNoFatal(SiloSection settings, IConfiguration variables)
     {
         var doubts = Find(settings, variables).ToList();
-        var texts = doubts.ConvertAll(doubt => doubt.Text);
+        var texts = doubts.ConvertAll(doubt => doubt.Sentence);
         if (doubts.Exists(doubt => doubt.IsFatal))
         {
             throw new OrleansConfigurationException(
@@ -40,99 +53,72 @@ internal static class DoubtfulSettings
         return texts;
     }
 
-    private static IEnumerable<Doubt> OfShapes(SiloSection settings)
+    private static IEnumerable<Doubt> OfSection(SiloSection settings, SiloSection environment)
     {
         if (!string.IsNullOrEmpty(settings.Configuration[settings.Name]))
         {
-            yield return new(
-                $"The value of {settings.Name} is not read, because it is a section. Set each of its keys separately.");
+            yield return new($"The value of {settings.Name} is not read, because it is a section. Set each key separately");
         }
 
-        var singleValues = SiloSection.Keys.Where(key => key != nameof(settings.Peers));
-        foreach (var key in singleValues.Where(key => settings.Find(key).GetChildren().Any()))
+        if (settings.Reader.Find(Setting.Peers) is { } peers)
         {
-            yield return new(
-                $"The array or section in {settings.Find(key).Path} is not read. Write a single value.",
-                SiloSection.VitalKeys.Contains(key));
+            var list = new ListSetting(peers);
+            if (list.HasConflict && list.IsArrayLast(settings.Configuration))
+            {
+                yield return new($"The array in {peers.Path} is not read, because a text is set too. Use one form everywhere");
+            }
+
+            // "$A,$B" leaves such a list if the second variable is not set.
+            if (list.Text.Count == 1 && peers.Value.AsSpan().ContainsAny(',', ';'))
+            {
+                yield return new($"{peers.Path} has one address, and a separator. List all peers, or remove the separator");
+            }
         }
 
-        var peers = settings.Find(nameof(settings.Peers));
-        var list = new ListSetting(peers);
-        if (list.HasConflict && list.IsArrayLast(settings.Configuration))
-        {
-            yield return new(
-                $"The array in {peers.Path} is not read, because a text is set too. Use the same form in all sources.");
-        }
-
-        // "$A,$B" leaves such a list if the second variable is not set.
-        if (list.Text.Count == 1 && peers.Value.AsSpan().ContainsAny(',', ';'))
-        {
-            yield return new($"{peers.Path} has one address, and a separator. List all storage silos, or remove the separator.");
-        }
-    }
-
-    private static IEnumerable<Doubt> OfUnreadVariables(SiloSection settings, SiloSection environment)
-    {
-        var unread = environment.TakeSnapshot().Select(values => values.Key).Where(key => !settings.Find(key).Exists()).ToList();
+        var unread = environment.Reader.TakeSnapshot().Select(values => values.Key)
+            .Except(settings.Reader.TakeSnapshot().Select(values => values.Key), StringComparer.OrdinalIgnoreCase).ToList();
         if (unread.Count > 0)
         {
             yield return new(
                 "The host does not read environment variables, so it ignores "
                     + $"{string.Join(", ", unread.Select(settings.VariableOf))}. Create it with Host.CreateDefaultBuilder(args), "
-                    + "or add AddEnvironmentVariables() to its configuration before UseOrleans.",
-                IsFatal: unread.Except(SiloSection.TuningKeys).Any());
+                    + "or add AddEnvironmentVariables() to its configuration before UseOrleans",
+                IsFatal: !unread.TrueForAll(SiloSection.IsTuning));
         }
     }
 
-    private static IEnumerable<Doubt> OfStrayKeys(
-        SiloSection settings, IEnumerable<IConfigurationSection> keys, IConfiguration variables)
+    private static Doubt? DescribeStray(SiloSection settings, string path, IConfiguration variables)
     {
-        var strays = keys
-            .Where(entry => !string.IsNullOrEmpty(entry.Value) && !SimilarNames.IsServiceVariable(entry.Path, entry.Value))
-            .Where(entry => !entry.Path.StartsWith(settings.PathOf(""), StringComparison.OrdinalIgnoreCase))
-            .Select(entry => WithoutIndex(entry.Path));
-        foreach (var path in strays.Distinct().Order(StringComparer.Ordinal))
-        {
-            var stray = settings.Configuration.GetSection(path);
-            if (!stray.Exists())
-            {
-                stray = variables.GetSection(path);
-            }
-
-            if (DescribeStray(settings, stray, variables) is { } doubt)
-            {
-                yield return doubt;
-            }
-        }
-    }
-
-    private static Doubt? DescribeStray(SiloSection settings, IConfigurationSection stray, IConfiguration variables)
-    {
-        var path = stray.Path;
-
         // The default section may belong to another silo, which the rules for keys consider.
         var isInDefaultSection = path.StartsWith("Orleans:Doozer:", StringComparison.OrdinalIgnoreCase);
-        if (!isInDefaultSection && NodeVariables.FindSimilar(path) is { } variable)
+        if (!isInDefaultSection && SimilarNames.FindAfterOwnPrefix(path, ProcessVariables, name => name.Key) is (_, { } variable))
         {
             // The application may have copied a secret into the section.
-            var isInEffect = stray.Value is { } value
-                && (value == NodeVariables.Find(variables, variable) || value == settings.Find(nameof(settings.Secret)).Value);
+            var isInEffect = FindStray().Value is { } value
+                && (value == FindVariable(variables, variable) || value == settings.Reader.Find(Setting.Secret)?.Value);
             return isInEffect
                 ? null
-                : new($"{path} is not read. Move its value to the environment variable {variable}, or remove it.", IsFatal: true);
+                : new($"{path} is not read. Move its value to the environment variable {variable}, or remove it", IsFatal: true);
         }
 
-        if (FindIntendedKey(settings, stray) is not { } key)
+        if (FindIntended(settings, path) is not { } setting
+            || SettingReader.Flatten(FindStray()) == SettingReader.Flatten(settings.Reader.Find(setting)))
         {
             return null;
         }
 
         var isOwn = SimilarNames.HasOwnPrefix(path)
             || Spelling.Normalize(path).StartsWith(Spelling.Normalize(settings.Name), StringComparison.Ordinal);
-        return new(
-            $"{path} is not read. Rename it to {settings.NameOf(key)}, or remove it.",
-            isOwn && SiloSection.VitalKeys.Contains(key));
+        return new($"{path} is not read. Rename it to {settings.NameOf(setting)}, or remove it", isOwn && setting.IsVital);
+
+        IConfigurationSection FindStray() =>
+            (settings.Configuration.GetSection(path).Exists() ? settings.Configuration : variables).GetSection(path);
     }
+
+    // A configuration ignores the case of names, but among the operating systems only Windows does so.
+    private static string? FindVariable(IConfiguration variables, string name) => OperatingSystem.IsWindows()
+        ? variables[name]
+        : variables.GetChildren().FirstOrDefault(variable => variable.Key == name)?.Value;
 
     /// <summary>
     /// Lists the keys in linear time. Listing one section scans the whole configuration, so only a fixed number of sections are
@@ -161,42 +147,36 @@ internal static class DoubtfulSettings
     }
 
     private static IEnumerable<IConfigurationSection> LookUpNested(IConfiguration section) =>
-        SiloSection.StoreKeys.Append($"{nameof(SiloSection.Peers)}:0").Select(section.GetSection);
+        StoreSettings.Select(SiloSection.KeyOf).Append($"{Setting.Peers.SiloKey}:0").Select(section.GetSection);
 
-    private static string? FindIntendedKey(SiloSection settings, IConfigurationSection stray)
+    private static Setting? FindIntended(SiloSection settings, string path)
     {
-        var name = Spelling.Normalize(stray.Path);
+        var name = Spelling.Normalize(path);
         var section = Spelling.Normalize(settings.Name);
-        if (name.StartsWith(section, StringComparison.Ordinal) && FindKey(name[section.Length..]) is { } key)
+        if (name.StartsWith(section, StringComparison.Ordinal) && FindByKey(name[section.Length..]) is { } misplaced)
         {
-            return IsInEffect(settings, stray, key) ? null : key;
+            return misplaced;
         }
 
         var similar = PeerAliases.Contains(name)
-            ? nameof(settings.Peers)
-            : SimilarNames.FindAfterOwnPrefix(name, SiloSection.VitalKeys)
-                ?? SimilarNames.FindSetting(stray.Path, SiloSection.StoreKeys);
-        if (similar is null || IsInEffect(settings, stray, similar))
-        {
-            return null;
-        }
+            ? Setting.Peers
+            : SimilarNames.FindAfterOwnPrefix(name, Setting.OfSilo.Where(setting => setting.IsVital), SiloSection.KeyOf)
+                ?? SimilarNames.FindSetting(path, StoreSettings, SiloSection.KeyOf);
 
         // A name that may belong to another silo or program counts only if this silo lacks the setting.
         var mayBeForeign = section != "ORLEANSDOOZER" || name is "DOOZERATTACH" or "DOOZERDATA" || !HasSimilarPrefix(name);
-        return mayBeForeign && settings.Find(similar).Exists() ? null : similar;
+        return similar is not null && mayBeForeign && settings.Reader.Find(similar) is not null ? null : similar;
     }
-
-    // The application may have copied the value into the section.
-    private static bool IsInEffect(SiloSection settings, IConfigurationSection stray, string key) =>
-        SiloSection.Flatten(stray) == SiloSection.Flatten(settings.Find(key));
 
     // A missing letter counts twice, because it shifts another one into the prefix.
     private static bool HasSimilarPrefix(string name) => Array.Exists(
         OwnPrefixes, prefix => name.Length > prefix.Length && Spelling.EditDistance(name[..prefix.Length], prefix) <= 2);
 
     // A leading digit belongs to the name of another section, as in Store2:Peers beside Store:Peers.
-    private static string? FindKey(string name) => name is [var first, ..] && char.IsLetter(first)
-        ? Array.Find(SoughtKeys, key => Spelling.EditDistance(name, Spelling.Normalize(key)) <= 1)
+    // Applications that size the history in code have their own keys for it, and a wrong size selects no other store.
+    private static Setting? FindByKey(string key) => key is [var first, ..] && char.IsLetter(first)
+        ? Setting.OfSilo.FirstOrDefault(setting =>
+            setting != Setting.HistoryBytes && Spelling.EditDistance(key, Spelling.Normalize(setting.SiloKey!)) <= 1)
         : null;
 
     private static string WithoutIndex(string path) =>

@@ -35,7 +35,7 @@ internal sealed record Machine(string HostName, IdentitySettings Credentials, Fu
     public static Machine Read(string? contentRoot) => new(Dns.GetHostName(), IdentitySettings.FromEnvironment(), LookUp)
     {
         ContentRoot = contentRoot,
-        Variables = NodeVariables.Read(),
+        Variables = new ConfigurationBuilder().AddEnvironmentVariables().Build(),
     };
 
     private static IPAddress[] LookUp(string host)

@@ -47,19 +47,24 @@ internal sealed record SiloPlan(
     /// <exception cref="OrleansConfigurationException">The settings are invalid or unsafe.</exception>
     public static SiloPlan Create(SiloSection settings, Machine machine)
     {
+        if (settings.Reader.FindMistakes().Any(mistake => mistake.IsFatal))
+        {
+            throw new OrleansConfigurationException($"UseEmbeddedDoozer: {DescribeDoubts()}");
+        }
+
         try
         {
-            settings.RequireKnownKeys();
             var data = DataLocation.Find(settings, machine);
             return ChooseRole(settings, machine, data?.Directory).AddWarnings(settings, machine, data);
         }
-        catch (OrleansConfigurationException exception)
-            when (DoubtfulSettings.Find(settings, machine.Variables).ToList() is [_, ..] doubts)
+        catch (OrleansConfigurationException exception) when (DescribeDoubts() is { Length: > 0 } doubts)
         {
             // A missing setting may have been misspelled.
-            var texts = doubts.Select(doubt => doubt.Text);
-            throw new OrleansConfigurationException(string.Join(' ', texts.Prepend(exception.Message)));
+            throw new OrleansConfigurationException($"{exception.Message} {doubts}");
         }
+
+        string DescribeDoubts() =>
+            string.Join(' ', DoubtfulSettings.Find(settings, machine.Variables).Select(doubt => doubt.Sentence));
     }
 
     private SiloPlan AddWarnings(SiloSection settings, Machine machine, DataLocation? data)
@@ -69,14 +74,14 @@ internal sealed record SiloPlan(
         if (DataDirectory is not null && settings.Peers.Find(peer => NamesSeveralReplicas(peer, machine)) is { } shared)
         {
             doubts.Add(
-                $"{settings.PathOf(nameof(settings.Peers))} has the name '{shared.Host}', which resolves to this machine and to "
+                $"{settings.PathOf(Setting.Peers)} has the name '{shared.Host}', which resolves to this machine and to "
                 + "another one, so each replica would create its own store. List a separate name for each storage silo.");
         }
 
         if (DataDirectory is not null && FindMisplacedData(DataDirectory, machine) is { } found)
         {
             doubts.Add(
-                $"{settings.PathOf(nameof(settings.DataDirectory))} is {DataDirectory}, which has no data, but {found} has. Set "
+                $"{settings.PathOf(Setting.DataDirectory)} is {DataDirectory}, which has no data, but {found} has. Set "
                 + "it to that path, or move the data while the silo is stopped. For a new store, choose a directory elsewhere.");
         }
 
@@ -86,7 +91,7 @@ internal sealed record SiloPlan(
             list.Add(warning);
         }
 
-        var source = settings.Secret is null ? "DOOZER_SECRET" : settings.PathOf(nameof(settings.Secret));
+        var source = settings.Secret is null ? "DOOZER_SECRET" : settings.PathOf(Setting.Secret);
         if (SettingText.DescribeQuotedSecret(source, settings.Secret ?? machine.Credentials.Secret) is { } notice)
         {
             warnings.Add($"{notice}.");
@@ -132,15 +137,14 @@ internal sealed record SiloPlan(
             // A routing silo that lacks its peers must not accept writes in a store of its own.
             if (directory is null && !IPAddress.IsLoopback(advertised))
             {
-                throw settings.Invalid(
-                    nameof(settings.Peers),
+                throw settings.Invalid(Setting.Peers,
                     "is not set, so this silo would create its own store. List the storage silos. To run alone, set "
                         + "DataDirectory to a directory on a persistent disk.");
             }
 
             if (directory is null && machine.DeployedEnvironment is { } environment && !settings.Temporary)
             {
-                throw settings.Invalid(nameof(settings.DataDirectory), DescribeMissingStore(settings, machine, environment));
+                throw settings.Invalid(Setting.DataDirectory, DescribeMissingStore(settings, machine, environment));
             }
 
             return new(self, advertised, [self], directory ?? DevelopmentDirectory, credentials)
@@ -151,16 +155,14 @@ internal sealed record SiloPlan(
 
         if (peers.Find(peer => peer.IsLoopback != IPAddress.IsLoopback(advertised)) is { } unreachable)
         {
-            throw settings.Invalid(
-                nameof(settings.Address),
+            throw settings.Invalid(Setting.Address,
                 $"{self} is at {advertised}, and the peer {unreachable} cannot share a cluster with it, because only one of them "
                     + "is on loopback. Use IP addresses that all silos can reach.");
         }
 
         if (directory is null && peers.Find(peer => IsSameSilo(peer, self, machine)) is { } own)
         {
-            throw settings.Invalid(
-                nameof(settings.DataDirectory),
+            throw settings.Invalid(Setting.DataDirectory,
                 $"is not set, but this silo is the peer {own}, and the peers store the data. Set it to a directory on a "
                     + "persistent disk. For a routing silo, set an Address that is not among the Peers.");
         }
@@ -182,7 +184,7 @@ internal sealed record SiloPlan(
             + $"persistent disk, outside the application's directory.{existing} If more than one replica runs, also set "
             + $"{settings.VariableOf(nameof(settings.Peers))} to the addresses of all of them, or they share neither locks nor "
             + $"state. {development} If the data may be lost, as in a test, set "
-            + $"{settings.PathOf(nameof(settings.Temporary))} to true.";
+            + $"{settings.PathOf(Setting.Temporary)} to true.";
     }
 
     private static IPAddress ChooseAddress(SiloAddresses self, SiloSection settings, Machine machine)
@@ -191,7 +193,7 @@ internal sealed record SiloPlan(
         if (resolved.Count == 0)
         {
             throw settings.Invalid(
-                nameof(settings.Address), $"'{self.Host}' cannot be resolved. Set it to this machine's name or IP address.");
+                Setting.Address, $"'{self.Host}' cannot be resolved. Set it to this machine's name or IP address.");
         }
 
         // The machine's name often resolves to a loopback address as well. Unlike in doozerd, a translated IPv4 address beats a
@@ -213,8 +215,7 @@ internal sealed record SiloPlan(
         var identity = Open(credentials);
         if (NodeCredentials.IsExposed(identity, advertised))
         {
-            throw settings.Invalid(
-                nameof(settings.Secret),
+            throw settings.Invalid(Setting.Secret,
                 $"is not set, so any machine that reaches {advertised} could read and change all data. Set it, or DOOZER_SECRET, "
                     + "to the same value on all silos; 'doozer secret' or 'openssl rand -hex 32' generates one.");
         }

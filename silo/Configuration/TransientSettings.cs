@@ -1,7 +1,7 @@
 namespace Doozer.Silo;
 
 /// <summary>Reads the settings, waiting for transient errors to clear.</summary>
-internal static class SettingsReader
+internal static class TransientSettings
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(30);
