@@ -46,7 +46,7 @@ internal sealed class ShutdownDrain(ApplicationGrains application) : ILifecycleP
 
     private Task BeginAsync(CancellationToken cancellationToken)
     {
-        _deadline.CancelAfter(NodeStages.CallDrainTimeout);
+        _deadline.CancelAfter(ShutdownSchedule.CallDrainTimeout);
         return _leaving.CancelAsync();
     }
 

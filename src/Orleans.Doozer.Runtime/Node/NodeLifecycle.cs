@@ -84,7 +84,7 @@ internal sealed class NodeLifecycle(
     private async Task HandOverAsync(CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(NodeStages.HandoverTimeout);
+        timeout.CancelAfter(ShutdownSchedule.HandoverTimeout);
         var started = TimeProvider.System.GetTimestamp();
         await Task.WhenAll(_configured.Select(store => store.Agent.DepartAsync(timeout.Token)));
         if (_reconciler is { } reconciler)
@@ -92,7 +92,7 @@ internal sealed class NodeLifecycle(
             await reconciler.AwaitHandoverAsync(timeout.Token);
         }
 
-        HandoverTime = new(Math.Min(TimeProvider.System.GetElapsedTime(started).Ticks, NodeStages.HandoverTimeout.Ticks));
+        HandoverTime = new(Math.Min(TimeProvider.System.GetElapsedTime(started).Ticks, ShutdownSchedule.HandoverTimeout.Ticks));
     }
 
     private async Task LeaveAsync(CancellationToken cancellationToken)

@@ -65,7 +65,7 @@ public sealed class ShutdownRulesTests
 
         foreach (var elapsed in new[] { TimeSpan.Zero, timeout / 2, latestPeer })
         {
-            var limits = ShutdownLimits.Of(timeout, elapsed);
+            var limits = ShutdownSchedule.Of(timeout, elapsed);
 
             Assert.InRange(elapsed + limits.Grains, latestPeer * 1.1, timeout * 0.95);
             Assert.InRange(elapsed + limits.Hooks, timeout / 2, elapsed + (limits.Grains * 0.9));
@@ -75,7 +75,7 @@ public sealed class ShutdownRulesTests
     [Fact]
     public void Limits_InfiniteTimeout_AreLongButFinite()
     {
-        var limits = ShutdownLimits.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1));
+        var limits = ShutdownSchedule.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1));
 
         Assert.InRange(limits.Hooks, TimeSpan.FromMinutes(1), limits.Grains);
         Assert.InRange(limits.Grains, TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
@@ -98,8 +98,8 @@ public sealed class ShutdownRulesTests
         var rules = Create(voters, peers);
         (bool Holds, string Name)[] steps =
         [
-            (rules.MustDrain, "drain"), (rules.MustWait(TimeSpan.Zero), "grace"), (rules.MustWait(ShutdownRules.Grace), "wait"),
-            (rules.AreAllStoresLost, "lost"),
+            (rules.MustDrain, "drain"), (rules.MustWait(TimeSpan.Zero), "grace"),
+            (rules.MustWait(ShutdownSchedule.Grace), "wait"), (rules.AreAllStoresLost, "lost"),
         ];
 
         Assert.Equal(expected, string.Join(' ', steps.Where(step => step.Holds).Select(step => step.Name)));

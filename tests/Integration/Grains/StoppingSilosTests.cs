@@ -19,11 +19,11 @@ public sealed class StoppingSilosTests
     {
         _silos.Add(First.ToParsableString());
         _silos.Add(Second.ToParsableString());
-        _time.Advance(StoppingSilos.ReportLifetime / 2);
+        _time.Advance(ShutdownSchedule.ReportLifetime / 2);
         _silos.Add(First.ToParsableString());
         Assert.True(_silos.Contains(Second));
 
-        _time.Advance(StoppingSilos.ReportLifetime / 2);
+        _time.Advance(ShutdownSchedule.ReportLifetime / 2);
 
         Assert.True(_silos.Contains(First));
         Assert.False(_silos.Contains(Second));

@@ -30,10 +30,7 @@ internal sealed record PeerSilo(NodeId Node, PeerPhase Phase, bool HasGrains, bo
 /// <summary>Decides how a silo stops, from the voters of each store and the state of the other silos.</summary>
 internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<NodeId>> stores, IReadOnlyList<PeerSilo> peers)
 {
-    /// <summary>How long the last voters wait for a silo with grains to begin stopping too.</summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
-
-    /// <summary>Gets whether a serving peer stops only after this silo, so that its <see cref="Grace"/> is useless.</summary>
+    /// <summary>Gets whether a serving peer stops only after this silo, so that its grace period is useless.</summary>
     public bool SilosStopInTurn { get; init; }
 
     /// <summary>Gets whether a store can serve now, but may not outlive this silo's grains if they deactivate as usual.</summary>
@@ -44,9 +41,10 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
         voters => voters.Count > 0 && !HasQuorum(voters, NodesIn(PeerPhase.Serving, PeerPhase.Silent)));
 
     /// <summary>Determines whether this silo's grains stay active, because another silo's stop hooks may call them.</summary>
-    /// <remarks>A routing silo gets only the <see cref="Grace"/>, so that a slow one does not endanger these grains.</remarks>
+    /// <remarks>A routing silo gets only the grace period, so that a slow one does not endanger these grains.</remarks>
     public bool MustDelayDrain(TimeSpan elapsed, TimeSpan limit) => MustDrain && elapsed < limit
-        && peers.Any(peer => peer.RunsStopHooks || (peer is { Phase: PeerPhase.Silent, HasGrains: true } && elapsed < Grace));
+        && peers.Any(peer => peer.RunsStopHooks
+            || (peer is { Phase: PeerPhase.Silent, HasGrains: true } && elapsed < ShutdownSchedule.Grace));
 
     /// <summary>Determines whether another silo's services or hooks may call grains here, which the drain would reject.</summary>
     public bool MustAcceptCalls(TimeSpan elapsed, TimeSpan limit) =>
@@ -63,7 +61,7 @@ internal sealed class ShutdownRules(NodeId self, IReadOnlyList<IReadOnlyList<Nod
     {
         { IsStopping: true } => true,
         { Phase: PeerPhase.Serving } when SilosStopInTurn => false,
-        _ => elapsed < Grace,
+        _ => elapsed < ShutdownSchedule.Grace,
     };
 
     private bool IsAtRisk(IReadOnlyList<NodeId> voters) => !HasQuorum(voters, NodesIn(PeerPhase.Serving))

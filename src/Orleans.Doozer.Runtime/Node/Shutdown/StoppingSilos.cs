@@ -8,9 +8,6 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 /// </summary>
 internal sealed class StoppingSilos(IClusterMembershipService membership, TimeProvider time)
 {
-    /// <summary>How long a report counts. A silo repeats it much more often, so it expires only after a crash.</summary>
-    public static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(5);
-
     private readonly ConcurrentDictionary<SiloAddress, long> _reportedAt = [];
 
     /// <summary>Records a report, unless its address is not that of a member.</summary>
@@ -29,5 +26,5 @@ internal sealed class StoppingSilos(IClusterMembershipService membership, TimePr
 
     public bool Contains(SiloAddress silo) => _reportedAt.TryGetValue(silo, out var reported) && IsRecent(reported);
 
-    private bool IsRecent(long reported) => time.GetElapsedTime(reported) < ReportLifetime;
+    private bool IsRecent(long reported) => time.GetElapsedTime(reported) < ShutdownSchedule.ReportLifetime;
 }

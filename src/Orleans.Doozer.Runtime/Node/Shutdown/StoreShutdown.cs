@@ -21,8 +21,6 @@ internal sealed partial class StoreShutdown(
     ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
     : ILifecycleParticipant<ISiloLifecycle>, IStoreShutdown
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
-
     // Like the host's shutdown timeout, the waits use real time. A test's fake clock would never advance during disposal.
     private readonly TimeProvider _time = TimeProvider.System;
     private PeerSilo[]? _peers;
@@ -81,8 +79,8 @@ internal sealed partial class StoreShutdown(
     // Only the host's token reaches the grains, because those that do not use a store may take longer.
     private async Task DrainAsync(CancellationTokenSource timeout, CancellationToken hostDeadline)
     {
-        var limits = ShutdownLimits.Of(clock.Timeout, clock.Elapsed);
-        var ownLimit = NodeStages.GrainDrainTimeout - stages.HandoverTime;
+        var limits = ShutdownSchedule.Of(clock.Timeout, clock.Elapsed);
+        var ownLimit = ShutdownSchedule.GrainDrainTimeout - stages.HandoverTime;
         timeout.CancelAfter(ownLimit);
         var longestDelay = TimeSpan.FromTicks(Math.Min(ownLimit.Ticks / 2, limits.Hooks.Ticks));
         var rules = await WaitWhileAsync(now => now.MustDelayDrain(Elapsed, longestDelay));
@@ -121,7 +119,7 @@ internal sealed partial class StoreShutdown(
                     return now;
                 }
 
-                await Task.Delay(PollInterval, _time, timeout.Token);
+                await Task.Delay(ShutdownSchedule.SurveyInterval, _time, timeout.Token);
             }
         }
     }
