@@ -4,9 +4,10 @@ namespace Orleans.Doozer.Runtime;
 /// The time limits of a node's stop. An instance has those of <see cref="NodeStages.GrainDrain"/>, measured from the start of
 /// that stage. They assume that other silos that are stopping have this silo's shutdown timeout.
 /// </summary>
+/// <param name="Alone">How long the stage may take if no other silo is stopping.</param>
 /// <param name="Hooks">How long this silo accepts the grain calls of the others' services and stop hooks.</param>
 /// <param name="Grains">How long this silo votes for the others' grains, including that time.</param>
-internal sealed record ShutdownSchedule(TimeSpan Hooks, TimeSpan Grains)
+internal sealed record ShutdownSchedule(TimeSpan Alone, TimeSpan Hooks, TimeSpan Grains)
 {
     /// <summary>The limit of <see cref="NodeStages.Handover"/>.</summary>
     public static readonly TimeSpan HandoverTimeout = TimeSpan.FromSeconds(15);
@@ -43,16 +44,30 @@ internal sealed record ShutdownSchedule(TimeSpan Hooks, TimeSpan Grains)
     /// <summary>Replaces an infinite timeout, so that a peer that hangs cannot keep this silo running forever.</summary>
     private static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(6);
 
-    /// <summary>Returns the limits from the host's shutdown timeout, and the part of it that has passed.</summary>
-    public static ShutdownSchedule Of(TimeSpan timeout, TimeSpan elapsed)
+    /// <summary>Gets how long this silo's grains stay active for the others' stop hooks.</summary>
+    public TimeSpan Delay => Min(new(Alone.Ticks / 2), Hooks);
+
+    /// <summary>Computes the limits.</summary>
+    /// <param name="timeout">The host's shutdown timeout.</param>
+    /// <param name="elapsed">The part of it that has passed.</param>
+    /// <param name="handover">The part of that time which the handover of votes has used.</param>
+    public static ShutdownSchedule Of(TimeSpan timeout, TimeSpan elapsed, TimeSpan handover)
     {
         if (timeout == Timeout.InfiniteTimeSpan)
         {
-            return Of(LongTimeout, TimeSpan.Zero);
+            return Of(LongTimeout, TimeSpan.Zero, handover);
         }
 
         // A peer deactivates its grains after at most three quarters of the timeout: its services may take one half, and its
         // hooks take half of the rest. The last tenth is kept for this silo's own stop.
-        return new(ShutdownClock.FindHookLimit(timeout, elapsed), timeout - elapsed - (timeout / 10));
+        return new(
+            Alone: GrainDrainTimeout - Min(handover, HandoverTimeout),
+            Hooks: ShutdownClock.FindHookLimit(timeout, elapsed),
+            Grains: timeout - elapsed - (timeout / 10));
     }
+
+    /// <summary>Returns the time that remains if another silo is stopping too, or null if the stage keeps its deadline.</summary>
+    public TimeSpan? FindExtension(TimeSpan elapsed) => Grains > Alone && Grains > elapsed ? Grains - elapsed : null;
+
+    private static TimeSpan Min(TimeSpan first, TimeSpan second) => new(Math.Min(first.Ticks, second.Ticks));
 }

@@ -92,7 +92,7 @@ internal sealed class NodeLifecycle(
             await reconciler.AwaitHandoverAsync(timeout.Token);
         }
 
-        HandoverTime = new(Math.Min(TimeProvider.System.GetElapsedTime(started).Ticks, ShutdownSchedule.HandoverTimeout.Ticks));
+        HandoverTime = TimeProvider.System.GetElapsedTime(started);
     }
 
     private async Task LeaveAsync(CancellationToken cancellationToken)

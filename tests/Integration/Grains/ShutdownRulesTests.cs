@@ -65,17 +65,33 @@ public sealed class ShutdownRulesTests
 
         foreach (var elapsed in new[] { TimeSpan.Zero, timeout / 2, latestPeer })
         {
-            var limits = ShutdownSchedule.Of(timeout, elapsed);
+            var limits = ShutdownSchedule.Of(timeout, elapsed, TimeSpan.Zero);
 
             Assert.InRange(elapsed + limits.Grains, latestPeer * 1.1, timeout * 0.95);
             Assert.InRange(elapsed + limits.Hooks, timeout / 2, elapsed + (limits.Grains * 0.9));
         }
     }
 
+    [Theory]
+    [InlineData(30, 0, 20, 10, 27)]
+    [InlineData(30, 16, 5, 2.5, 11)]
+    [InlineData(10, 0, 20, 5, null)]
+    public void Schedule_AfterTheHandover_IsExtendedOnlyWithinTheHostsTimeout(
+        int timeout, int handover, int alone, double delay, int? extended)
+    {
+        var used = TimeSpan.FromSeconds(handover);
+
+        var limits = ShutdownSchedule.Of(TimeSpan.FromSeconds(timeout), used, used);
+
+        Assert.Equal((alone, delay), (limits.Alone.TotalSeconds, limits.Delay.TotalSeconds));
+        Assert.Equal(extended, limits.FindExtension(TimeSpan.Zero)?.TotalSeconds);
+        Assert.Null(limits.FindExtension(limits.Grains));
+    }
+
     [Fact]
     public void Limits_InfiniteTimeout_AreLongButFinite()
     {
-        var limits = ShutdownSchedule.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1));
+        var limits = ShutdownSchedule.Of(Timeout.InfiniteTimeSpan, TimeSpan.FromHours(1), TimeSpan.Zero);
 
         Assert.InRange(limits.Hooks, TimeSpan.FromMinutes(1), limits.Grains);
         Assert.InRange(limits.Grains, TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));

@@ -79,11 +79,9 @@ internal sealed partial class StoreShutdown(
     // Only the host's token reaches the grains, because those that do not use a store may take longer.
     private async Task DrainAsync(CancellationTokenSource timeout, CancellationToken hostDeadline)
     {
-        var limits = ShutdownSchedule.Of(clock.Timeout, clock.Elapsed);
-        var ownLimit = ShutdownSchedule.GrainDrainTimeout - stages.HandoverTime;
-        timeout.CancelAfter(ownLimit);
-        var longestDelay = TimeSpan.FromTicks(Math.Min(ownLimit.Ticks / 2, limits.Hooks.Ticks));
-        var rules = await WaitWhileAsync(now => now.MustDelayDrain(Elapsed, longestDelay));
+        var limits = ShutdownSchedule.Of(clock.Timeout, clock.Elapsed, stages.HandoverTime);
+        timeout.CancelAfter(limits.Alone);
+        var rules = await WaitWhileAsync(now => now.MustDelayDrain(Elapsed, limits.Delay));
         if (!rules.MustDrain)
         {
             return;
@@ -108,8 +106,7 @@ internal sealed partial class StoreShutdown(
             while (true)
             {
                 var now = await SurveyAsync(timeout.Token);
-                var extension = limits.Grains - Elapsed;
-                if (_overlapsAnotherStop && limits.Grains > ownLimit && extension > TimeSpan.Zero)
+                if (_overlapsAnotherStop && limits.FindExtension(Elapsed) is { } extension)
                 {
                     timeout.CancelAfter(extension);
                 }
