@@ -7,6 +7,9 @@ namespace Doozer.Silo;
 /// A writer that never waits for its destination, so that a stalled log collector cannot stop a node. A dedicated thread forwards
 /// the text. Lines that do not fit into the queue are dropped and counted, and a notice marks the gap.
 /// </summary>
+/// <remarks>
+/// The console logger's <c>DropWrite</c> mode has no counter for <c>doozer_log_dropped_total</c>, and limits messages, not bytes.
+/// </remarks>
 internal sealed class QueuedLog : TextWriter
 {
     /// <summary>The limit of the queued text, which takes 1 MiB.</summary>

@@ -143,7 +143,7 @@ public sealed class EncryptionKeys
     {
         var keys = new List<EncryptionKey>();
 
-        // Concatenated files have a byte order mark before each key.
+        // Concatenated files have a byte order mark before each key, and StreamReader removes only the first.
         foreach (var item in SettingText.SplitList(text.Replace('\uFEFF', ' ')))
         {
             if (!Base64Url.IsValid(item, out var length) || length != EncryptionKey.KeyBytes)

@@ -7,7 +7,8 @@ internal static class EncryptedValue
 {
     public const string Prefix = "doozer:jwe:";
 
-    // Editors and PowerShell add a byte order mark to a value that was saved in a file.
+    // Editors and PowerShell add a byte order mark to a value that was saved in a file. Without these forms, its ciphertext
+    // would be read as a plain value. A StreamReader would allocate for every value, which is usually not text.
     private static readonly byte[][] Prefixes =
     [
         Encoding.ASCII.GetBytes(Prefix),

@@ -37,8 +37,8 @@ internal static class SettingFormat
     /// </summary>
     public static string TextOf(ReadOnlyMemory<byte> value)
     {
-        // The UTF-8 and UTF-16 byte order marks begin with these bytes. Other text that does is decoded correctly too.
-        var text = value.Span is [0xEF or 0xFE or 0xFF, ..] ? Decode(value) : Encoding.UTF8.GetString(value.Span);
+        using var reader = new StreamReader(new MemoryStream(value.ToArray()), bufferSize: 256);
+        var text = reader.ReadToEnd();
         return text.EndsWith("\r\n", StringComparison.Ordinal) ? text[..^2] : text.EndsWith('\n') ? text[..^1] : text;
     }
 
@@ -47,11 +47,4 @@ internal static class SettingFormat
     /// </summary>
     public static byte[] ValueOf(string text) =>
         Encoding.UTF8.GetBytes($"{(text.StartsWith('\uFEFF') ? "\uFEFF" : "")}{text}{(text.EndsWith('\n') ? "\n" : "")}");
-
-    private static string Decode(ReadOnlyMemory<byte> value)
-    {
-        using var reader = new StreamReader(
-            new MemoryStream(value.ToArray()), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
-        return reader.ReadToEnd();
-    }
 }

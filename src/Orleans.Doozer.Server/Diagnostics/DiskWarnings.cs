@@ -38,6 +38,9 @@ internal static class DiskWarnings
     /// <summary>
     /// Returns a warning if the directory's disk is not mounted, so that the path does not hold the node's data.
     /// </summary>
+    /// <remarks>
+    /// <see cref="DriveInfo"/> lists only mounted disks, and only the shipped systemd unit has <c>RequiresMountsFor=</c>.
+    /// </remarks>
     public static IEnumerable<string> OfUnmounted(string? directory)
     {
         try

@@ -87,6 +87,7 @@ function protectedHeader(stored) {
 
 /**
  * Returns the start of a value as text, without a byte order mark.
+ * The clients also decrypt values in UTF-16, which TextDecoder does not detect.
  * @param {Uint8Array} stored
  */
 function headText(stored) {

@@ -6,7 +6,7 @@ import { ask } from '../../lib/question.js';
 import { visible } from '../../lib/visible.js';
 
 /**
- * Returns the parser's complaint, or null for valid JSON. A byte order mark is ignored, as .NET ignores it.
+ * Returns the parser's complaint, or null for valid JSON. .NET ignores a byte order mark, which JSON.parse rejects.
  * @param {string} text
  * @returns {string | null}
  */
