@@ -1,35 +1,52 @@
-using HdrHistogram;
+using System.Numerics;
 
 namespace Orleans.Doozer.Viewer.Feeds;
 
-/// <summary>A thread-safe histogram of one second's latencies, from a microsecond to five minutes.</summary>
+/// <summary>A histogram of one second's latencies, with eight buckets per power of two, from a microsecond to a few minutes.
+/// Recording is thread-safe, lock-free and allocation-free.</summary>
 internal sealed class LatencyWindow
 {
-    private const long MaxTicks = 5 * TimeSpan.TicksPerMinute;
-
-    private readonly LongHistogram _ticks = new(MaxTicks, numberOfSignificantValueDigits: 2);
-    private readonly Lock _lock = new();
+    private const int StepsPerDouble = 8;
+    private const int Doublings = 28;
+    private readonly long[] _counts = new long[(StepsPerDouble * Doublings) + 1];
 
     public void Add(double seconds)
     {
-        var ticks = (long)Math.Clamp(seconds * TimeSpan.TicksPerSecond, TimeSpan.TicksPerMicrosecond, MaxTicks);
-        lock (_lock)
-        {
-            _ticks.RecordValue(ticks);
-        }
+        var micros = (ulong)Math.Clamp(seconds * 1e6 * StepsPerDouble, StepsPerDouble, (double)(1UL << 40));
+        var power = BitOperations.Log2(micros);
+        var step = (int)(micros >> (power - 3)) & (StepsPerDouble - 1);
+        Interlocked.Increment(ref _counts[Math.Min(((power - 3) * StepsPerDouble) + step, _counts.Length - 1)]);
     }
 
     /// <summary>Returns the count, p50 and p99 (in milliseconds) since the last call, and resets the histogram.</summary>
     public (long Count, double? P50, double? P99) Take()
     {
-        lock (_lock)
+        Span<long> counts = stackalloc long[_counts.Length];
+        long total = 0;
+        for (var i = 0; i < counts.Length; i++)
         {
-            var result = (_ticks.TotalCount, GetPercentile(50), GetPercentile(99));
-            _ticks.Reset();
-            return result;
+            counts[i] = Interlocked.Exchange(ref _counts[i], 0);
+            total += counts[i];
         }
+
+        return (total, Percentile(counts, total, 0.50), Percentile(counts, total, 0.99));
     }
 
-    private double? GetPercentile(double percent) =>
-        _ticks.TotalCount == 0 ? null : TimeSpan.FromTicks(_ticks.GetValueAtPercentile(percent)).TotalMilliseconds;
+    private static double? Percentile(ReadOnlySpan<long> counts, long total, double share)
+    {
+        var rank = (long)Math.Ceiling(total * share);
+        for (var i = 0; i < counts.Length && total > 0; i++)
+        {
+            rank -= counts[i];
+            if (rank <= 0)
+            {
+                // The result is the midpoint of the bucket.
+                var from = (1 << (i / StepsPerDouble)) * (1.0 + ((i % StepsPerDouble) / (double)StepsPerDouble));
+                var width = (1 << (i / StepsPerDouble)) / (double)StepsPerDouble;
+                return Math.Round((from + (width / 2)) / 1000, 4);
+            }
+        }
+
+        return null;
+    }
 }
