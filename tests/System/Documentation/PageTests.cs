@@ -53,9 +53,7 @@ public sealed partial class PageTests
     [Fact]
     public void Index_Links_IncludeEveryPageOfTheManual()
     {
-        // A moved page leaves a pointer if released packages link to it. The index lists only the new page.
-        var manual = Manual.Pages.Where(page => page.StartsWith(Manual.PathOf("docs"), StringComparison.Ordinal)
-            && !Manual.Read(page).Contains("This page has moved to", StringComparison.Ordinal));
+        var manual = Manual.Pages.Where(page => page.StartsWith(Manual.PathOf("docs"), StringComparison.Ordinal));
         var index = Manual.PathOf("docs/README.md");
 
         Assert.Equal([index], manual.Except(LinksOf(index).Select(link => link.File)));

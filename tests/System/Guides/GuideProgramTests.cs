@@ -18,8 +18,8 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
     // These guides start with an AppHost, with shell commands or with a test.
     private static readonly string[] OtherGuides = ["aspire", "secrets", "testing", "versions"];
 
-    // These pages only point to the section of the reference that has their program.
-    private static readonly Dictionary<string, (string Page, string Heading)> MovedGuides = new()
+    // These sections of the reference also start with a whole program.
+    private static readonly Dictionary<string, (string Page, string Heading)> ReferenceSections = new()
     {
         ["clustering"] = ("docs/reference/custom-hosting.md", "Clustering without a database"),
         ["directory-grains"] = ("docs/reference/directory-grains.md", "Subscribe"),
@@ -28,7 +28,7 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
     };
 
     public static TheoryData<string> Guides => [.. Directory.GetFiles(Manual.PathOf("docs/guides"), "*.md")
-        .Select(page => Path.GetFileNameWithoutExtension(page)).Except(OtherGuides)];
+        .Select(page => Path.GetFileNameWithoutExtension(page)).Except(OtherGuides).Concat(ReferenceSections.Keys)];
 
     [Theory]
     [MemberData(nameof(Guides))]
@@ -48,8 +48,8 @@ public sealed partial class GuideProgramTests(PackageFolder folder) : IClassFixt
         }
     }
 
-    private static string TextOf(string guide) => MovedGuides.TryGetValue(guide, out var moved)
-        ? Manual.Section(moved.Page, moved.Heading)
+    private static string TextOf(string guide) => ReferenceSections.TryGetValue(guide, out var section)
+        ? Manual.Section(section.Page, section.Heading)
         : Manual.Read($"docs/guides/{guide}.md");
 
     private static string[] PackagesOf(string guide) => guide switch
