@@ -1,6 +1,6 @@
 namespace Orleans.Doozer.SystemTests.Drills;
 
-// These are the samples of tests/README.md.
+// These are the samples of tests/System/README.md.
 internal static partial class Catalog
 {
     public static Drill Pauses(DrillOptions options) => new("pauses", "Pauses the leader or a follower under load.")
