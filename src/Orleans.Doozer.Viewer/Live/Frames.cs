@@ -2,7 +2,7 @@ using Orleans.Doozer.Viewer.Api;
 
 namespace Orleans.Doozer.Viewer.Live;
 
-/// <summary>Any message that a page can send. http-feeds.md lists the fields of each message type.</summary>
+/// <summary>Any message that a page can send. README.md lists the fields of each message type.</summary>
 internal sealed record PageMessage(
     string? Type, string? Id, string? Glob, long? From, string? Mode, string[]? Directories, string[]? On, bool? Values,
     bool? IgnoreCase);

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Clustering.Tests.Identity;
 /// A node is described by words. The first is its cluster's ID, in which "r7" is a restore of epoch 7 over the node list. The
 /// others name what differs from a serving member of three nodes with a quorum. Commas separate peers. A node that is
 /// "alone" is a lone cluster, or a provisional one if it was restored. A starting provisional node reports no quorum, so its
-/// peers see it as "minority". The rules are in docs/internals/cluster-identity.md.
+/// peers see it as "minority". The rules are in src/Orleans.Doozer.Consensus/Identity/README.md.
 /// </remarks>
 public sealed class MeetingRuleTests
 {
