@@ -110,9 +110,9 @@ public static class ScheduledJobExtensions
     }
 
     /// <summary>
-    /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, exceeds its
-    /// time limit, is more than a minute late or has another process's schedule, or if the cluster is unreachable or would reject
-    /// a job's writes.
+    /// Adds a health check that is degraded, and never unhealthy, if a job of this process failed in its last run, has two
+    /// recent failures that no retry repaired, exceeds its time limit, is more than a minute late or has another process's
+    /// schedule. It is also degraded if the cluster is unreachable or would reject a job's writes.
     /// </summary>
     public static IHealthChecksBuilder AddDoozerJobs(
         this IHealthChecksBuilder builder, string name = "doozer-jobs", IEnumerable<string>? tags = null)

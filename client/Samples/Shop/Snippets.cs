@@ -6,7 +6,7 @@ namespace Shop;
 /// <summary>Code samples of the manual that the shop does not use, kept here so that they compile.</summary>
 internal static class Snippets
 {
-    /// <summary>README's program without Orleans.</summary>
+    /// <summary>The example in the client package's README.</summary>
     public static async Task GreetAsync()
     {
         await using var doozer = DoozerClient.Connect("doozer:?ca=127.0.0.1:8046");
