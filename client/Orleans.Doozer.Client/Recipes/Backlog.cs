@@ -19,7 +19,9 @@ public sealed class Backlog(IDoozer doozer, string directory)
         doozer.Transaction().Append(directory, item).CommitAsync(cancellationToken);
 
     /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
-    /// <remarks>Concurrent calls through one client are served in order. Different clients compete for each item.</remarks>
+    /// <remarks>
+    /// Concurrent calls through one client are served in order, until one of them fails. Different clients compete for each item.
+    /// </remarks>
     /// <param name="cancellationToken">
     /// Cancels the wait. If the call is already deleting an item, it awaits the outcome for up to the request timeout, and
     /// returns that item. A call that throws <see cref="OperationCanceledException"/> has removed nothing.

@@ -4,53 +4,80 @@ namespace Orleans.Doozer;
 internal sealed class Turns
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, (SemaphoreSlim Turn, int Calls)> _queues = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CallQueue> _queues = new(StringComparer.Ordinal);
 
     /// <summary>Runs a call after the earlier ones of its key. The token cancels only the wait for them.</summary>
     public async Task<T> RunAsync<T>(string key, Func<Task<T>> call, CancellationToken cancellationToken)
     {
-        var turn = Join(key);
+        var queue = Join(key);
         try
         {
-            await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await queue.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
                 return await call().ConfigureAwait(false);
             }
+            catch (DoozerException)
+            {
+                // In an outage, each call would otherwise add its timeout to the wait of the next.
+                ReleaseAll(key, queue);
+                throw;
+            }
             finally
             {
-                turn.Release();
+                queue.Release();
             }
         }
         finally
         {
-            Leave(key);
+            Leave(key, queue);
         }
     }
 
-    private SemaphoreSlim Join(string key)
+    private CallQueue Join(string key)
     {
         lock (_lock)
         {
-            var (turn, calls) = _queues.GetValueOrDefault(key);
-            _queues[key] = (turn ?? new SemaphoreSlim(1), calls + 1);
-            return _queues[key].Turn;
-        }
-    }
-
-    private void Leave(string key)
-    {
-        lock (_lock)
-        {
-            var (turn, calls) = _queues[key];
-            if (calls > 1)
+            if (!_queues.TryGetValue(key, out var queue))
             {
-                _queues[key] = (turn, calls - 1);
-                return;
+                queue = new();
+                _queues.Add(key, queue);
             }
 
-            _queues.Remove(key);
-            turn.Dispose();
+            queue.Calls++;
+            return queue;
         }
+    }
+
+    /// <summary>Lets the waiting calls run concurrently. Later calls form a new queue.</summary>
+    private void ReleaseAll(string key, CallQueue queue)
+    {
+        lock (_lock)
+        {
+            if (TryRemove(key, queue))
+            {
+                queue.Release(queue.Calls);
+            }
+        }
+    }
+
+    private void Leave(string key, CallQueue queue)
+    {
+        lock (_lock)
+        {
+            queue.Calls--;
+            if (queue.Calls == 0)
+            {
+                TryRemove(key, queue);
+                queue.Dispose();
+            }
+        }
+    }
+
+    private bool TryRemove(string key, CallQueue queue) => _queues.GetValueOrDefault(key) == queue && _queues.Remove(key);
+
+    private sealed class CallQueue() : SemaphoreSlim(1)
+    {
+        public int Calls { get; set; }
     }
 }

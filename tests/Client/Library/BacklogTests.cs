@@ -79,6 +79,19 @@ public sealed class BacklogTests : IDisposable
         Assert.Equal(1, downloaded);
     }
 
+    [Fact]
+    public async Task Takes_InAnOutage_AllFailWithinTwoTimeouts()
+    {
+        _store.OnWalk = _ => new(new(DoozerErrorCode.Unavailable, "no majority", default, 0), [], More: false);
+        var started = _time.GetUtcNow();
+
+        var takes = Enumerable.Range(0, 6).Select(_ => new Backlog(_client, "/mail").TakeAsync()).ToList();
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => _time.RunAsync(Task.WhenAll(takes)));
+
+        Assert.All(takes, take => Assert.True(take.IsFaulted));
+        Assert.InRange(_time.GetUtcNow() - started, TimeSpan.Zero, 2.5 * new DoozerClientOptions().RequestTimeout);
+    }
+
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()
     {
         var taking = new Backlog(_client, "/mail").TakeAsync(_timeout.Token);
