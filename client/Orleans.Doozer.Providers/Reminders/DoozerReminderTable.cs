@@ -10,7 +10,7 @@ internal sealed partial class DoozerReminderTable(
 {
     private const long ReportIntervalMs = 5_000;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
-    private readonly ReminderWriter _writer = new(doozer, files, time);
+    private readonly SharedCommits _commits = new(doozer, time);
     private readonly CancellationTokenSource _stop = new();
     private volatile bool _hasReadRange;
     private long _nextReportMs;
@@ -54,8 +54,12 @@ internal sealed partial class DoozerReminderTable(
             ? Read([file]).Reminders.SingleOrDefault()
             : null;
 
-    public async Task<string?> UpsertRow(ReminderEntry entry) =>
-        (await _writer.WriteAsync(entry).ConfigureAwait(false)).ToString();
+    public async Task<string?> UpsertRow(ReminderEntry entry)
+    {
+        var write = new DoozerWrite(WriteKind.Set, files.Of(entry.GrainId, entry.ReminderName), ReminderFiles.Format(entry));
+        var revision = await _commits.TryWriteAsync(write).ConfigureAwait(false);
+        return revision.ToString();
+    }
 
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag)
     {

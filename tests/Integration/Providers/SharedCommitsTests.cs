@@ -7,18 +7,18 @@ using Orleans.Doozer.Integration.Tests;
 
 namespace Orleans.Doozer.Providers.Tests;
 
-/// <summary>Tests registrations that share a transaction. The first commits wait, so that later registrations must.</summary>
+/// <summary>Tests writes that share a transaction. The first commits wait, so that later writes must.</summary>
 [Trait(Tier.Name, Tier.Ci)]
-public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<SingleNode>
+public sealed class SharedCommitsTests(SingleNode shared) : IClassFixture<SingleNode>
 {
     private const int Count = 400;
     private const string ContextKey = "parity";
-    private readonly ReminderFiles _files = new(shared.NewName());
+    private readonly string _directory = $"/{shared.NewName()}";
 
     [Fact]
-    public async Task Registrations_AtOnce_ShareTransactionsAndGetTheRevisionsOfTheirFiles()
+    public async Task Writes_AtOnce_ShareTransactionsAndGetTheRevisionsOfTheirFiles()
     {
-        var (store, writes) = RegisterAll();
+        var (store, writes) = WriteAll();
 
         var revisions = await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
 
@@ -32,12 +32,31 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
     }
 
     [Fact]
-    public async Task Registration_RejectedInASharedTransaction_FailsAlone()
+    public async Task Writes_WithDifferentConditions_AreMadeOnlyIfTheirOwnHolds()
+    {
+        var guard = _directory + "/guard";
+        var current = await shared.Client.SetAsync(guard, "", Revision.Clobber);
+
+        var (store, writes) = WriteAll(conditionOf: i => new(guard, CompareKind.At, i % 2 == 0 ? current : current.Next));
+
+        var revisions = await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
+        for (var i = 0; i < Count; i++)
+        {
+            var file = await shared.Client.GetAsync(PathOf(i));
+            Assert.Equal(i % 2 == 0, file is not null);
+            Assert.Equal(file?.Revision, revisions[i]);
+        }
+
+        Assert.InRange(store.Commits.Count, 2, Count / 2);
+    }
+
+    [Fact]
+    public async Task Write_RejectedInASharedTransaction_FailsAlone()
     {
         const int Rejected = Count / 2;
         await shared.Client.SetAsync(PathOf(Rejected) + "/below", "", Revision.Clobber);
 
-        var (store, writes) = RegisterAll();
+        var (store, writes) = WriteAll();
 
         var error = await Assert.ThrowsAnyAsync<DoozerException>(() => writes[Rejected].WaitAsync(TestTimes.Hang));
         Assert.Equal(DoozerErrorCode.IsDirectory, error.Code);
@@ -51,12 +70,12 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
     }
 
     [Fact]
-    public async Task Registrations_WhoseSumExceedsTheValueLimit_AllSucceed()
+    public async Task Writes_WhoseSumExceedsTheValueLimit_AllSucceed()
     {
         await using var cluster = await TestCluster.StartAsync(
             nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxValueBytes = 1024);
 
-        var (store, writes) = RegisterAll(target: cluster.Client);
+        var (store, writes) = WriteAll(target: cluster.Client);
 
         Assert.Distinct(await Task.WhenAll(writes).WaitAsync(TestTimes.Hang));
         Assert.Contains(store.Commits, commit => commit.Transaction.Then.Sum(write => write.Value.Length) > 1024);
@@ -66,11 +85,11 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
     [InlineData(DoozerErrorCode.Unavailable, 0)]
     [InlineData(DoozerErrorCode.OutcomeUnknown, 0)]
     [InlineData(DoozerErrorCode.LimitExceeded, 250)]
-    public async Task Registrations_InAnOutageOrOverload_AllFailWithoutAnotherAttempt(DoozerErrorCode code, int retryAfterMs)
+    public async Task Writes_InAnOutageOrOverload_AllFailWithoutAnotherAttempt(DoozerErrorCode code, int retryAfterMs)
     {
         var reply = new WriteReply(code, "try again later", default, 0) { RetryAfterMs = retryAfterMs };
 
-        var (store, writes) = RegisterAll(ErrorMessages.CreateException(reply, new([], [], [])));
+        var (store, writes) = WriteAll(ErrorMessages.CreateException(reply, new([], [], [])));
 
         foreach (var write in writes)
         {
@@ -84,10 +103,10 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Registrations_WithDifferentContexts_AreCommittedInTheirOwn(bool suppressesFlow)
+    public async Task Writes_WithDifferentContexts_AreCommittedInTheirOwn(bool suppressesFlow)
     {
         var flow = suppressesFlow ? ExecutionContext.SuppressFlow() : default;
-        var (store, writes) = RegisterAll(prepare: i => RequestContext.Set(ContextKey, i % 2));
+        var (store, writes) = WriteAll(prepare: i => RequestContext.Set(ContextKey, i % 2));
         flow.Dispose();
 
         await Task.WhenAll(writes).WaitAsync(TestTimes.Hang);
@@ -99,9 +118,9 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
     }
 
     [Fact]
-    public async Task Registrations_InDifferentUnsampledTraces_ShareTransactionsThatStayUnsampled()
+    public async Task Writes_InDifferentUnsampledTraces_ShareTransactionsThatStayUnsampled()
     {
-        var (store, writes) = RegisterAll(prepare: _ =>
+        var (store, writes) = WriteAll(prepare: _ =>
         {
             Activity.Current = null;
             new Activity("unsampled").Start();
@@ -113,22 +132,21 @@ public sealed class ReminderWriterTests(SingleNode shared) : IClassFixture<Singl
         Assert.All(store.Commits, commit => Assert.True(commit.Activity is { Recorded: false }));
     }
 
-    private static GrainId GrainOf(int index) => GrainId.Parse($"cart/{index}");
+    private string PathOf(int index) => $"{_directory}/{index}";
 
-    private string PathOf(int index) => _files.Of(GrainOf(index), "tick");
-
-    private (HeldStore Store, List<Task<Revision>> Writes) RegisterAll(
-        Exception? failure = null, Action<int>? prepare = null, IDoozer? target = null)
+    private (HeldStore Store, List<Task<Revision?>> Writes) WriteAll(
+        Exception? failure = null, Action<int>? prepare = null, IDoozer? target = null,
+        Func<int, DoozerCompare?>? conditionOf = null)
     {
         var proxy = DispatchProxy.Create<IDoozer, HeldStore>();
         var store = (HeldStore)proxy;
         store.Target = target ?? shared.Client;
-        var writer = new ReminderWriter(proxy, _files, new FakeTimeProvider());
-        var writes = new List<Task<Revision>>();
+        var commits = new SharedCommits(proxy, new FakeTimeProvider());
+        var writes = new List<Task<Revision?>>();
         for (var i = 0; i < Count; i++)
         {
             prepare?.Invoke(i);
-            writes.Add(writer.WriteAsync(new() { GrainId = GrainOf(i), ReminderName = "tick" }));
+            writes.Add(commits.TryWriteAsync(new(WriteKind.Set, PathOf(i), new byte[100]), conditionOf?.Invoke(i)));
         }
 
         store.Released.SetResult(failure);
