@@ -56,10 +56,7 @@ public static class EmbeddedDoozerExtensions
         var defaults = new ConfigureNamedOptions<DoozerGrainStorageOptions>(name: null, options =>
         {
             options.Encrypt = encoding.Encrypt;
-            if (encoding.Compress is { } isOn)
-            {
-                options.Compress = isOn;
-            }
+            options.Compress = encoding.Compress;
         });
 
         // A storage's own options must win, even if it was added earlier.

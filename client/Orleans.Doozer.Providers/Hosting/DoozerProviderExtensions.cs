@@ -153,7 +153,7 @@ public static class DoozerProviderExtensions
                 Messages = provider.GetRequiredService<Serializer>(),
                 Rejections = new(storage, logger, DoozerClock.Of(provider)),
                 Codec = ValueCodec.Create(options.EncryptionKeys),
-                Compress = options.Compress,
+                Compress = options.Compress ?? !options.Encrypt,
                 Encrypt = options.Encrypt,
             };
         });

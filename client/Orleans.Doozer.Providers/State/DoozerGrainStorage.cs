@@ -279,7 +279,7 @@ internal sealed class DoozerGrainStorage(
         try
         {
             var plain = serializer.SerializeToBytes(state);
-            var value = Codec.Encode(path, plain, Compress, Encrypt, out var encoding);
+            var value = Codec.Encode(path, plain, ShouldCompress(plain.Span), Encrypt, out var encoding);
             known = new(plain.Span, encoding);
             return value;
         }
@@ -297,6 +297,10 @@ internal sealed class DoozerGrainStorage(
                 "Change the state's classes or the storage's serializer.");
         }
     }
+
+    // A large state is always compressed, because it may fit only in that form.
+    private bool ShouldCompress(ReadOnlySpan<byte> plain) =>
+        Compress && (plain.Length > StateSize.LimitOf(doozer) / 2 || !Gzip.SeemsDense(plain));
 
     private OrleansException ReportSerializerFailure(
         GrainId grainId, Exception cause, bool isSecret, string failure, string remedy)

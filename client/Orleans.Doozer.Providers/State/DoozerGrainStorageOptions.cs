@@ -8,8 +8,6 @@ namespace Orleans.Hosting;
 /// <summary>Configures a Doozer grain storage provider.</summary>
 public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOptions
 {
-    private bool? _compress;
-
     /// <summary>Gets or sets the state serializer. The default is the serializer registered under the storage's name, or else
     /// Orleans' JSON serializer.</summary>
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
@@ -23,13 +21,9 @@ public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOption
     public bool Encrypt { get; set; }
 
     /// <summary>Gets or sets whether states are compressed when they are written. Plain and compressed states are always
-    /// readable. The default is true unless <see cref="Encrypt"/> is, because a compressed size can reveal a secret.</summary>
-    public bool Compress
-    {
-        // The configuration binder assigns each getter's value in the order of declaration, so Encrypt must come first.
-        get => _compress ?? !Encrypt;
-        set => _compress = value;
-    }
+    /// readable. The default, null, compresses unless <see cref="Encrypt"/> is set, because a compressed size can reveal a
+    /// secret.</summary>
+    public bool? Compress { get; set; }
 
     /// <summary>Gets or sets the keys that encrypt and decrypt states. The default, null, uses <c>DOOZER_ENCRYPTION_KEY</c> or
     /// <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>

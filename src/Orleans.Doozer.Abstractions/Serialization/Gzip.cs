@@ -20,6 +20,16 @@ internal static class Gzip
 
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
 
+    /// <summary>
+    /// Estimates from a sample whether a value has few repetitions, as an image in Base64 does. Compressing such a value takes
+    /// longer than writing it, and saves at most a quarter. A value that is too short for a cheap sample is never dense.
+    /// </summary>
+    public static bool SeemsDense(ReadOnlySpan<byte> value)
+    {
+        const int SampleBytes = SmallBytes - 1;
+        return value.Length >= 4 * SmallBytes && Compress(value.Slice(value.Length / 2, SampleBytes)).Length >= SampleBytes;
+    }
+
     /// <summary>Compresses a value, unless it is tiny or does not shrink.</summary>
     public static ReadOnlyMemory<byte> CompressIfSmaller(ReadOnlyMemory<byte> value)
     {

@@ -31,22 +31,36 @@ public sealed class DefaultEncodingTests
 
         void Configure(DoozerGrainStorageOptions storage)
         {
-            if (compress is { } isOn)
-            {
-                storage.Compress = isOn;
-            }
-
+            storage.Compress = compress;
             storage.Encrypt = encrypt;
             storage.EncryptionKeys = keys;
         }
     }
 
     [Fact]
-    public void Options_AreBoundToASectionThatEncrypts_DoNotCompress()
+    public void Options_AreBoundToASectionWithoutCompress_KeepTheDefault()
     {
-        var options = new ConfigurationBuilder().AddCommandLine(["Encrypt=true"]).Build().Get<DoozerGrainStorageOptions>();
+        var options = new ConfigurationBuilder().AddCommandLine(["Store=default"]).Build().Get<DoozerGrainStorageOptions>();
 
-        Assert.False(options!.Compress);
+        Assert.Null(options!.Compress);
+    }
+
+    [Theory]
+    [Trait(Tier.Name, Tier.Ci)]
+    [InlineData(20_000, false)]
+    [InlineData(900_000, true)]
+    public async Task State_HasRandomBytes_IsCompressedOnlyIfItMayNotFit(int length, bool isCompressed)
+    {
+        var photo = new byte[length];
+        new Random(length).NextBytes(photo);
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorage("photos"));
+
+        await cluster.Node(0).Silo.ServiceProvider.GetRequiredKeyedService<IGrainStorage>("photos")
+            .WriteStateAsync("state", GrainId.Parse("photo/1"), new GrainState<byte[]>(photo));
+
+        var file = await cluster.Client.WalkAsync("/grain/*/photos/**").SingleAsync();
+        Assert.Equal(isCompressed, ValueCodec.IsCompressed(file.Value.Span));
     }
 
     [Fact]

@@ -97,4 +97,16 @@
     <Target>M:Orleans.Hosting.DoozerClusteringExtensions.UseDoozerClustering(Orleans.Hosting.ISiloBuilder,Orleans.Doozer.Clustering.RegisterNode,Orleans.Doozer.Clustering.DoozerTableOptions)</Target>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
+  <!-- The changelog has the step "Grain state is compressed by default". -->
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.get_Compress</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step "Grain state is compressed by default". -->
+  <Suppression>
+    <DiagnosticId>CP0002</DiagnosticId>
+    <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.set_Compress(System.Boolean)</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
 </Suppressions>
