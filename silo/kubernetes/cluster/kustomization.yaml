@@ -24,7 +24,6 @@ configMapGenerator:
     literals:
       - CLUSTER_DOMAIN=cluster.local
       - DOOZER_VOTERS=3
-      # Before you upgrade a cluster that lacks this setting, read "Self-replacement" in docs/reference/earlier-versions.md.
       - DOOZER_REPLACE_DAMAGED=true
 # To change the size later, follow "Enlarge the volumes" in docs/operations/kubernetes-runbooks.md. The class cannot change.
 patches:
