@@ -21,9 +21,12 @@ internal enum MarkUrgency
 internal static class MarkRoom
 {
     /// <summary>The percentage above the limit of events at which early marks are rejected.</summary>
-    public const int EarlyPercent = 5;
+    public const int EarlyPercent = 3;
 
-    /// <summary>The amount by which urgent marks may exceed an access token's quota.</summary>
+    /// <summary>The percentage above the limit of events at which a commit with an urgent mark can no longer publish.</summary>
+    public const int PublicationPercent = 5;
+
+    /// <summary>The amount by which urgent marks and moves to <c>failed</c> may exceed an access token's quota.</summary>
     public const long QuotaBytes = 256 << 10;
 
     public const int UrgentBatches = 16;

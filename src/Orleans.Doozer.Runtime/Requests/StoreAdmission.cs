@@ -23,16 +23,18 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
     /// <summary>Returns why a store of the given size rejects a transaction, or null if the leader is to decide.</summary>
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
+        var urgency = host.Machine?.Current is { } view ? MarkRoom.UrgencyOf(transaction, view) : MarkUrgency.NoMark;
+
         // A backlog of stream events grows while a consumer fails. It must leave room for state, also that of access tokens.
-        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full && AddsEvents(transaction))
+        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full
+            && full.Percent >= EventPercentOf(full, urgency) && AddsEvents(transaction))
         {
             return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
-                + $"{full.WarningPercent}%; nothing was changed; repair the consumers and retry or discard failed events "
-                + $"('doozer streams' lists the contents of {OrleansFiles.Streams}), or {full.Enlargement}";
+                + $"{EventPercentOf(full, urgency)}%; nothing was changed; repair the consumers and retry or discard failed "
+                + $"events ('doozer streams' lists the contents of {OrleansFiles.Streams}), or {full.Enlargement}";
         }
 
-        if (host.Machine?.Current is { } view && MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Early
-            && await FindNearlyFullAsync().ConfigureAwait(false) is { } marked
+        if (urgency == MarkUrgency.Early && await FindNearlyFullAsync().ConfigureAwait(false) is { } marked
             && marked.Percent >= marked.WarningPercent + MarkRoom.EarlyPercent)
         {
             return $"the store is too full to apply this event before the older ones: it uses {marked.Description}; nothing was "
@@ -78,6 +80,10 @@ internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
         var node = await GetLeaderStatusAsync().ConfigureAwait(false) ?? _status.Read();
         return Describe((node with { MaxBytes = 0 }).Usage.Fullest, $"node {node.Node}");
     }
+
+    // The subscriber that frees the marks of the others may have to publish in order to apply its event.
+    private static int EventPercentOf(StoreCapacity capacity, MarkUrgency urgency) =>
+        capacity.WarningPercent + (urgency == MarkUrgency.Urgent ? MarkRoom.PublicationPercent : 0);
 
     private static bool WritesTombstone(DoozerTransaction transaction) => Array.Exists(transaction.Then, OrleansFiles.IsTombstone);
 

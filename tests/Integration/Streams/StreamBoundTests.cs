@@ -158,7 +158,8 @@ public sealed class StreamBoundTests
     }
 
     [Theory]
-    [InlineData(82_000, true)]
+    [InlineData(81_000, true)]
+    [InlineData(83_000, false)]
     [InlineData(86_000, false)]
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Marks_StoreIsNearlyFull_LeaveTheRestToTheFirstBatchesOfAQueue(int bytes, bool admitsEarlyMarks)
@@ -173,6 +174,56 @@ public sealed class StreamBoundTests
         var early = await store.WriteAsync(new(store.NewRequestId(), marks[^1]), default);
 
         Assert.Equal((DoozerErrorCode.None, admitsEarlyMarks), (urgent.Error, early.Error == DoozerErrorCode.None));
+    }
+
+    [Theory]
+    [InlineData(81_000, true)]
+    [InlineData(83_000, true)]
+    [InlineData(85_000, false)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Commit_StoreIsTooFullForEvents_PublishesOnlyWithAnUrgentMarkAndLeavesRoomForState(int bytes, bool publishes)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
+        var store = cluster.Node(0).Store;
+        var marks = await QueueForMarksAsync(cluster.Client);
+        await cluster.Client.CreateAsync("/state", new byte[bytes]);
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, await PublishWithAsync(marks[^1]));
+        Assert.Equal(publishes ? DoozerErrorCode.None : DoozerErrorCode.LimitExceeded, await PublishWithAsync(marks[^2]));
+
+        async Task<DoozerErrorCode> PublishWithAsync(DoozerTransaction mark)
+        {
+            var commit = new DoozerTransaction([], [new(WriteKind.Append, Batches.Files.QueueOf(1), Event), .. mark.Then], []);
+            return (await store.WriteAsync(new(store.NewRequestId(), commit), default)).Error;
+        }
+    }
+
+    [Theory]
+    [InlineData("shop", 20_000, 20_000, true)]
+    [InlineData("shop", 20_000, 20_001, false)]
+    [InlineData("publisher", 1000, 1000, true)]
+    [InlineData("publisher", 20_000, 20_000, false)]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Move_QuotaIsExhausted_IsAdmittedForAnOwnBatchOrWithinTheReserve(
+        string publisher, int queuedBytes, int failedBytes, bool isAdmitted)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 1);
+        var store = cluster.Node(0).Store;
+        var queued = $"{Batches.Queue}/1";
+        var published = await WriteAsync(publisher, new([], [new(WriteKind.Set, queued, new byte[queuedBytes])], []));
+        await WriteAsync("shop", new([], [new(WriteKind.Set, "/state", new byte[10_000])], []));
+        await cluster.Client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(10_000).Encode());
+        var file = new DoozerEntry(queued, new byte[failedBytes], published.Revision);
+
+        var recorded = await WriteAsync("shop", FailedFiles.CreateMove(Batches.Files, file, Event));
+        var moved = await WriteAsync("shop", FailedFiles.CreateMove(Batches.Files, file, null));
+
+        Assert.Equal(DoozerErrorCode.LimitExceeded, recorded.Error);
+        Assert.Equal(isAdmitted ? DoozerErrorCode.None : DoozerErrorCode.LimitExceeded, moved.Error);
+
+        async Task<WriteReply> WriteAsync(string token, DoozerTransaction transaction) =>
+            await store.WriteAsTokenAsync(token, new(store.NewRequestId(), transaction) { Author = AuthorName.OfToken(token) });
     }
 
     [Fact]

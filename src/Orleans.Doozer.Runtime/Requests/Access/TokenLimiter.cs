@@ -74,6 +74,20 @@ internal sealed class TokenLimiter(
         return (int)Math.Min(WindowPermits, ((bytes * WindowPermits) + window - 1) / window);
     }
 
+    /// <summary>Returns the queued batch of a transaction that only moves it to <c>failed</c>, or null for another.</summary>
+    private static string? FindFailingBatch(DoozerTransaction transaction, StoreView view)
+    {
+        if (transaction is not { Then: [{ Kind: WriteKind.Delete } source, { Kind: WriteKind.Set } target], Else: [] }
+            || StreamPath.TryParse(target.Path) is not { IsFailed: true, IsRecord: false } failed
+            || failed.Queued != source.Path)
+        {
+            return null;
+        }
+
+        var queued = view.Stat(source.Path);
+        return queued.IsFile && queued.Length == target.Value.Length ? source.Path : null;
+    }
+
     /// <summary>A write bypasses the rate only if it deletes an existing file, which it cannot do repeatedly.</summary>
     private WritePriority RatePriorityOf(DoozerTransaction transaction)
     {
@@ -191,8 +205,15 @@ internal sealed class TokenLimiter(
             return null;
         }
 
+        // A stream waits until its batch has moved to 'failed'. If the batch is the token's own, only its path grows.
+        var failing = FindFailingBatch(transaction, view);
+        if (failing is not null && view.Stat(failing).Author == _author)
+        {
+            return null;
+        }
+
         if (used + growth - Math.Min(quota, MarkRoom.QuotaBytes) <= quota
-            && MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Urgent)
+            && (failing is not null || MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Urgent))
         {
             return null;
         }
