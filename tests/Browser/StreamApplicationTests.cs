@@ -60,7 +60,7 @@ public sealed class StreamApplicationTests(Browser browser)
         await user.Expect("batch-failure").ToContainTextAsync("restart its silo");
         await user.Expect("stream-summary").ToContainTextAsync("A subscriber does not answer");
         await Expect(page.Batch("Waiting")).ToBeVisibleAsync();
-        await Expect(page.Batch("Waiting").ExactButton("Discard")).ToBeHiddenAsync();
+        await Expect(page.Batch("Waiting").ExactButton("Discard")).ToBeVisibleAsync();
         await page.SaveScreenshotAsync("on-call-hanging");
         ledger.Answer.SetResult();
         await user.Expect("batch").ToHaveCountAsync(0);

@@ -38,6 +38,21 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
     }
 
     [SkippableFact]
+    public async Task Discard_OfAWaitingBatch_WarnsThatItMayBeHealthyAndOrdersTheSteps()
+    {
+        await using var site = await node.VisitAsync(browser);
+        var page = await site.OpenAsAsync(await site.AddBlockingBatchAsync("hanging", 1, "orders 1", "no answer", "TimedOut"));
+
+        await page.Batch("Waiting").ExactButton("Discard").ClickAsync();
+
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("It may be healthy");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("hang again, and then restart its silo");
+        await page.GetByTestId("agree").ClickAsync();
+        await Expect(page.GetByTestId("repair-result")).ToHaveTextAsync("Discarded 1 batch.");
+        Assert.Empty(site.Faults);
+    }
+
+    [SkippableFact]
     public async Task DiscardAllFailed_ABatchFailsDuringTheConfirmation_KeepsItAndTheQueuedOnes()
     {
         await using var site = await node.VisitAsync(browser);

@@ -6,7 +6,8 @@ namespace Doozer.Cli.Streams;
 internal static class StreamAdvice
 {
     private const string Hang =
-        "if the handler hangs, restarting its silo releases it; a discard does not, because it interrupts no running handler";
+        "if the handler hangs, first discard by its ID any queued batch that would make it hang again, and then restart its "
+        + "silo; a discard alone interrupts no running handler";
 
     /// <summary>Suggests the batch that explains a stream's problem. Unlike a stream's name, its ID is unique.</summary>
     internal static string? AfterList(StreamReport stream, string program)

@@ -15,7 +15,9 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(OrleansInternals.FindRecordStorage(services, store.Provider), store.Provider, store.Time);
 
     private readonly SubscriberCaller _caller = new(services, store.Provider);
-    private readonly SubscriberLocator _locator = new(services.GetRequiredService<IGrainFactory>(), store.Time);
+    private readonly SubscriberLocator _locator =
+        new(services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<IClusterMembershipService>(), store.Time);
+
     private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys, decoder);
     private readonly BacklogMeter _meter = services.GetRequiredService<BacklogMeter>();
 

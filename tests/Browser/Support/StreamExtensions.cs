@@ -20,9 +20,10 @@ internal static class StreamExtensions
         return await site.AddBatchAsync(service, id, stream, "failed/0");
     }
 
-    public static async Task<string> AddBlockingBatchAsync(this Site site, string service, int id, string stream, string text)
+    public static async Task<string> AddBlockingBatchAsync(
+        this Site site, string service, int id, string stream, string text, string cause = "Error")
     {
-        await site.Client.SetAsync($"/orleans-stream/{service}/events/blocked/0/{id:D16}/1", CreateRecord(text));
+        await site.Client.SetAsync($"/orleans-stream/{service}/events/blocked/0/{id:D16}/1", CreateRecord(text, cause));
         return await site.AddBatchAsync(service, id, stream);
     }
 
@@ -34,9 +35,9 @@ internal static class StreamExtensions
         parent.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     /// <summary>Creates a record that has a text in each of its fields.</summary>
-    private static string CreateRecord(string text) => JsonSerializer.Serialize(new
+    private static string CreateRecord(string text, string cause = "Error") => JsonSerializer.Serialize(new
     {
-        failures = new[] { new { cause = "Error", reason = text, subscriber = text, attempts = 5, stackTrace = text } },
+        failures = new[] { new { cause, reason = text, subscriber = text, attempts = 5, stackTrace = text } },
         events = new[] { new { type = text, value = new JsonObject { ["id"] = 9007199254740993, ["note"] = text } } },
     });
 }

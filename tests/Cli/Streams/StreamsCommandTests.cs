@@ -163,7 +163,7 @@ public sealed class StreamsCommandTests : EncryptionTest
         ];
 
         Assert.All(
-            [failed, .. results[..4]], result => Assert.Contains("restarting its silo", result.Error, StringComparison.Ordinal));
+            [failed, .. results[..4]], result => Assert.Matches("first discard .* hang again, and then restart", result.Error));
         Assert.All(results, result => Assert.DoesNotMatch($"streams (show|discard) {IdOf(next)}", result.Error));
         Assert.Equal([0, 0, 0, 1, 2], results.Select(result => result.ExitCode));
         Assert.True(Store.Current.Stat(next).IsFile);

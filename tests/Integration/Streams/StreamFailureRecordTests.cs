@@ -97,7 +97,8 @@ public sealed class StreamFailureRecordTests
 
         var (cause, _, reason) = await application.UntilFailureAsync();
         var silo = application.Cluster.Node(0).Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
-        Assert.Equal(("TimedOut", $"the handler hangs or is too slow; its silo is {silo}"), (cause, reason));
+        var node = application.Cluster.Node(0).Id;
+        Assert.Equal(("TimedOut", $"the handler hangs or is too slow; its silo is {node} at {silo}"), (cause, reason));
         Assert.DoesNotContain("stackTrace", Assert.Single(await application.ReadReasonsAsync()).GetRawText());
     }
 
@@ -166,7 +167,7 @@ public sealed class StreamFailureRecordTests
 
         var records = application.Store.WalkAsync($"{Root}/blocked/**");
         await Wait.UntilAsync(async () => await records.AnyAsync(), "the batch has a record");
-        Assert.Contains($"its silo is {application.Cluster.Node(0).Silo.SiloAddress.Endpoint}", (await records.FirstAsync()).Text);
+        Assert.Contains($"its silo is {application.Cluster.Node(0).Id} at ", (await records.FirstAsync()).Text);
     }
 
     [Fact]

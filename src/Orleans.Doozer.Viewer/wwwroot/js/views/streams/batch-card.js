@@ -58,9 +58,7 @@ export class BatchCard {
         redraw(this.badge, [state], () => [createBadge(state)]);
         redraw(this.reason, [failure], () => [visible([failure?.subscriber, failure?.reason].filter(Boolean).join(': '))]);
         set(this.reason, 'hidden', failure === undefined || this.#isOpen);
-
-        // Discarding a batch that waits for its subscriber would lose its events, and release nothing.
-        set(this.buttons, 'hidden', !report.writable || state === 'waiting');
+        set(this.buttons, 'hidden', !report.writable);
         set(this.retry, 'hidden', state !== 'failed');
         const files = JSON.stringify([batch.path, batch.record, state]);
         if (this.#isOpen && files !== this.#requested) {
@@ -128,13 +126,16 @@ function describeDiscard({ state, failure }, { stream }) {
     if (state === 'queued') {
         sentences.push(' It is not known to have a problem.');
     }
+    if (state === 'waiting') {
+        sentences.push(' It may be healthy, because the handler may be slow, or hang on an earlier batch.');
+    }
     const others = (stream?.backlog ?? 1) - 1;
     if (others > 0) {
         sentences.push(` The ${countBatches(others, 'other queued')} will still be delivered.`);
     }
 
     // Without a readable record, the subscriber of a blocking batch may hang too.
-    if (failure === undefined && state === 'blocking') {
+    if (state === 'waiting' || (failure === undefined && state === 'blocking')) {
         sentences.push(` ${HANG_ADVICE}`);
     }
     return sentences;

@@ -27,7 +27,8 @@ const CAUSES = new Map([
     ['timedOut', 'The subscriber did not answer within the response timeout.'],
 ]);
 
-export const HANG_ADVICE = 'If the handler hangs, restart its silo to release it. A discard interrupts no running handler.';
+export const HANG_ADVICE = 'If the handler hangs, first discard any queued batch that would make it hang again, and then '
+    + 'restart its silo. A discard alone interrupts no running handler.';
 
 /**
  * @param {string} state
