@@ -1,6 +1,8 @@
 using System.Globalization;
 using Doozer.Cli.Tests.Support;
+using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
+using Orleans.Doozer.KeyStore;
 
 namespace Doozer.Cli.Tests;
 
@@ -43,6 +45,26 @@ public sealed class LogGrowthTests
         await RunAsync(host, "versions", "purge", "/app/secret", "--force");
 
         Assert.Equal(kept.OrderDescending(), RevisionsOf(await RunAsync(host, "log", "/app/**")));
+    }
+
+    [Theory]
+    [InlineData("/app/one/0")]
+    [InlineData("/app/one/*")]
+    public async Task Versions_FewAmongMany_AreReadWithoutScanningTheOthers(string glob)
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(store: new SingleNodeStore(500));
+        await RunAsync(host, "versions", "add", "/app");
+        var written = new List<long>();
+        for (int number = 0; number < 4; number++)
+        {
+            written.Add(host.Store.Set("/app/one/0", "v"));
+            host.Store.Set("/app/other", "v");
+        }
+
+        var versions = new StoreVersions(host.Store.Current);
+        IEnumerable<DoozerEvent?> scanned = versions.ScanBackward(Glob.Parse(glob), new(written[1]), new(written[2]));
+
+        Assert.Equal([written[2], written[1]], scanned.Select(change => change?.Revision.Value ?? 0));
     }
 
     private static async Task<long> MeasureAsync(int changes, int history, bool isVersioned)

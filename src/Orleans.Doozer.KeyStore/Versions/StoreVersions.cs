@@ -7,6 +7,9 @@ namespace Orleans.Doozer.KeyStore;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreVersions(StoreView view)
 {
+    // Each page of a log sorts its scope again, so only a small scope may be sorted.
+    private const int SortedChangesMax = 1024;
+
     private readonly VersionTable _table = view.Versions.Table;
 
     /// <summary>Determines whether a scope lies within one versioned directory.</summary>
@@ -44,12 +47,7 @@ public sealed class StoreVersions(StoreView view)
     {
         ArgumentNullException.ThrowIfNull(glob);
         var index = _table.Index;
-        if (!index.Within(glob.Scope).Any())
-        {
-            return [];
-        }
-
-        return index.BackwardFrom(last).TakeWhile(change => change.Revision >= first)
+        return FindCandidates(glob, last).TakeWhile(change => change.Revision >= first)
             .Select(change => glob.IsMatch(change.Path) ? ToEvent(change, FileAfter(change)) : null);
 
         DoozerEntry? FileAfter(VersionedChange change) =>
@@ -145,6 +143,24 @@ public sealed class StoreVersions(StoreView view)
             TimeMs = change.TimeMs,
             Author = change.Author,
         };
+
+    /// <summary>Enumerates the changes up to a revision that can match a glob, newest first, from the cheapest index.</summary>
+    private IEnumerable<VersionedChange> FindCandidates(Glob glob, Revision last)
+    {
+        var index = _table.Index;
+        if (glob.IsLiteral)
+        {
+            return index.BackwardFrom(glob.Pattern, last);
+        }
+
+        var scope = index.Within(glob.Scope);
+        if (scope.Skip(SortedChangesMax).Any())
+        {
+            return index.BackwardFrom(last);
+        }
+
+        return scope.Where(change => change.Revision <= last).OrderByDescending(change => change.Revision);
+    }
 
     private DoozerEntry? FindPersistent(string path) => view.LeaseOf(path).IsNone ? view.GetEntry(path) : null;
 

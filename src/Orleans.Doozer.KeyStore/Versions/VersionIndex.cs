@@ -188,6 +188,16 @@ internal sealed record VersionIndex
         }
     }
 
+    /// <summary>Enumerates the changes to a file up to a revision, newest first.</summary>
+    public IEnumerable<VersionedChange> BackwardFrom(string path, Revision last)
+    {
+        var found = ByPath.IndexOf(new(path, last, null));
+        for (var index = found < 0 ? ~found - 1 : found; index >= 0 && ByPath[index].Path == path; index--)
+        {
+            yield return ByPath[index];
+        }
+    }
+
     private static ulong ChecksumOf(IReadOnlyList<VersionedChange> changes)
     {
         ulong sum = 0;
