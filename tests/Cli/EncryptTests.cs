@@ -86,15 +86,6 @@ public sealed class EncryptTests : EncryptionTest
     }
 
     [Fact]
-    public async Task Encrypt_KeepCompressionWithoutUndo_WritesNothing()
-    {
-        Store.Set(State, Password);
-
-        Assert.Equal(2, (await WithKeysAsync("encrypt", "--keep-compression", State)).ExitCode);
-        Assert.Null(KeyIdAt(State));
-    }
-
-    [Fact]
     public async Task DryRun_LostKeyInANearlyFullStore_ListsTheFile()
     {
         await WithKeysAsync("put", "--encrypt", Setting, Password);
@@ -127,7 +118,8 @@ public sealed class EncryptTests : EncryptionTest
     {
         string text = new('x', 1000);
         await PipeAsync(text, "put", "--compress", State);
-        Assert.Contains("versions purge", (await WithKeysAsync("encrypt", "/grain/**")).Error, StringComparison.Ordinal);
+        CommandResult first = await WithKeysAsync("encrypt", "--keep-compression", "/grain/**");
+        Assert.Contains("versions purge", first.Error, StringComparison.Ordinal);
         Assert.True(AuthorName.IsOfEncoder(Store.Current.GetEntry(State)!.Author));
         Assert.Equal("encrypted 0 of 1 files\n", (await WithKeysAsync("encrypt", "/grain/**")).Output);
         string oldId = FirstKeyId;

@@ -10,6 +10,8 @@ namespace Doozer.Cli.Copies;
 /// <param name="bytesMax">The cluster's limit for a value.</param>
 internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int bytesMax)
 {
+    internal const string CompressionRemedy = "set CompressState to true in the silos and add --keep-compression";
+
     private const int ProblemsMax = 1000;
 
     internal bool KeepsCompression { get; init; }
@@ -34,11 +36,8 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
     /// <summary>Whether a file that was not encrypted is now to be encrypted.</summary>
     internal bool ReplacesPlaintext { get; private set; }
 
-    /// <summary>What the unencrypted states have gained by compression, which a storage loses by default when it encrypts.</summary>
-    internal long CompressionGainBytes { get; private set; }
-
-    /// <summary>The number of those states that fit only with compression once they are encrypted.</summary>
-    internal int NeedCompression { get; private set; }
+    /// <summary>Whether a grain state is to lose its compression because it is encrypted.</summary>
+    internal bool EndsCompression { get; private set; }
 
     /// <summary>Returns the write that a file needs, or null.</summary>
     internal TreeEdit? Plan(SnapshotFile file)
@@ -71,6 +70,7 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
         // A value that stays is decoded too, so that a damaged one is reported.
         ReadOnlyMemory<byte> plain = codec.Decode(file.Path, value);
+        string remedy = "make the value smaller";
         if (targetKey is null && KeepsCompression)
         {
             value = codec.Decrypt(file.Path, value);
@@ -79,13 +79,16 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         {
             value = codec.Encode(file.Path, plain, compress: false, encrypt: false);
         }
+        else if (storage is not null && ValueCodec.IsCompressed(value.Span) && !KeepsCompression)
+        {
+            // Storages compress by default only while they do not encrypt, because the size of the result can reveal a secret.
+            value = codec.Encode(file.Path, plain, compress: false, encrypt: true);
+            remedy = $"a storage that encrypts does not compress by default, so make the state smaller, or {CompressionRemedy}";
+            EndsCompression = true;
+        }
         else if (key != targetKey)
         {
             value = codec.Encrypt(file.Path, value);
-            if (storage is not null && ValueCodec.IsCompressed(file.Value.Span))
-            {
-                CountCompression(value.Length + ((plain.Length - file.Value.Length) * 4L / 3), value.Length);
-            }
         }
 
         if (value.Span.SequenceEqual(file.Value.Span))
@@ -95,7 +98,7 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
 
         if (value.Length > bytesMax)
         {
-            Fail($"{file.Path} would have {value.Length} bytes, but the cluster's limit is {bytesMax}; make the value smaller");
+            Fail($"{file.Path} would have {value.Length} bytes, but the cluster's limit is {bytesMax}; {remedy}");
             return null;
         }
 
@@ -104,15 +107,6 @@ internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int by
         storage?.AddEdit();
         ReplacesPlaintext |= key is null && targetKey is not null;
         return new(file.Path, UnsafeByteOperations.UnsafeWrap(value), file.Revision) { Deadline = file.Lease };
-    }
-
-    private void CountCompression(long bytesWithout, int bytesWith)
-    {
-        CompressionGainBytes += bytesWithout - bytesWith;
-        if (bytesWithout > bytesMax)
-        {
-            NeedCompression++;
-        }
     }
 
     private StorageCounts? FindStorage(string path)

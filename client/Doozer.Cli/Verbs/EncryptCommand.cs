@@ -49,8 +49,10 @@ internal sealed class EncryptCommand : Verb
 
           --dry-run  count the values of each key, and on standard error those of each
                      storage; write nothing
-          --undo     remove both encryption and compression; with --keep-compression, only
-                     the encryption
+          --undo     remove both encryption and compression
+          --keep-compression
+                     keep compressed values compressed. Without it, a grain state loses its
+                     compression when it is first encrypted. Add it if CompressState is true
           --force    required to encrypt outside /config and /grain, because only the
                      configuration source and grain storage decrypt, and IDoozer does not.
                      Also required if the application's other values have an unknown key
@@ -65,11 +67,6 @@ internal sealed class EncryptCommand : Verb
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
-        if (context.Get(KeepCompression) && !context.Get(Undo))
-        {
-            throw new UsageException($"{Name}: --keep-compression applies only to decrypting; add --undo, or leave it out", Name);
-        }
-
         string? key = null;
         if (!context.Get(Undo))
         {
@@ -101,7 +98,7 @@ internal sealed class EncryptCommand : Verb
             await ReportAsync(context, plan, plan.Edits, cancellationToken);
         }
 
-        await RequireRoomAsync(session, plan.GrowthBytes, cancellationToken);
+        await RequireRoomAsync(session, plan, cancellationToken);
         if (key is not null)
         {
             var checks = new EncryptChecks(context, session);
@@ -136,8 +133,9 @@ internal sealed class EncryptCommand : Verb
         VerbContext context, Session session, CancellationToken cancellationToken) =>
         new SnapshotReader(session, context.Path, DoozerRevision.Current).ReadFilesAsync(cancellationToken);
 
-    private static async Task RequireRoomAsync(Session session, long growthBytes, CancellationToken cancellationToken)
+    private static async Task RequireRoomAsync(Session session, EncryptionPass plan, CancellationToken cancellationToken)
     {
+        long growthBytes = plan.GrowthBytes;
         if (growthBytes <= 0 || StoreUsage.Of(await session.TryGetReportAsync(cancellationToken)) is not { } usage)
         {
             return;
@@ -145,9 +143,10 @@ internal sealed class EncryptCommand : Verb
 
         if (usage.FindExhaustedBy(growthBytes) is { } capacity)
         {
+            string other = plan.EndsCompression ? $"; to keep the states compressed, {EncryptionPass.CompressionRemedy}" : "";
             throw new CommandException(
                 $"the values would grow by {(growthBytes + 1023) >> 10} KiB and fill the store, which uses "
-                + $"{capacity.Description}; nothing was written; choose fewer files, or {capacity.Enlargement}");
+                + $"{capacity.Description}; nothing was written; choose fewer files, or {capacity.Enlargement}{other}");
         }
     }
 
@@ -216,14 +215,6 @@ internal sealed class EncryptCommand : Verb
             foreach (string storage in pass.Storages.Keys.Order(StringComparer.Ordinal))
             {
                 context.Console.WriteError($"{storage}: {pass.Storages[storage].Describe(action)}");
-            }
-
-            if (pass.CompressionGainBytes > 0)
-            {
-                context.Console.WriteError(
-                    "A storage that encrypts does not compress, unless CompressState is true. Without that setting, the states "
-                    + $"grow by another {ByteSize.Format(pass.CompressionGainBytes)} as their grains write them, and "
-                    + $"{pass.NeedCompression} of them exceed the limit of a value.");
             }
         }
     }
