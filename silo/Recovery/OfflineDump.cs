@@ -64,7 +64,7 @@ internal static class OfflineDump
         var count = 0;
         foreach (var file in files)
         {
-            DumpFormat.Write(text, file.Path, DumpedState.Expand(file.Path, file.Value).Span);
+            DumpedState.Write(text, file.Path, file.Value.Span);
             count++;
             await text.FlushIfLargeAsync(cancellationToken);
         }

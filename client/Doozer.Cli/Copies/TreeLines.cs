@@ -3,12 +3,9 @@ using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
 
-/// <summary>Splits the input of <c>doozer load</c> into lines while it arrives, and stops reading at its limits.</summary>
+/// <summary>Splits the input of <c>doozer load</c> into lines while it arrives, and stops reading at an overlong line.</summary>
 internal static class TreeLines
 {
-    /// <summary>The limit of the whole input, whose files stay in memory until all are checked.</summary>
-    internal const int InputBytesMax = 1 << 30;
-
     /// <summary>The limit of a line, without the extra bytes of its escapes. No larger file can be sent to a node.</summary>
     internal const int LineBytesMax = FrameReader.FrameBytesMax;
 
@@ -16,18 +13,16 @@ internal static class TreeLines
     private const int EscapeBytes = 4;
 
     /// <summary>Enumerates the lines as UTF-8, each with its LF if it has one. A line is valid until the next is read.</summary>
-    /// <exception cref="CommandException">The input exceeds a limit, or is not text.</exception>
+    /// <exception cref="CommandException">A line exceeds the limit, or is not text.</exception>
     internal static IEnumerable<ReadOnlyMemory<byte>> Read(Stream input)
     {
         var line = new ArrayBufferWriter<byte>();
         int number = 1;
         int escapes = 0;
-        long total = 0;
         foreach (ReadOnlyMemory<byte> part in InputText.ReadBlocks(input).SelectMany(Split))
         {
-            total += part.Length;
             escapes += part.Span.Count((byte)'\\');
-            RequireWithinLimits(number, total, line.WrittenCount + part.Length, escapes);
+            RequireWithinLimit(number, line.WrittenCount + part.Length, escapes);
             line.Write(part.Span);
             if (part.Span[^1] == '\n')
             {
@@ -51,13 +46,8 @@ internal static class TreeLines
         }
     }
 
-    private static void RequireWithinLimits(int number, long total, int lineBytes, int escapes)
+    private static void RequireWithinLimit(int number, int lineBytes, int escapes)
     {
-        if (total > InputBytesMax)
-        {
-            throw TreeText.Reject(number, $"the input is longer than the limit of {InputBytesMax >> 30} GiB; load it in parts");
-        }
-
         int escapeBytes = Math.Min(escapes, lineBytes / EscapeBytes) * (EscapeBytes - 1);
         if (lineBytes - escapeBytes > LineBytesMax)
         {

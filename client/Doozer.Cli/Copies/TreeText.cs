@@ -15,7 +15,7 @@ internal sealed record TreeFile(string Path, ByteString Value)
         the value, \n is a newline, \r a carriage return, \t a tab, \\ a backslash, and \x00
         to \xff any other byte that is not printable text. Blank lines and lines that begin
         with # are ignored. Input of several lines must end with a newline; otherwise it is
-        rejected as possibly truncated.
+        rejected as possibly truncated. A grain state that begins with \z is stored compressed.
 
         """;
 
@@ -50,21 +50,29 @@ internal static class TreeText
     // No cluster can be configured for longer paths. LoadChecks asks the cluster about its own limit.
     private const int PathLengthMax = 16_384;
 
+    // The files stay in memory until all are checked.
+    private const int InputBytesMax = 1 << 30;
+
     /// <summary>Reads all lines, and stops at the first invalid one.</summary>
     /// <returns>The files, and the number of the first line whose value ends in a space, if there is one.</returns>
     /// <exception cref="CommandException">A line is invalid. The message gives its number and the cause.</exception>
-    internal static (List<TreeFile> Files, int? SpacedLine) Parse(Stream input)
+    internal static (List<TreeFile> Files, int? SpacedLine) Parse(Stream input) => Parse(input, InputBytesMax);
+
+    /// <summary>Reads lines up to a total size, in which a value counts with its stored length.</summary>
+    internal static (List<TreeFile> Files, int? SpacedLine) Parse(Stream input, long bytesMax)
     {
         var files = new List<TreeFile>();
         var lines = new Dictionary<string, int>(StringComparer.Ordinal);
         int? spacedLine = null;
         int number = 0;
+        long total = 0;
         foreach (ReadOnlyMemory<byte> text in TreeLines.Read(input))
         {
             number++;
             ReadOnlySpan<byte> line = text.Span.TrimEnd("\r\n"u8).TrimStart(" \t"u8);
             if (line.IsEmpty || line[0] == '#')
             {
+                Count(text.Length);
                 continue;
             }
 
@@ -73,7 +81,7 @@ internal static class TreeText
             string? problem = DescribePath(path);
             problem ??= lines.TryAdd(path, number) ? null : $"{path} appears twice";
             ByteString value = ByteString.Empty;
-            problem ??= space < 0 ? null : DumpFormat.Unescape(line[(space + 1)..], out value);
+            problem ??= space < 0 ? null : ReadValue(path, line[(space + 1)..], out value);
             problem ??= text.Span[^1] != '\n' && number > 1
                 ? "the final newline is missing, so the input may be truncated; if it is complete, add the newline"
                 : null;
@@ -82,6 +90,7 @@ internal static class TreeText
                 throw Reject(number, problem);
             }
 
+            Count(path.Length + value.Length);
             files.Add(new TreeFile(path, value) { Line = number });
             if (line is [.., (byte)' ' or (byte)'\t'] && line.TrimEnd(" \t"u8).Contains((byte)' '))
             {
@@ -91,11 +100,39 @@ internal static class TreeText
 
         RequireNoOverlap(files, lines);
         return (files, spacedLine);
+
+        void Count(int bytes)
+        {
+            total += bytes;
+            if (total > bytesMax)
+            {
+                throw Reject(number, $"the input is larger than the limit of {bytesMax >> 30} GiB; load it in parts");
+            }
+        }
     }
 
     /// <summary>Creates the error for a line that cannot be loaded.</summary>
     internal static CommandException Reject(int line, string problem) =>
         new($"line {line}: {problem}; nothing was written; see 'doozer help load'");
+
+    /// <summary>Converts an escaped value to the bytes to store. Returns an error message, or null on success.</summary>
+    private static string? ReadValue(string path, ReadOnlySpan<byte> text, out ByteString value)
+    {
+        bool isCompressed = DumpedState.TryRemoveMark(path, ref text);
+        string? problem = DumpFormat.Unescape(text, out value);
+        if (problem is not null || !isCompressed || value.IsEmpty)
+        {
+            return problem;
+        }
+
+        if (value.Length > ValueCodec.MaxBytes)
+        {
+            return $"{path} has {value.Length} bytes, but at most {ValueCodec.MaxBytes >> 20} MiB can be compressed";
+        }
+
+        value = UnsafeByteOperations.UnsafeWrap(Gzip.Compress(value.Span));
+        return null;
+    }
 
     private static string? DescribePath(string path) => path switch
     {

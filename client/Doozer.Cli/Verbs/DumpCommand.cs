@@ -76,7 +76,7 @@ internal sealed class DumpCommand : Verb
             }
 
             isEmpty = false;
-            DumpFormat.Write(context.Output, file.Path, DumpedState.Expand(file.Path, file.Value.Memory).Span);
+            DumpedState.Write(context.Output, file.Path, file.Value.Span);
             await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 

@@ -3,7 +3,6 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
-using Google.Protobuf;
 using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -99,13 +98,6 @@ internal sealed class LoadCommand : Verb
         }
     }
 
-    private static TreeFile ToStored(TreeFile dumped, Response there)
-    {
-        ReadOnlyMemory<byte>? existing = there.Rev == DoozerRevision.Missing ? default(ReadOnlyMemory<byte>?) : there.Value.Memory;
-        ReadOnlyMemory<byte> value = DumpedState.Shrink(dumped.Path, dumped.Value.Memory, existing);
-        return dumped with { Value = UnsafeByteOperations.UnsafeWrap(value) };
-    }
-
     /// <summary>Returns the files that are missing from the store or have a different value there.</summary>
     private static async Task<List<TreeFile>> FindAsync(
         Session session, WriteChecks checks, List<TreeFile> files, bool overwrite, CancellationToken cancellationToken)
@@ -115,16 +107,15 @@ internal sealed class LoadCommand : Verb
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
             Response[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
-            foreach ((TreeFile dumped, Response there) in page.Zip(found))
+            foreach ((TreeFile file, Response there) in page.Zip(found))
             {
-                TreeFile file = ToStored(dumped, there);
-                if (there.Rev == DoozerRevision.Missing || there.Value != file.Value)
+                if (there.Rev == DoozerRevision.Missing)
                 {
                     missing.Add(file);
                 }
-
-                if (there.Rev != DoozerRevision.Missing && there.Value != file.Value)
+                else if (!DumpedState.AreSame(file.Path, there.Value.Span, file.Value.Span))
                 {
+                    missing.Add(file);
                     others.Add(file.Path);
                     checks.CheckReplacement(new(file.Path, file.Value), there.Value);
                 }

@@ -64,7 +64,9 @@ internal static class DumpFormat
             text = text[length..];
         }
 
-        value = UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, count));
+        // Escaped binary data has up to four times the length of its value, which stays in memory.
+        Array.Resize(ref bytes, count);
+        value = UnsafeByteOperations.UnsafeWrap(bytes);
         return null;
     }
 

@@ -1,53 +1,72 @@
+using Orleans.Doozer.Operations.Console;
+
 namespace Orleans.Doozer.Operations.Dump;
 
-/// <summary>Keeps the compression of grain states out of dumps, so that an operator can read and edit them.</summary>
+/// <summary>
+/// Dumps a compressed grain state as text that an operator can read and edit. A mark before that text records the compression,
+/// so that a load restores each file's own encoding.
+/// </summary>
 internal static class DumpedState
 {
-    // The text of a larger state could not be loaded, so that state keeps its stored bytes.
+    // This bounds the length of a line. A larger state is dumped with its stored bytes.
     private const int MaxBytes = 1 << 20;
 
-    /// <summary>Returns the value that a dump has for a stored file.</summary>
-    internal static ReadOnlyMemory<byte> Expand(string path, ReadOnlyMemory<byte> stored)
+    // No escaped value starts with this, so a value cannot be mistaken for a marked one.
+    private static ReadOnlySpan<byte> Mark => @"\z"u8;
+
+    /// <summary>Writes the line of a stored file.</summary>
+    internal static void Write(OutputWriter output, string path, ReadOnlySpan<byte> stored)
     {
-        if (!stored.Span.StartsWith(Gzip.Prefix) || OrleansFiles.FindOwner(path) is null)
+        if (Expand(path, stored) is not { Length: > 0 } plain)
         {
-            return stored;
+            DumpFormat.Write(output, path, stored);
+            return;
+        }
+
+        output.Write(path);
+        output.Write(" ");
+        output.Write(Mark);
+        DumpFormat.WriteValue(output, plain);
+    }
+
+    /// <summary>Removes the mark from an escaped value, and returns whether it had one.</summary>
+    internal static bool TryRemoveMark(string path, ref ReadOnlySpan<byte> text)
+    {
+        if (!text.StartsWith(Mark) || OrleansFiles.FindOwner(path) is null)
+        {
+            return false;
+        }
+
+        text = text[Mark.Length..];
+        return true;
+    }
+
+    /// <summary>Determines whether two stored values have the same line. Compressors can differ in their output.</summary>
+    internal static bool AreSame(string path, ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        if (left.SequenceEqual(right))
+        {
+            return true;
+        }
+
+        return Expand(path, left) is { } first && Expand(path, right) is { } second && first.AsSpan().SequenceEqual(second);
+    }
+
+    private static byte[]? Expand(string path, ReadOnlySpan<byte> stored)
+    {
+        if (!stored.StartsWith(Gzip.Prefix) || OrleansFiles.FindOwner(path) is null)
+        {
+            return null;
         }
 
         try
         {
-            // A state that itself starts like an encoded value is wrapped in gzip, and must stay wrapped.
-            var plain = Gzip.Decompress(stored.Span, MaxBytes);
-            return plain.AsSpan().StartsWith("doozer:"u8) || OrleansFiles.IsCleared(path, plain) ? stored : plain;
+            return Gzip.Decompress(stored, MaxBytes);
         }
         catch (FormatException)
         {
             // A damaged value is dumped exactly, too.
-            return stored;
+            return null;
         }
-    }
-
-    /// <summary>Returns the value to store for a dumped file. The states would otherwise need several times their room.</summary>
-    /// <param name="path">The file's path.</param>
-    /// <param name="dumped">Its value in the dump.</param>
-    /// <param name="existing">Its current value, or null if it is missing.</param>
-    internal static ReadOnlyMemory<byte> Shrink(string path, ReadOnlyMemory<byte> dumped, ReadOnlyMemory<byte>? existing)
-    {
-        if (OrleansFiles.FindOwner(path) is null || OrleansFiles.IsNameRecord(path) || dumped.Span.StartsWith("doozer:"u8))
-        {
-            return dumped;
-        }
-
-        if (existing is not { } stored || OrleansFiles.IsCleared(path, stored.Span))
-        {
-            return Gzip.CompressIfSmaller(dumped);
-        }
-
-        if (Expand(path, stored).Span.SequenceEqual(dumped.Span))
-        {
-            return stored;
-        }
-
-        return stored.Span.StartsWith(Gzip.Prefix) ? Gzip.CompressIfSmaller(dumped) : dumped;
     }
 }
