@@ -448,6 +448,16 @@ public sealed class CopyTests : IAsyncLifetime
         Assert.Contains(error, result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("load", "/a x\u001a\ufffd\n")]
+    [InlineData("txn", "set /a x\u001a\ufffd\n")]
+    public async Task Input_HasSubstituteCharacters_StoresThem(string verb, string text)
+    {
+        CommandResult result = await new CommandRun().RunAsync(["-a", $"doozer:?ca={_host.Address}", verb], Encoding.UTF8.GetBytes(text));
+
+        Assert.Equal((0, "x\u001a\ufffd"), (result.ExitCode, _host.Store.Current.GetEntry("/a")?.Text));
+    }
+
     [Fact]
     public async Task Load_InAnotherCodePage_IsRefusedWithTheLine()
     {

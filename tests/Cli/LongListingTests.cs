@@ -58,6 +58,35 @@ public sealed class LongListingTests : GatewayTest
         Assert.InRange(reads, 1, 10);
     }
 
+    [Theory]
+    [InlineData("ls")]
+    [InlineData("find")]
+    public async Task List_LargeValues_PrintsEachEntryOnceWithoutReadingThemAll(string verb)
+    {
+        string value = new('x', 100_000);
+        List<string> names = [];
+        List<string> paths = ["/app"];
+        for (int number = 100; number < 200; number++)
+        {
+            Store.Set($"/app/{number}/a/x", value);
+            Store.Set($"/app/{number}/a/y", "");
+            Store.Set($"/app/{number}-b", value);
+            names.AddRange($"{number}/", $"{number}-b");
+            paths.AddRange($"/app/{number}", $"/app/{number}/a", $"/app/{number}/a/x", $"/app/{number}/a/y", $"/app/{number}-b");
+        }
+
+        int reads = 0;
+        Store.OnRead = (_, _) => Task.FromResult(Interlocked.Increment(ref reads));
+
+        CommandResult result = await RunAsync(verb, "/app");
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Error));
+        Assert.Equal(verb == "ls" ? names : paths, result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+
+        // All values take 20 pages, whereas the names take a request each.
+        Assert.True(reads > 100, $"{reads} reads");
+    }
+
     [Fact]
     public async Task List_NodeRepeatsAPage_Fails()
     {

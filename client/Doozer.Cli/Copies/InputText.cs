@@ -10,10 +10,10 @@ internal static class InputText
 {
     private const int BlockCharacters = 16 * 1024;
 
-    // An exception from the decoder has no position in the input. Invalid bytes therefore become ASCII's substitute character,
-    // which RequireText rejects with its line.
+    // An exception from the decoder has no position in the input. Invalid bytes therefore become the noncharacter U+FFFF, which
+    // RequireText rejects with its line.
     private static readonly Encoding Utf8 =
-        Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\x1a"));
+        Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\uffff"));
 
     /// <summary>Converts the text to UTF-8 without a BOM.</summary>
     /// <exception cref="CommandException">The input is not text. The message names the line.</exception>
@@ -56,10 +56,10 @@ internal static class InputText
     /// <exception cref="CommandException">The bytes are not text. The message names the line.</exception>
     internal static void RequireText(ReadOnlySpan<byte> text, int firstLine)
     {
-        int binary = text.IndexOfAny("\0\x1a"u8);
-        if (binary >= 0)
+        ReadOnlySpan<byte> valid = TakeBefore(TakeBefore(text, "\0"u8), "\uffff"u8);
+        if (valid.Length < text.Length)
         {
-            int line = firstLine + text[..binary].Count((byte)'\n');
+            int line = firstLine + valid.Count((byte)'\n');
             throw new CommandException($"line {line}: the text is not valid UTF-8; save it as UTF-8; nothing was written");
         }
     }
@@ -71,5 +71,11 @@ internal static class InputText
         {
             throw new CommandException("line 1: the lines end with CR alone; save them with LF or CRLF; nothing was written");
         }
+    }
+
+    private static ReadOnlySpan<byte> TakeBefore(ReadOnlySpan<byte> text, ReadOnlySpan<byte> end)
+    {
+        int index = text.IndexOf(end);
+        return index < 0 ? text : text[..index];
     }
 }

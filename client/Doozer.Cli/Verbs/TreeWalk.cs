@@ -10,12 +10,20 @@ internal sealed record TreeEntry(string Path, bool IsDirectory);
 
 /// <summary>
 /// Lists directories at a fixed revision. A page of names does not mark the directories among them, so the files are found with
-/// a glob. If that is not possible, each name takes a STAT.
+/// a glob. If that is not possible, or the values that it also transfers are large, each name takes a STAT.
 /// </summary>
 internal sealed class TreeWalk(Session session, long revision)
 {
     // This many pipelined requests hide the latency, and are too few to be rejected as a flood.
     private const int RequestsMax = 128;
+
+    // A glob may transfer this much for each file on average, after an allowance of one page.
+    private const int ValueBytesMax = 2 << 10;
+    private const int AllowanceBytes = 1 << 20;
+    private long _budgetBytes = AllowanceBytes;
+
+    // The last path that was visited. A walk that has given up is repeated by name, which must skip the paths up to this one.
+    private string _visited = "";
 
     /// <summary>Returns the entry at a path, or null if it does not exist. It waits for a future revision.</summary>
     internal async Task<TreeEntry?> StatAsync(string path, CancellationToken cancellationToken)
@@ -31,7 +39,7 @@ internal sealed class TreeWalk(Session session, long revision)
         IEnumerable<string> paths = names.Select(name => DoozerPath.Combine(directory, name));
         HashSet<string> files = [];
 
-        // A glob also transfers the values, which pays only if it saves round trips.
+        // A glob pays only if it saves round trips.
         if (names.Count > RequestsMax && await TryWalkAsync(DoozerPath.Combine(directory, "*"), AddAsync, cancellationToken))
         {
             return [.. paths.Select(path => new TreeEntry(path, !files.Contains(path)))];
@@ -52,9 +60,18 @@ internal sealed class TreeWalk(Session session, long revision)
     /// <summary>Visits an entry and everything below it. Each directory precedes its entries.</summary>
     internal async Task VisitAsync(TreeEntry entry, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
-        await visitAsync(entry.Path);
-        string previous = DoozerPath.Combine(entry.Path, "");
-        if (!entry.IsDirectory || await TryWalkAsync($"{previous}**", VisitFileAsync, cancellationToken))
+        string prefix = DoozerPath.Combine(entry.Path, "");
+        if (WalkedPage.Follows(entry.Path, _visited))
+        {
+            await VisitOneAsync(entry.Path);
+        }
+        else if (!_visited.StartsWith(prefix, StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        string previous = prefix;
+        if (!entry.IsDirectory || await TryWalkAsync($"{prefix}**", VisitFileAsync, cancellationToken))
         {
             return;
         }
@@ -70,19 +87,25 @@ internal sealed class TreeWalk(Session session, long revision)
             int shared = path.AsSpan().CommonPrefixLength(previous);
             for (int slash = path.IndexOf('/', shared); slash >= 0; slash = path.IndexOf('/', slash + 1))
             {
-                await visitAsync(path[..slash]);
+                await VisitOneAsync(path[..slash]);
             }
 
-            await visitAsync(path);
+            await VisitOneAsync(path);
             previous = path;
+        }
+
+        Task VisitOneAsync(string path)
+        {
+            _visited = path;
+            return visitAsync(path);
         }
     }
 
-    /// <summary>Visits the files that match a glob, or returns false and visits none.</summary>
+    /// <summary>Visits the files that match a glob, and returns false if it has not visited all of them.</summary>
     private async Task<bool> TryWalkAsync(string glob, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
         // The original doozerd walks from the start again for each file.
-        if (session.Connection.IsOriginalServer)
+        if (session.Connection.IsOriginalServer || _budgetBytes < 0)
         {
             return false;
         }
@@ -94,6 +117,11 @@ internal sealed class TreeWalk(Session session, long revision)
             {
                 hasStarted = true;
                 await visitAsync(file.Path);
+                _budgetBytes += ValueBytesMax - file.Value.Length;
+                if (_budgetBytes < 0)
+                {
+                    return false;
+                }
             }
 
             return true;
