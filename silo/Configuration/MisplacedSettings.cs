@@ -80,7 +80,8 @@ internal static class MisplacedSettings
 
             // An application in the same directory may keep its own keys in the file of an environment.
             var isApplications = file.Split('.') is ["appsettings", _, .., "json"] && !HasSetting(section);
-            return section.Exists() && !isApplications ? new(text, HasVitalKey(section)) : null;
+            var isVital = HasVitalKey(section);
+            return isVital || (section.Exists() && !isApplications) ? new(text, isVital) : null;
         }
         catch (SettingsException)
         {

@@ -48,7 +48,7 @@ internal sealed class SettingReader(
     /// <summary>Describes each unknown key, each invalid value, and each setting that has two values.</summary>
     public IEnumerable<Doubt> FindMistakes()
     {
-        foreach (var key in _spellings[null])
+        foreach (var key in _spellings[null].Where(key => IsEmbedded || key.Exists()))
         {
             var all = IsEmbedded ? $"use one of {string.Join(", ", settings.Select(keyOf))}" : "'doozerd -h' lists all settings";
             var meant = Spelling.FindNearest(key.Key, settings.Select(keyOf));

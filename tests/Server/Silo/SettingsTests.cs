@@ -74,7 +74,9 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("appsettings.json", """{ "Doozer": { "Data": ["x"] } }""", true)]
     [InlineData("appsettings.json", """{ "Doozerd": { "SecretFile": "x" } }""", true)]
     [InlineData("appsettings.Production.json", """{ "Doozer": { "SecretFile": "x" } }""", true)]
+    [InlineData("appsettings.Production.json", """{ "Doozer": { "Atach": "x" } }""", true)]
     [InlineData("appsettings.Production.json", """{ "Doozer": { "Zone": "x" } }""", false)]
+    [InlineData("appsettings.json", """{ "Doozer": { "Password": null } }""", false)]
     [InlineData("appsettings.json", """{ "Doozer": { "Zoen": "x" } }""", false)]
     public void Key_NotRead_FailsEveryStartOnlyIfVital(string file, string content, bool isFatal)
     {
