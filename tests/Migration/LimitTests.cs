@@ -17,9 +17,9 @@ public sealed class LimitTests(RedisFixture servers) : RedisTest(servers)
             await shop.Cart("large").SetAsync(new('x', 1_100_000));
         });
 
-        var plain = await Redis.CopyTo(Doozer).RehearseAsync()
+        var plain = await Redis.CopyTo(Plain(Servers.Doozer)).RehearseAsync()
             .FailsAsync(CopyProblemKind.StateTooLarge, "cart/large", "compression");
-        await Redis.CopyTo(Doozer).FinishAsync().FailsAsync(CopyProblemKind.StateTooLarge);
+        await Redis.CopyTo(Plain(Servers.Doozer)).FinishAsync().FailsAsync(CopyProblemKind.StateTooLarge);
         var compressed = await Redis.CopyTo(Compressing(Servers.Doozer)).FinishAsync().SucceedsAsync();
 
         Assert.Equal(1, plain.ProblemCount);
@@ -38,7 +38,7 @@ public sealed class LimitTests(RedisFixture servers) : RedisTest(servers)
         await Redis.RunAsync(shop => Task.WhenAll(
             Enumerable.Range(0, 300).Select(number => shop.Cart($"k{number}").SetAsync(new('x', 10_000)))));
 
-        var full = await Redis.CopyTo(Deployment.InDoozer(small, ServiceId)).FinishAsync()
+        var full = await Redis.CopyTo(Plain(small)).FinishAsync()
             .FailsAsync(CopyProblemKind.StoreFull, "would be 2.9 of 1.0 MiB", "Turn on compression");
 
         // The first pass may try to add a state before it has compressed the others.
@@ -49,6 +49,18 @@ public sealed class LimitTests(RedisFixture servers) : RedisTest(servers)
         Assert.Equal(300, last.States["Default"].Written + last.States["Default"].Unchanged);
     }
 
-    private Deployment Compressing(DoozerTestCluster cluster) =>
-        Deployment.InDoozer(cluster, ServiceId, storage => storage.Compress = true);
+    [Fact]
+    public async Task Pass_StateIsTooDenseToCompress_WritesItOnce()
+    {
+        await Redis.RunAsync(shop => shop.Cart("photo").SetAsync(new Random(1).GetHexString(20_000)));
+        await Redis.CopyTo(Compressing(Servers.Doozer)).RehearseAsync().SucceedsAsync();
+
+        var last = await Redis.CopyTo(Compressing(Servers.Doozer)).FinishAsync().SucceedsAsync();
+
+        Assert.Equal((0, 1), (last.States["Default"].Written, last.States["Default"].Unchanged));
+    }
+
+    private Deployment Compressing(DoozerTestCluster cluster) => Deployment.InDoozer(cluster, ServiceId);
+
+    private Deployment Plain(DoozerTestCluster cluster) => Deployment.InDoozer(cluster, ServiceId, storage => storage.Compress = false);
 }

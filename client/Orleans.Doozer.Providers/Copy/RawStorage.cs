@@ -49,7 +49,7 @@ internal sealed class RawStorage(IGrainStorage storage)
         var content = doozer.Codec.Decrypt(path, file.Value);
         var plain = doozer.Codec.Decode(path, content);
         var needsEncryption = doozer.Encrypt && !ValueCodec.IsEncrypted(file.Value.Span);
-        var needsCompression = doozer.Compress && !ValueCodec.IsCompressed(content.Span)
+        var needsCompression = doozer.ShouldCompress(plain.Span) && !ValueCodec.IsCompressed(content.Span)
             && doozer.Codec.Encode(path, plain, compress: true, encrypt: false).Length < plain.Length;
         return new(plain.ToArray(), new StateEtag(file.Revision).ToString(), needsEncryption || needsCompression);
     }

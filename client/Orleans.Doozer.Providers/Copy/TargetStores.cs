@@ -122,7 +122,7 @@ internal sealed class TargetStores(CopyScope scope, PassLog log)
 
     private static int Measure(DoozerGrainStorage storage, StateKey key, byte[] bytes) => bytes.Length > ValueCodec.MaxBytes
         ? bytes.Length
-        : storage.Codec.Encode(storage.Files.Of(key.Grain, key.Name), bytes, storage.Compress, storage.Encrypt).Length;
+        : storage.Codec.Encode(storage.Files.Of(key.Grain, key.Name), bytes, storage.ShouldCompress(bytes), storage.Encrypt).Length;
 
     private static Task<StoreLimits> ReadLimitsAsync(IDoozer client, CancellationToken cancellationToken) =>
         CopyException.RequireAsync(

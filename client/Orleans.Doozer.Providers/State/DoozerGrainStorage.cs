@@ -69,6 +69,10 @@ internal sealed class DoozerGrainStorage(
         }
     }
 
+    /// <summary>Decides whether to compress a serialized state. A large one may fit only in that form, however dense it is.</summary>
+    public bool ShouldCompress(ReadOnlySpan<byte> plain) =>
+        Compress && (plain.Length > StateSize.LimitOf(doozer) / 2 || !Gzip.SeemsDense(plain));
+
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
     public void Attach(IGrainContext activation, string stateName, IJointState state) => _joint.Add(activation, stateName, state);
@@ -297,10 +301,6 @@ internal sealed class DoozerGrainStorage(
                 "Change the state's classes or the storage's serializer.");
         }
     }
-
-    // A large state is always compressed, because it may fit only in that form.
-    private bool ShouldCompress(ReadOnlySpan<byte> plain) =>
-        Compress && (plain.Length > StateSize.LimitOf(doozer) / 2 || !Gzip.SeemsDense(plain));
 
     private OrleansException ReportSerializerFailure(
         GrainId grainId, Exception cause, bool isSecret, string failure, string remedy)

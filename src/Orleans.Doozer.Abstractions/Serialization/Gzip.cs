@@ -21,13 +21,32 @@ internal static class Gzip
     public static ReadOnlySpan<byte> Prefix => "doozer:gzip:"u8;
 
     /// <summary>
-    /// Estimates from a sample whether a value has few repetitions, as an image in Base64 does. Compressing such a value takes
-    /// longer than writing it, and saves at most a quarter. A value that is too short for a cheap sample is never dense.
+    /// Estimates whether a value has too few repetitions to be worth compressing, as random IDs and an image in Base64 do. It
+    /// counts the repeated sequences of four bytes in a sample, because even starting gzip is slow for a small value.
     /// </summary>
     public static bool SeemsDense(ReadOnlySpan<byte> value)
     {
-        const int SampleBytes = SmallBytes - 1;
-        return value.Length >= 4 * SmallBytes && Compress(value.Slice(value.Length / 2, SampleBytes)).Length >= SampleBytes;
+        const int SampleBytes = 1024;
+        const int HashBits = 10;
+        const uint GoldenRatio = 2654435761;
+
+        var length = Math.Min(value.Length, SampleBytes);
+        var sample = value.Slice((value.Length - length) / 2, length);
+        Span<uint> seen = stackalloc uint[1 << HashBits];
+        var repeats = 0;
+        for (; sample.Length >= sizeof(uint); sample = sample[1..])
+        {
+            var sequence = BinaryPrimitives.ReadUInt32LittleEndian(sample);
+            ref var slot = ref seen[(int)(unchecked(sequence * GoldenRatio) >> (32 - HashBits))];
+            if (slot == sequence)
+            {
+                repeats++;
+            }
+
+            slot = sequence;
+        }
+
+        return repeats < length / 16;
     }
 
     /// <summary>Compresses a value, unless it is tiny or does not shrink.</summary>

@@ -19,6 +19,24 @@ public sealed class ValueCodecTests
 
     private readonly ValueCodec _codec = ValueCodec.Create(EncryptionKeys.Parse(Base64Url.Encode(Key)));
 
+    [Theory]
+    [InlineData(300)]
+    [InlineData(1_000)]
+    [InlineData(100_000)]
+    public void SeemsDense_AtAnySize_SeparatesRandomDataFromRecords(int length)
+    {
+        var random = new Random(length);
+        var bytes = new byte[length];
+        random.NextBytes(bytes);
+        var records = Enumerable.Range(0, length / 50).Select(_ => $$"""{"id":"{{random.GetHexString(32)}}","count":{{random.Next(9)}}},""");
+
+        Assert.True(Gzip.SeemsDense(bytes));
+        Assert.True(Gzip.SeemsDense(Encoding.ASCII.GetBytes(Convert.ToBase64String(bytes))));
+        Assert.True(Gzip.SeemsDense(Encoding.ASCII.GetBytes(Convert.ToHexString(bytes))));
+        Assert.False(Gzip.SeemsDense(Encoding.ASCII.GetBytes(string.Concat(records))));
+        Assert.False(Gzip.SeemsDense(new byte[length]));
+    }
+
     [Fact]
     public void Cipher_VectorOfRfc7518AppendixB3_Matches()
     {
