@@ -30,7 +30,7 @@ public sealed class CommitTests(RedisFixture servers) : RedisTest(servers)
         {
             await GrainOf(shop).PublishAsync("moved");
 
-            var state = new GrainState<Text>(new());
+            var state = new GrainState<Announcement>(new());
             await shop.Services.GetRequiredService<IGrainStorage>().ReadStateAsync("state", GrainOf(shop).GetGrainId(), state);
             var batch = await Servers.Doozer.Client.WaitAsync($"/orleans-stream/{ServiceId}/*/*/*", start.Next)
                 .WaitAsync(TestTimes.Hang);
@@ -39,15 +39,23 @@ public sealed class CommitTests(RedisFixture servers) : RedisTest(servers)
         });
     }
 
-    private static IAnnouncer GrainOf(Shop shop) => shop.Grains.GetGrain<IAnnouncer>("news");
+    private static IAnnouncer GrainOf(Shop shop) => shop.Grains.GetGrain<IAnnouncer>(Guid.AllBitsSet);
 }
 
-public interface IAnnouncer : IGrainWithStringKey
+public interface IAnnouncer : IGrainWithGuidKey
 {
     Task PublishAsync(string text);
 }
 
-public sealed class AnnouncerGrain : PublishingGrain<Text>, IAnnouncer
+/// <summary>A state of its own, so that the other tests' records cannot belong to this grain.</summary>
+[GenerateSerializer]
+public sealed class Announcement
+{
+    [Id(0)]
+    public string Value { get; set; } = "";
+}
+
+public sealed class AnnouncerGrain : PublishingGrain<Announcement>, IAnnouncer
 {
     public Task PublishAsync(string text) => WriteStateAsync(commit =>
     {

@@ -80,16 +80,31 @@ public sealed class BacklogTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_InAnOutage_AllFailWithinTwoTimeouts()
+    public async Task Takes_BehindOneThatFails_ProceedConcurrently()
     {
-        _store.OnWalk = _ => new(new(DoozerErrorCode.Unavailable, "no majority", default, 0), [], More: false);
-        var started = _time.GetUtcNow();
+        const int Waiting = 5;
+        var first = new TaskCompletionSource<int>();
+        var allStarted = new TaskCompletionSource<int>();
+        var started = 0;
+        var turns = new Turns();
+        var failing = turns.RunAsync("/mail", () => first.Task, default);
+        var others = Enumerable.Range(0, Waiting).Select(_ => turns.RunAsync("/mail", WaitForAllAsync, default)).ToList();
+        Assert.Equal(0, started);
 
-        var takes = Enumerable.Range(0, 6).Select(_ => new Backlog(_client, "/mail").TakeAsync()).ToList();
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => _time.RunAsync(Task.WhenAll(takes)));
+        first.SetException(new DoozerUnavailableException("no majority"));
 
-        Assert.All(takes, take => Assert.True(take.IsFaulted));
-        Assert.InRange(_time.GetUtcNow() - started, TimeSpan.Zero, 2.5 * new DoozerClientOptions().RequestTimeout);
+        await Assert.ThrowsAsync<DoozerUnavailableException>(() => failing);
+        await Task.WhenAll(others).WaitAsync(TestTimes.Hang);
+
+        Task<int> WaitForAllAsync()
+        {
+            if (Interlocked.Increment(ref started) == Waiting)
+            {
+                allStarted.SetResult(Waiting);
+            }
+
+            return allStarted.Task;
+        }
     }
 
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()

@@ -17,7 +17,8 @@ public sealed class StateLimitTests
         await using var cluster = await TestCluster.StartAsync(1, options =>
             options.ConfigureSilo = silo => silo.AddDoozerGrainStorage(name).Services.AddSingleton<ILoggerProvider>(log));
         var storage = cluster.Node(0).Services.GetRequiredKeyedService<IGrainStorage>(name);
-        Task WriteAsync() => storage.WriteStateAsync("log", GrainId.Parse("list/7"), new GrainState<string>(new('x', 1 << 20)));
+        var incompressible = new Random(1).GetHexString(3 << 20);
+        Task WriteAsync() => storage.WriteStateAsync("log", GrainId.Parse("list/7"), new GrainState<string>(incompressible));
 
         await Assert.ThrowsAsync<OrleansException>(WriteAsync);
         var failure = await Assert.ThrowsAsync<OrleansException>(WriteAsync);

@@ -271,12 +271,13 @@ public sealed class StreamBoundTests
 
         var calls = Enumerable.Range(0, 140).Select(_ => publisher.TryAppendAsync("/queue", file, Plain)).ToList();
 
-        Assert.Equal(2, store.Count);
+        await store.SecondCommit.Task.WaitAsync(TestTimes.Hang);
         Assert.False(calls[2].IsCompleted);
         await Assert.ThrowsAsync<DoozerUnavailableException>(() => calls[^1].WaitAsync(TestTimes.Hang));
         time.Advance(TimeSpan.FromSeconds(15));
         await Assert.AllAsync(
             calls[2..], call => Assert.ThrowsAsync<DoozerUnavailableException>(() => call.WaitAsync(TestTimes.Hang)));
+        Assert.Equal(2, store.Count);
         store.Reply.SetResult(new(true, new(1), []));
         await Task.WhenAll(calls[..2]);
         await publisher.TryAppendAsync("/queue", file, Plain);
@@ -302,11 +303,18 @@ public sealed class StreamBoundTests
     {
         public TaskCompletionSource<TransactionResult> Reply { get; } = new();
 
+        public TaskCompletionSource SecondCommit { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public int Count { get; private set; }
 
         protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             Count++;
+            if (Count == 2)
+            {
+                SecondCommit.SetResult();
+            }
+
             return Reply.Task;
         }
     }
