@@ -131,7 +131,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         var running = RunAsync(abandon.Token);
         var begun = await FollowAsync(state => state?.Turn?.Attempt == 1);
 
-        var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddMinutes(-2) };
+        // The process's estimate of the store's time can lag behind this clock, so the delay must not be at a bound of its range.
+        var due = JobState.Parse(begun.Value.Span)! with { Next = DateTimeOffset.UtcNow.AddSeconds(-125) };
         await shared.Client.SetAsync(begun.Path, due.Format(), begun.Revision);
 
         await shared.Cluster.UntilAsync(
