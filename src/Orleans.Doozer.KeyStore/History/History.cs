@@ -16,12 +16,14 @@ namespace Orleans.Doozer.KeyStore;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class History
 {
+    // MemoryCost.RevisionBytes covers a shorter path.
+    private const int LongPathLength = 128;
+
     private readonly int _limit;
     private readonly int _stride;
     private readonly StateMachineOptions _options;
     private readonly long _base;
     private readonly HistoryRing _ring;
-    private readonly RecentPaths _paths;
     private StoreView _current;
     private StoreView? _rebuilt;
     private PurgedPaths _purged = PurgedPaths.None;
@@ -38,7 +40,6 @@ public sealed class History
         _floor = _base - 1;
         _current = start;
         _ring = new((long)_limit + _stride);
-        _paths = new(_limit);
         _ring.Put(HistoryRecord.Start(start));
     }
 
@@ -59,7 +60,7 @@ public sealed class History
 
     /// <summary>
     /// Gets the total size of all commands so far, including rejected ones. A long path counts twice, because each of its
-    /// revisions holds it in UTF-16.
+    /// revisions may hold it in UTF-16.
     /// </summary>
     internal long LogBytes { get; private set; }
 
@@ -146,11 +147,15 @@ public sealed class History
     internal bool Add(HistoryRecord record, StoreView view, bool isContinued)
     {
         _written++;
-        CountBytes(RecentPaths.IsLong(record.Path) ? record.Path.Length : 0);
+        if (record.Path.Length > LongPathLength)
+        {
+            CountBytes(record.Path.Length);
+        }
+
         var keepsState = _written % _stride == 0;
         _ring.Put(record with
         {
-            Path = _paths.Share(record.Path),
+            Path = SharePath(record),
             LogBytes = LogBytes,
             IsContinued = isContinued,
             ChecksumBits = (ushort)view.FileChecksum,
@@ -196,6 +201,18 @@ public sealed class History
         {
             Volatile.Write(ref _rebuilt, null);
         }
+    }
+
+    /// <summary>Returns the path string of the file's previous change, so that all its revisions hold one copy.</summary>
+    [MethodImpl(Compilation.HotInReplay)]
+    private string SharePath(HistoryRecord record)
+    {
+        if (record.Previous.Exists && _ring[record.Previous.Revision.Value] is { } previous && previous.Path == record.Path)
+        {
+            return previous.Path;
+        }
+
+        return record.Path;
     }
 
     /// <summary>Hides the changes at and below a path. Earlier states stay readable if there are none.</summary>

@@ -52,14 +52,17 @@ public sealed class StateMachineTests
         Assert.Equal(["2 Delete /f/below= was "], _machine.Events(2));
     }
 
-    [Fact]
-    public void Set_OfExistingFile_SharesOnePathString()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(300)]
+    public void Set_OfExistingFiles_SharesOnePathStringForEach(int files)
     {
-        _machine.Apply(Set("/d/a"));
-        _machine.Apply(Set("/d/a"));
+        Command[] writes = [.. Enumerable.Range(0, files).Select(file => Set($"/d/{file}"))];
+        _machine.Apply(writes);
+        _machine.Apply(writes);
 
-        var events = _machine.History.Read(new(1), 10).Events;
-        Assert.Same(events[0].Path, events[1].Path);
+        var events = _machine.History.Read(new(1), 2 * files).Events;
+        Assert.All(Enumerable.Range(0, files), file => Assert.Same(events[file].Path, events[files + file].Path));
     }
 
     [Fact]
