@@ -11,13 +11,13 @@ namespace Orleans.Doozer.TestingHost;
 /// <summary>A running node of a <see cref="DoozerTestCluster"/>. A restart creates a new instance.</summary>
 public sealed class DoozerTestNode
 {
-    private readonly StoreHosts _stores;
+    private readonly OpenStores _stores;
 
     internal DoozerTestNode(int index, InProcessSiloHandle silo)
     {
         Index = index;
         Silo = silo;
-        _stores = silo.ServiceProvider.GetRequiredService<StoreHosts>();
+        _stores = silo.ServiceProvider.GetRequiredService<OpenStores>();
     }
 
     /// <summary>Gets the node's zero-based index in the cluster.</summary>
@@ -47,7 +47,7 @@ public sealed class DoozerTestNode
     /// <summary>Gets a store on this node by name.</summary>
     public IStoreNode GetStore(string store) => _stores.Get(store);
 
-    internal StoreHosts Stores => _stores;
+    internal OpenStores Stores => _stores;
 
     /// <summary>
     /// Returns whether this node has applied the last writes of a voter's registration, in each configured store in which

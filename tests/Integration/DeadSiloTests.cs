@@ -93,7 +93,7 @@ public sealed class DeadSiloTests(ForgedMembership membership) : IClassFixture<F
     public async Task Calls_InheritTheContextOfADeadSilo_AreServed()
     {
         var grains = Follower.GetRequiredService<IGrainFactory>();
-        var olderNode = Follower.GetRequiredService<StoreHostServices>().Envelope with { Silo = null };
+        var olderNode = Follower.GetRequiredService<ReplicaServices>().Envelope with { Silo = null };
         membership.List(Routing, SiloStatus.Dead);
 
         RequestContext.Set(CallingSilo.ContextKey, Routing.ToParsableString());
@@ -130,6 +130,6 @@ public sealed class DeadSiloTests(ForgedMembership membership) : IClassFixture<F
         }
 
         object? ArgumentFor(ParameterInfo parameter) =>
-            parameter.ParameterType == typeof(Envelope) ? Follower.GetRequiredService<StoreHostServices>().Envelope : null;
+            parameter.ParameterType == typeof(Envelope) ? Follower.GetRequiredService<ReplicaServices>().Envelope : null;
     }
 }

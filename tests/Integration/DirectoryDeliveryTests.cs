@@ -33,7 +33,7 @@ public sealed class DirectoryDeliveryTests(OverOrleans shared) : IClassFixture<O
 
                 await context.Invoke();
             }));
-        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = cluster.GetService<OpenStores>(0).GetStore("default");
         var (next, stream) = ((await cluster.Client.NopAsync()).Next, Guid.NewGuid());
         store.Watches.Streams.Change(new(stream, 1, [new("/blocked/*", next)], []));
         var poll = cluster.Node(0).Store.WatchAsync(new("/blocked/*", next, TestTimes.Hang, 10), _stop.Token);

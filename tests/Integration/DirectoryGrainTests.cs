@@ -51,7 +51,7 @@ public abstract class DirectoryGrainTests(SharedCluster shared)
     public async Task Grains_OfWatchedDirectories_LiveOnTheirNodeUntilTheWatchEnds()
     {
         var (node, stream) = (Cluster.Node(1), Guid.NewGuid());
-        var store = Cluster.GetService<StoreHosts>(1).GetStore("default");
+        var store = Cluster.GetService<OpenStores>(1).GetStore("default");
         var next = (await shared.Client.CreateAsync(_directory + "/unwatched/x", default)).Next;
         Assert.Empty(await FindGrainsAsync());
 

@@ -145,7 +145,7 @@ public sealed class DirectoryObserverTests(OverOrleans shared) : IClassFixture<O
     private Task<Revision> WriteAsync(string name) => shared.Client.SetAsync($"{_directory}/{name}", default, Revision.Clobber);
 
     private bool IsWatched() => Enumerable.Range(0, shared.Cluster.Size).Any(index =>
-        shared.Cluster.GetService<StoreHosts>(index).GetStore("default").Watches.Directories
+        shared.Cluster.GetService<OpenStores>(index).GetStore("default").Watches.Directories
             .Find(_directory)?.Subscriptions.Count > 0);
 
     private Task RunAsync(DirectorySubscriber subscriber, ConcurrentQueue<Revision> seen) => subscriber.RunAsync(

@@ -103,7 +103,7 @@ public sealed class ForcedDeactivationTests(ITestOutputHelper output)
 
     private Task DeactivateAsync(DoozerTestCluster cluster, int node)
     {
-        _replicas.Add(new(cluster.GetService<StoreHosts>(node).GetHost("default").Holder.Replica));
+        _replicas.Add(new(cluster.GetService<OpenStores>(node).GetHost("default").Holder.Replica));
         return _activations.DeactivateAsync(cluster, node);
     }
 

@@ -185,7 +185,7 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
     private string KeyOf(int node) => NodeGrainKeys.Create("default", shared.Cluster.Node(node).Id.Value);
 
     private Envelope OwnEnvelope() =>
-        new(shared.Cluster.GetService<StoreHosts>(0).ClusterId, shared.Cluster.Node(1).Id);
+        new(shared.Cluster.GetService<OpenStores>(0).ClusterId, shared.Cluster.Node(1).Id);
 
     private static PathRequest Get(string path) => new(path, DoozerRead.Linearizable);
 }

@@ -70,10 +70,10 @@ public sealed class HostingTests
     [Trait(Tier.Name, Tier.Ci)]
     public async Task Store_RequestedAfterItsNodeClosedIt_IsUnavailableRatherThanUnknown()
     {
-        StoreHosts stores;
+        OpenStores stores;
         await using (var cluster = await TestCluster.StartAsync(1))
         {
-            stores = cluster.GetService<StoreHosts>(0);
+            stores = cluster.GetService<OpenStores>(0);
         }
 
         Assert.Throws<DoozerUnavailableException>(() => stores.GetHost("default"));
@@ -111,7 +111,7 @@ public sealed class HostingTests
         var nodes = await host.Services.GetRequiredService<IDoozer>().WalkAsync("/ctl/node/*/addr").ToListAsync();
 
         Assert.Equal($"127.0.0.1:{port}", Assert.Single(nodes).Text);
-        Assert.Single(log.Of(typeof(StoreHosts).FullName!),
+        Assert.Single(log.Of(typeof(OpenStores).FullName!),
             line => line.Contains("in the memory of one silo (UseLocalhostClustering)", StringComparison.Ordinal));
         await host.StopAsync();
         directory.Delete(recursive: true);

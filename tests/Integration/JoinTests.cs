@@ -55,7 +55,7 @@ public sealed class JoinTests
                 await cluster.Client.CreateAsync($"/big/{i}", value, cancellationToken);
             }
 
-            var host = cluster.GetService<Runtime.Node.StoreHosts>(0).GetHost("default");
+            var host = cluster.GetService<Runtime.Node.OpenStores>(0).GetHost("default");
             while (host.Machine!.BaseSlot.Value == 0)
             {
                 await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => cluster.Client.NopAsync(cancellationToken)));

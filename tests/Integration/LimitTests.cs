@@ -35,7 +35,7 @@ public sealed class LimitTests
         using var stop = new CancellationTokenSource(TestTimes.Hang);
         var from = (await cluster.Client.RevisionAsync()).Next;
         var first = cluster.Client.WaitAsync("/a", from, stop.Token);
-        var watches = cluster.GetService<Runtime.Node.StoreHosts>(0).GetStore("default").Watches.Directories;
+        var watches = cluster.GetService<Runtime.Node.OpenStores>(0).GetStore("default").Watches.Directories;
         await cluster.UntilAsync(() => watches.Count == 1, "the node did not register the watch");
         var error = await Assert.ThrowsAsync<DoozerException>(() => cluster.Client.WaitAsync("/b", from, stop.Token));
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);

@@ -15,7 +15,7 @@ public sealed class OrleansPushTests : IOutgoingGrainCallFilter
     public async Task Watch_SmallAndLargeChangesBeyondOneRequest_ArePushedAndDeliveredOnceInOrder()
     {
         await using var cluster = await StartAsync();
-        var watches = cluster.GetService<StoreHosts>(0).GetStore("default").Watches;
+        var watches = cluster.GetService<OpenStores>(0).GetStore("default").Watches;
         var memory = watches.Directories.Services.Memory.PushedPages;
         await using (var client = PushedClient.Connect(cluster, wait: TimeSpan.FromSeconds(1)))
         {

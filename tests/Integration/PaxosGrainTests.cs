@@ -60,7 +60,7 @@ public sealed class PaxosGrainTests
         await using var isolated = await cluster.CreateStoreAsync();
         foreach (var name in (string[])["default", "named", isolated.Name])
         {
-            var store = cluster.GetService<StoreHosts>(0).GetStore(name);
+            var store = cluster.GetService<OpenStores>(0).GetStore(name);
             var before = await WriteAsync(store);
             var replica = store.Host.Holder.Replica;
 
@@ -74,10 +74,10 @@ public sealed class PaxosGrainTests
         var unknown = await Assert.ThrowsAnyAsync<Exception>(
             () => GetGrain(cluster, "unknown").Fetch(new(null, cluster.Node(0).Id), new(From: default)));
         Assert.Contains("there is no store 'unknown'", unknown.ToString(), StringComparison.Ordinal);
-        Assert.Equal(3, cluster.GetService<StoreHosts>(0).All.Count);
+        Assert.Equal(3, cluster.GetService<OpenStores>(0).All.Count);
 
         await _activations.DeactivateAsync(cluster, 0, reason: DeactivationReasonCode.ShuttingDown);
-        var rejected = await WriteAsync(cluster.GetService<StoreHosts>(0).GetStore("default"));
+        var rejected = await WriteAsync(cluster.GetService<OpenStores>(0).GetStore("default"));
         Assert.Contains("is shutting down", rejected.Detail, StringComparison.Ordinal);
     }
 
@@ -85,7 +85,7 @@ public sealed class PaxosGrainTests
     public async Task Activation_TimesOut_DoesNotKeepTheReplicaFromTheNext()
     {
         await using var cluster = await StartAsync(1);
-        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = cluster.GetService<OpenStores>(0).GetStore("default");
         var options = cluster.GetService<IOptions<GrainCollectionOptions>>(0).Value;
         var slowPredecessor = store.Host.Holder.AcquireAsync(default);
         options.ActivationTimeout = TimeSpan.FromMilliseconds(50);
@@ -117,11 +117,11 @@ public sealed class PaxosGrainTests
 
         await cluster.RestartNodeAsync(0);
 
-        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = cluster.GetService<OpenStores>(0).GetStore("default");
         Assert.Equal(DoozerErrorCode.None, (await WriteAsync(store)).Error);
         Assert.Same(cluster.GetService<JoinProbe>(0).Loaded, store.Host.RequiredMachine);
         Assert.Single(
-            log.Of(typeof(StoreHosts).FullName!),
+            log.Of(typeof(OpenStores).FullName!),
             line => line.Contains("Store named: this node neither serves it", StringComparison.Ordinal));
         Assert.Contains("named", store.Services.Journal.ListStores());
     }
@@ -229,7 +229,7 @@ public sealed class PaxosGrainTests
     }
 
     /// <summary>Records the state just before Orleans enters the silo in the membership table.</summary>
-    private sealed class JoinProbe(StoreHosts stores) : ILifecycleParticipant<ISiloLifecycle>
+    private sealed class JoinProbe(OpenStores stores) : ILifecycleParticipant<ISiloLifecycle>
     {
         public KeyStore.StateMachine? Loaded { get; private set; }
 

@@ -13,7 +13,7 @@ public sealed class StateChecksumTests
     {
         // A leader that reloads loses its role, so the cluster needs elections.
         await using var cluster = await TestCluster.StartWithElectionsAsync(3, options => options.OnDisk = true, default);
-        var stores = cluster.Nodes.Select(node => cluster.GetService<StoreHosts>(node.Index).GetStore("default")).ToList();
+        var stores = cluster.Nodes.Select(node => cluster.GetService<OpenStores>(node.Index).GetStore("default")).ToList();
         await cluster.Client.SetAsync("/a", "1", Revision.Clobber);
         var view = await stores[0].Node.ReadAsync(DoozerRead.Linearizable, default);
 

@@ -19,7 +19,7 @@ public sealed class StatusTests(OverOrleans shared) : IClassFixture<OverOrleans>
             Assert.Equal((node.Id, "default", true, true), (status.Node, status.Store, status.HasJoined, status.IsVoter));
             Assert.Equal(leader.Id, status.Leader);
             Assert.Equal(shared.Cluster.Nodes.Select(other => other.Id).Order(), status.Voters);
-            Assert.Equal(shared.Cluster.GetService<Runtime.Node.StoreHosts>(0).ClusterId, status.ClusterId);
+            Assert.Equal(shared.Cluster.GetService<Runtime.Node.OpenStores>(0).ClusterId, status.ClusterId);
             Assert.True(status.BallotRound > 0);
             Assert.True(status.Revision >= before.Revision, $"revision {status.Revision} after {before.Revision}");
             Assert.InRange(status.Applied.Value, 1, status.Accepted.Value);

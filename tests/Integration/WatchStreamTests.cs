@@ -16,7 +16,7 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
 
     private IDoozer Client => shared.Client;
 
-    private OpenStore Store => shared.Cluster.GetService<StoreHosts>(0).GetStore("default");
+    private OpenStore Store => shared.Cluster.GetService<OpenStores>(0).GetStore("default");
 
     private WatchStreams Streams => Store.Watches.Streams;
 
@@ -143,7 +143,7 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
             await cluster.Client.NopAsync();
         }
 
-        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = cluster.GetService<OpenStores>(0).GetStore("default");
         var oldest = store.Host.Machine!.History.Oldest;
         var next = (await cluster.Client.RevisionAsync()).Next;
         var changed = store.Watches.Streams.Change(
@@ -160,7 +160,7 @@ public sealed class WatchStreamTests(ExclusiveOverOrleans shared)
     public async Task Stream_NotPolled_Expires()
     {
         await using var cluster = await TestCluster.StartAsync(1);
-        var store = cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = cluster.GetService<OpenStores>(0).GetStore("default");
         var next = (await cluster.Client.RevisionAsync()).Next;
         store.Watches.Streams.Change(new(_stream, 1, [new("/a", next), new("/*", next)], []));
         Assert.Equal(2, store.Watches.Directories.Count);

@@ -60,7 +60,7 @@ public sealed class WriteRequestTests(ExclusiveOverOrleans shared)
     [Fact]
     public async Task Write_ThatNotAllNodesCanRead_FailsDefinitively()
     {
-        var store = shared.Cluster.GetService<StoreHosts>(0).GetStore("default");
+        var store = shared.Cluster.GetService<OpenStores>(0).GetStore("default");
         var forwarder = new WriteForwarder(store.Host, store.Services);
         var reply = await forwarder.WriteAsync([0x08, 0x09], id: null, CancellationToken.None);
 

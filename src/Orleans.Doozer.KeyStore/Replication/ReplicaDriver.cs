@@ -26,7 +26,7 @@ namespace Orleans.Doozer.KeyStore;
 /// A node may crash, or its replica may throw, between any two of these: nothing sent by then depends on what is lost.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaHost host)
+public sealed class ReplicaDriver(NodeId self, Replica replica, IReplicaEffects host)
 {
     private readonly List<PendingReply> _awaitingSync = [];
 

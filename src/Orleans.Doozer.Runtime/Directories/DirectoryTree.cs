@@ -35,7 +35,7 @@ internal sealed partial class DirectoryTree : IDisposable
     /// <param name="machine">Returns the replica's state, or null while the node does not serve.</param>
     /// <param name="services">The node's services.</param>
     /// <param name="grains">Reaches the directory grains.</param>
-    public DirectoryTree(string store, Func<StateMachine?> machine, StoreHostServices services, IDirectoryGrains grains)
+    public DirectoryTree(string store, Func<StateMachine?> machine, ReplicaServices services, IDirectoryGrains grains)
     {
         Grains = grains;
         (Store, _machine, Services) = (store, machine, services);
@@ -48,7 +48,7 @@ internal sealed partial class DirectoryTree : IDisposable
 
     public string Store { get; }
 
-    public StoreHostServices Services { get; }
+    public ReplicaServices Services { get; }
 
     public IDirectoryGrains Grains { get; }
 

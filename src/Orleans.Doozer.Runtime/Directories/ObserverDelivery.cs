@@ -11,8 +11,8 @@ namespace Orleans.Doozer.Runtime.Directories;
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token sources have no timer and no wait handle.")]
 internal sealed class ObserverDelivery(
-    string directory, SubscribeRequest request, IDirectoryObserver observer, ObserverSubscriptions subscriptions, StoreHost host,
-    DirectoryTree tree, StoreHostServices services)
+    string directory, SubscribeRequest request, IDirectoryObserver observer, ObserverSubscriptions subscriptions, ReplicaHost host,
+    DirectoryTree tree, ReplicaServices services)
 {
     private const int Attempts = 3;
     private const int BatchItems = 1000;

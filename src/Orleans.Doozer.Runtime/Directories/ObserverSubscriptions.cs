@@ -4,7 +4,7 @@ using Orleans.Doozer.Runtime.Paxos;
 namespace Orleans.Doozer.Runtime.Directories;
 
 /// <summary>The observers of a store's directories, by subscription id. The directories' grains deliver to them.</summary>
-internal sealed class ObserverSubscriptions(StoreHost host, DirectoryTree tree, StoreHostServices services) : IDisposable
+internal sealed class ObserverSubscriptions(ReplicaHost host, DirectoryTree tree, ReplicaServices services) : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<Guid, ObserverDelivery> _observers = [];

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Directories;
 /// </summary>
 internal sealed class StoreWatches : IDisposable
 {
-    public StoreWatches(StoreHost host, StoreHostServices services, IDirectoryGrains grains)
+    public StoreWatches(ReplicaHost host, ReplicaServices services, IDirectoryGrains grains)
     {
         Directories = new(host.Store, () => host.Machine, services, grains);
         Observers = new(host, Directories, services);

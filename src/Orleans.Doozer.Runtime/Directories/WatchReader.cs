@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Directories;
 /// Serves one long poll. It resumes from the history at the requested revision, and then waits for its directory. No state is
 /// kept between replies, so any node can continue the watch without losing or duplicating an event.
 /// </summary>
-internal sealed class WatchReader(StoreHost host, DirectoryTree tree, TimeProvider time)
+internal sealed class WatchReader(ReplicaHost host, DirectoryTree tree, TimeProvider time)
 {
     private const int MaxEvents = 1000;
 

@@ -13,7 +13,7 @@ internal sealed class WatchStream
     // An election takes less time than this, so a normal leader change does not move streams to other nodes.
     private static readonly TimeSpan MaxLeaderless = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
-    private readonly StoreHost _host;
+    private readonly ReplicaHost _host;
     private readonly DirectoryTree _tree;
     private readonly TimeProvider _time;
     private readonly Dictionary<string, Subscription> _subscriptions = new(StringComparer.Ordinal);
@@ -31,7 +31,7 @@ internal sealed class WatchStream
     /// <param name="start">
     /// A revision that no glob of the stream starts before. A lagging node skips the changes up to it.
     /// </param>
-    public WatchStream(StoreHost host, DirectoryTree tree, TimeProvider time, Revision start = default)
+    public WatchStream(ReplicaHost host, DirectoryTree tree, TimeProvider time, Revision start = default)
     {
         (_host, _time, _lastRequest) = (host, time, time.GetTimestamp());
         Start = Revision.Max(host.Machine?.Current.Revision.Next ?? default, start);

@@ -14,12 +14,12 @@ internal sealed class WatchStreams : IDisposable
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(5);
     private readonly ConcurrentDictionary<Guid, WatchStream> _streams = [];
-    private readonly StoreHost _host;
+    private readonly ReplicaHost _host;
     private readonly DirectoryTree _tree;
-    private readonly StoreHostServices _services;
+    private readonly ReplicaServices _services;
     private readonly ITimer _sweep;
 
-    public WatchStreams(StoreHost host, DirectoryTree tree, StoreHostServices services)
+    public WatchStreams(ReplicaHost host, DirectoryTree tree, ReplicaServices services)
     {
         _host = host;
         _tree = tree;

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// each call steps the replica that <see cref="KeyStoreGrain"/> owns. While that is closed, a call fails like a lost message.
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
-internal sealed class AcceptorGrain(StoreHosts stores) : NodeGrain(stores), IAcceptorGrain
+internal sealed class AcceptorGrain(OpenStores stores) : NodeGrain(stores), IAcceptorGrain
 {
     public Task<Message> Prepare(Envelope envelope, Prepare prepare) => Host.ReceiveAsync(RequireMember(envelope), prepare);
 

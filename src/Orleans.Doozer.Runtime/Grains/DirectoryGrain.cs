@@ -21,7 +21,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// </remarks>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), Orleans.Placement.Immovable, Reentrant]
 internal sealed class DirectoryGrain(
-    StoreHosts stores, NodeLocator nodes, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
+    OpenStores stores, NodeLocator nodes, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
     ILogger<DirectoryGrain> logger)
     : Grain, IDirectoryGrain, IDirectoryLogGrain, IDisposable
 {

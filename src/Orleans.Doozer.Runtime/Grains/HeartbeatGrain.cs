@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// <summary>Passes each heartbeat of a shared call to its store's replica.</summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
 [GrainType("doozer.heartbeat")]
-internal sealed class HeartbeatGrain(StoreHosts hosts) : NodeGrain(hosts), IHeartbeatGrain
+internal sealed class HeartbeatGrain(OpenStores hosts) : NodeGrain(hosts), IHeartbeatGrain
 {
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {

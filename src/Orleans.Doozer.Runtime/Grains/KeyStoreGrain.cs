@@ -17,7 +17,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 /// which loses nothing. Each protocol call steps the replica in its own turn, or shares a step that is already running.
 /// </summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
-internal sealed class KeyStoreGrain(StoreHosts stores, StoreShutdown shutdown)
+internal sealed class KeyStoreGrain(OpenStores stores, StoreShutdown shutdown)
     : NodeGrain(stores), IKeyStoreGrain, IAsyncDisposable
 {
     private ReplicaActivation? _replica;

@@ -6,13 +6,13 @@ using Orleans.Doozer.Runtime.Paxos;
 namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>The base of grains that are pinned to a node. It finds the store's host and rejects other clusters' nodes.</summary>
-internal abstract class NodeGrain(StoreHosts stores) : Grain
+internal abstract class NodeGrain(OpenStores stores) : Grain
 {
     private OpenStore? _store;
 
-    protected StoreHosts Stores => stores;
+    protected OpenStores Stores => stores;
 
-    protected StoreHost Host => Store.Host;
+    protected ReplicaHost Host => Store.Host;
 
     protected OpenStore Store => _store ?? throw new InvalidOperationException("the grain is not active");
 

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Grains;
 
 /// <summary>Exposes the silo's watches to Orleans clients.</summary>
 [AcceptorQuorumPlacement, GrainDirectory(NodeGrainDirectory.Name), KeepAlive, Orleans.Placement.Immovable, Reentrant]
-internal sealed class WatchGrain(StoreHosts stores) : NodeGrain(stores), IWatchGrain
+internal sealed class WatchGrain(OpenStores stores) : NodeGrain(stores), IWatchGrain
 {
     // Orleans treats a long call as lost, so a client that wants to wait longer polls again.
     private static readonly TimeSpan MaxPollTime = TimeSpan.FromSeconds(5);

@@ -77,9 +77,9 @@ public static class DoozerSiloBuilderExtensions
             provider.GetRequiredService<NodeIdentity>(), provider.GetRequiredService<NodeFault>(),
             provider.GetRequiredService<DoozerMetrics>(), provider.GetRequiredService<DeferredLoggers>()));
         services.AddSingleton<INodeRecords>(provider => provider.GetRequiredService<NodeJournal>());
-        services.AddSingleton<StoreHosts>();
-        services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<StoreHosts>());
-        services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<StoreHosts>());
+        services.AddSingleton<OpenStores>();
+        services.AddSingleton<IStoreNodes>(provider => provider.GetRequiredService<OpenStores>());
+        services.AddSingleton<IStoreInspectors>(provider => provider.GetRequiredService<OpenStores>());
         services.AddSingleton(provider => NodeServices.Create(provider, DoozerClock.Of(provider)));
         services.AddSingleton(NodeServices.CreateCaller);
         services.AddSingleton<LinkMonitor>();

@@ -25,7 +25,7 @@ internal static class FirstEntries
     /// <param name="clusterId">The store's cluster.</param>
     /// <param name="services">The services of the bootstrap node.</param>
     /// <param name="isRunning">Whether the replica already runs, so that <see cref="CompleteAsync"/> cannot follow.</param>
-    public static CapturedState CreateState(string clusterId, StoreHostServices services, bool isRunning)
+    public static CapturedState CreateState(string clusterId, ReplicaServices services, bool isRunning)
     {
         List<Command> commands = [.. Genesis(services.Self, services.Options), .. Capabilities(services.Self, services.Options)];
         var epoch = ClusterIncarnation.Parse(clusterId).Epoch;

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Runtime.Node;
 internal static partial class InheritedFacts
 {
     /// <summary>Returns the facts about a node in a local copy, or null if that copy cannot tell.</summary>
-    public static MemberFacts? Read(StoreHost? host, NodeId node)
+    public static MemberFacts? Read(ReplicaHost? host, NodeId node)
     {
         if (host?.Machine?.Current is not { } view)
         {
@@ -25,7 +25,7 @@ internal static partial class InheritedFacts
     }
 
     /// <summary>Adds the facts about the asking node to a status.</summary>
-    public static NodeStatus AddTo(NodeStatus status, StoreHost host, NodeId caller) => Read(host, caller) is { } facts
+    public static NodeStatus AddTo(NodeStatus status, ReplicaHost host, NodeId caller) => Read(host, caller) is { } facts
         ? status with { HasDurableMembers = facts.HasDisks, IsCallerStandby = facts.IsStandby }
         : status;
 

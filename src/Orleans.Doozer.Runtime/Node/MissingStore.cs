@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>Handles a store that no peer supplies: creates it once this silo may, or reports what it waits for.</summary>
 internal sealed partial class MissingStore(
-    StoreHost host, StoreHostServices services, StoreBootstrap bootstrap, NodeJournal journal)
+    ReplicaHost host, ReplicaServices services, StoreBootstrap bootstrap, NodeJournal journal)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private const int ChecksBeforeWarning = 5;

@@ -11,7 +11,7 @@ namespace Orleans.Doozer.Runtime.Node;
 /// Performs a node's background tasks for one store: writes the node's own files under /ctl, finds a node to copy the state from,
 /// and periodically publishes the applied revision. The leader decides whether the node votes.
 /// </summary>
-internal sealed class NodeAgent(StoreHost host, StoreNode node, StoreHostServices services)
+internal sealed class NodeAgent(ReplicaHost host, StoreRequests node, ReplicaServices services)
     : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>Starts and stops the node's configured stores at their <see cref="NodeStages"/>.</summary>
 internal sealed class NodeLifecycle(
-    StoreHosts stores, StoreOpener opener, StoreHostServices services, NodeLocator locator, LinkMonitor links,
+    OpenStores stores, StoreOpener opener, ReplicaServices services, NodeLocator locator, LinkMonitor links,
     HostHooks? hooks = null, IMembershipRegister? register = null) : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private List<OpenStore> _configured = [];
@@ -22,7 +22,7 @@ internal sealed class NodeLifecycle(
     public void Participate(ISiloLifecycle lifecycle)
     {
         services.Metrics.ExpectedStores = services.Options.Stores;
-        lifecycle.Subscribe(nameof(StoreHosts), NodeStages.Stores, OpenAsync, _ => DisposeAsync().AsTask());
+        lifecycle.Subscribe(nameof(OpenStores), NodeStages.Stores, OpenAsync, _ => DisposeAsync().AsTask());
         lifecycle.Subscribe(NodeStages.Step(nameof(NodeAgent)), NodeStages.Replicas, StartAsync, LeaveAsync);
         lifecycle.Subscribe(NodeStages.Step(nameof(StoreDeparture)), NodeStages.Handover, _ => Task.CompletedTask, HandOverAsync);
     }

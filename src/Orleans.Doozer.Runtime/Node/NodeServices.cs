@@ -14,14 +14,14 @@ namespace Orleans.Doozer.Runtime.Node;
 internal static class NodeServices
 {
     /// <summary>Creates the services. All protocols and leases of the node use <paramref name="time"/>.</summary>
-    public static StoreHostServices Create(IServiceProvider silo, TimeProvider time)
+    public static ReplicaServices Create(IServiceProvider silo, TimeProvider time)
     {
         var options = silo.GetRequiredService<IOptions<DoozerOptions>>().Value;
         options.SiloEndpoint = silo.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint.ToString();
         options.OrleansClusterId = silo.GetRequiredService<ILocalSiloDetails>().ClusterId;
         var journal = silo.GetRequiredService<NodeJournal>();
         var fault = silo.GetRequiredService<NodeFault>();
-        var logger = silo.GetRequiredService<ILogger<StoreHosts>>();
+        var logger = silo.GetRequiredService<ILogger<OpenStores>>();
         return new(
             silo.GetRequiredService<NodeIdentity>(), CreatePeers(silo), journal.Journal, options, time, logger,
             silo.GetRequiredService<DoozerMetrics>(), reason => _ = ReportAsync(reason, journal, fault, logger))

@@ -15,12 +15,12 @@ namespace Orleans.Doozer.Runtime.Node;
 internal sealed class OpenStore : IAsyncDisposable
 {
     public OpenStore(
-        string name, StoreHostServices services, ReplicaOptions options, IDirectoryGrains directories, AuditTrail audit,
+        string name, ReplicaServices services, ReplicaOptions options, IDirectoryGrains directories, AuditTrail audit,
         HostHooks? hooks = null)
     {
         var (persisted, snapshot) = StoreLoader.Load(services.Journal, name, options.State);
         Services = services;
-        Host = new StoreHost(name, services, options, persisted, snapshot);
+        Host = new ReplicaHost(name, services, options, persisted, snapshot);
         Watches = new(Host, services, directories);
         Node = new(Host, Watches, services, audit);
         Inspector = new(Host, Node, services, hooks);
@@ -30,13 +30,13 @@ internal sealed class OpenStore : IAsyncDisposable
         IsJoining = Host.Machine is null;
     }
 
-    public StoreHostServices Services { get; }
+    public ReplicaServices Services { get; }
 
-    public StoreHost Host { get; }
+    public ReplicaHost Host { get; }
 
     public StoreWatches Watches { get; }
 
-    public StoreNode Node { get; }
+    public StoreRequests Node { get; }
 
     public StoreInspector Inspector { get; }
 

@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Runtime.Node;
 /// Carries out the <see cref="RegisterPlan"/> of the default store on that store's leader, and lets every node follow the result.
 /// </summary>
 internal sealed partial class RegisterReconciler(
-    StoreHost host, IMembershipRegister register, NodeLocator locator, DoozerOptions options, ILogger logger) : IAsyncDisposable
+    ReplicaHost host, IMembershipRegister register, NodeLocator locator, DoozerOptions options, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);

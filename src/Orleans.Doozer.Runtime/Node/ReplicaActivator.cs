@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Node;
 /// deactivated leader or a single node.
 /// </summary>
 /// <remarks>The waits use real time, because a test's fake clock would never advance during the startup.</remarks>
-internal sealed partial class ReplicaActivator(StoreHost host, StoreHostServices services, Func<bool> isSiloActive)
+internal sealed partial class ReplicaActivator(ReplicaHost host, ReplicaServices services, Func<bool> isSiloActive)
 {
     private const int FailuresBeforeWarning = 100;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);

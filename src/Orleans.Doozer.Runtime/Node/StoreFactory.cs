@@ -14,7 +14,7 @@ internal sealed class StoreFactory(
     AuditTrail audit, ISiloList? silos = null, HostHooks? hooks = null)
 {
     /// <summary>Loads a store from the journal in <paramref name="services"/>. If that has no state, the store joins.</summary>
-    public OpenStore Create(string name, StoreHostServices services)
+    public OpenStore Create(string name, ReplicaServices services)
     {
         var directories = new DirectoryGrains(grains, locator, silo.SiloAddress, name, services.Self);
         var store = new OpenStore(name, services, CreateReplicaOptions(name, services), directories, audit, hooks);
@@ -29,7 +29,7 @@ internal sealed class StoreFactory(
         return store;
     }
 
-    private ReplicaOptions CreateReplicaOptions(string store, StoreHostServices services)
+    private ReplicaOptions CreateReplicaOptions(string store, ReplicaServices services)
     {
         var options = services.Options;
         var voters = options.VotersOf(store);

@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>Bootstraps or loads the configured stores before the silo joins its cluster. No replica runs yet.</summary>
 internal sealed class StoreOpener(
-    StoreHosts stores, StoreFactory factory, StoreHostServices services, NodeJournal journal, IMembershipTable table,
+    OpenStores stores, StoreFactory factory, ReplicaServices services, NodeJournal journal, IMembershipTable table,
     IGrainFactory grains, NodeLocator locator, ISiloList? silos = null)
 {
     private const int ConcurrentOpens = 8;

@@ -5,7 +5,7 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Runtime.Paxos;
 
 /// <summary>Applies the <see cref="MismatchPolicy"/> to the snapshots and backups of one store, on any thread.</summary>
-internal sealed partial class ChecksumGuard(StoreHost host, ILogger logger)
+internal sealed partial class ChecksumGuard(ReplicaHost host, ILogger logger)
 {
     private readonly Lock _gate = new();
     private readonly MismatchPolicy _policy = new();

@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 internal static class DiskProblems
 {
     /// <summary>Describes the disks that may keep the store from deciding, or returns null if none is known.</summary>
-    public static string? Describe(StoreHost host, StoreHostServices services)
+    public static string? Describe(ReplicaHost host, ReplicaServices services)
     {
         if (services.Journal.Suspension is not null)
         {

@@ -9,8 +9,8 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// journal and completes the waiting callers. Only <see cref="Reply"/> also runs outside a step.
 /// </summary>
 internal sealed class EffectExecutor(
-    StoreHost host, ReplicaRunner runner, StoreHostServices services, Replica replica, ReplicaClock clock)
-    : IReplicaHost, IAsyncDisposable
+    ReplicaHost host, ReplicaRunner runner, ReplicaServices services, Replica replica, ReplicaClock clock)
+    : IReplicaEffects, IAsyncDisposable
 {
     // A peer that sends one invalid message may send thousands.
     private const long InvalidMessageLogIntervalMs = 60_000;

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// milliseconds. Whenever a silo connection closes, it probes the leader. A live leader is reachable, over a new connection if
 /// necessary, while the port of a dead one is closed.
 /// </summary>
-internal sealed class LeaderFailureDetector(StoreHost host, StoreHostServices services)
+internal sealed class LeaderFailureDetector(ReplicaHost host, ReplicaServices services)
 {
     private const int MaxProbes = 10;
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(25);

@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// A reply goes to the runner that sent the request. A restarted replica numbers its read rounds from 1 again, so a late reply to
 /// its predecessor would complete a read with stale data.
 /// </remarks>
-internal sealed class PeerSender(string store, ReplicaRunner runner, StoreHostServices services, FlowControl flow)
+internal sealed class PeerSender(string store, ReplicaRunner runner, ReplicaServices services, FlowControl flow)
 {
     private readonly Dictionary<NodeId, Peer> _peers = [];
     private readonly List<Peer> _touched = [];

@@ -3,7 +3,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// <summary>
 /// Groups the linearizable reads of one store. Reads that arrive before a step share its quorum round and timeout.
 /// </summary>
-internal sealed class ReadGate(StoreHost host, StoreHostServices services)
+internal sealed class ReadGate(ReplicaHost host, ReplicaServices services)
 {
     private readonly Lock _lock = new();
     private ReadInput? _latest;

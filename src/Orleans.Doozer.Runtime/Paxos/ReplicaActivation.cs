@@ -8,13 +8,13 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// <remarks>It never resumes on the grain's scheduler, because it can outlive an activation that Orleans has timed out.</remarks>
 internal sealed class ReplicaActivation : IAsyncDisposable
 {
-    private readonly StoreHost _host;
+    private readonly ReplicaHost _host;
     private readonly CancellationTokenSource _closed = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _lifetime;
     private ReplicaRunner? _runner;
 
-    public ReplicaActivation(StoreHost host)
+    public ReplicaActivation(ReplicaHost host)
     {
         _host = host;
 

@@ -15,7 +15,7 @@ internal sealed record LoadedReplica(Replica Replica, long Timestamp, bool IsRes
 /// loaded before it joined. Later ones load theirs from the journal, as a restarted process does.
 /// </summary>
 internal sealed class ReplicaHolder(
-    StoreHost host, StoreHostServices services, ReplicaOptions options, ReplicaPublisher publisher) : IAsyncDisposable
+    ReplicaHost host, ReplicaServices services, ReplicaOptions options, ReplicaPublisher publisher) : IAsyncDisposable
 {
     // After a timeout, Orleans starts a second activation while the first still runs. Two replicas would vote independently.
     private readonly SemaphoreSlim _ownership = new(1);

@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// Copies the replica's leader and progress after each step, so that any thread can read them, and reports their changes to
 /// waiting readers, watches, the log and the metrics.
 /// </summary>
-internal sealed class ReplicaPublisher(StoreHost host, StoreHostServices services)
+internal sealed class ReplicaPublisher(ReplicaHost host, ReplicaServices services)
 {
     private readonly long _created = services.Time.GetTimestamp();
 

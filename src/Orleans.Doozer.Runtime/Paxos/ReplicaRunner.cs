@@ -13,8 +13,8 @@ internal sealed class ReplicaRunner : IAsyncDisposable
 
     // A shorter pause is safe, because an operator cannot replace a cluster in that time.
     private const long LongPauseMs = 5_000;
-    private readonly StoreHost _host;
-    private readonly StoreHostServices _services;
+    private readonly ReplicaHost _host;
+    private readonly ReplicaServices _services;
     private readonly Replica _replica;
     private readonly ReplicaPublisher _publisher;
     private readonly Stepper<StoreInput> _stepper;
@@ -25,7 +25,7 @@ internal sealed class ReplicaRunner : IAsyncDisposable
     private long _lastStepMs;
     private bool _mayHavePaused;
 
-    public ReplicaRunner(StoreHost host, StoreHostServices services, LoadedReplica loaded, ReplicaPublisher publisher)
+    public ReplicaRunner(ReplicaHost host, ReplicaServices services, LoadedReplica loaded, ReplicaPublisher publisher)
     {
         _host = host;
         _services = services;

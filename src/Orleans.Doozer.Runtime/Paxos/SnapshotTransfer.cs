@@ -7,7 +7,7 @@ namespace Orleans.Doozer.Runtime.Paxos;
 
 /// <summary>Saves one store's base snapshots, serves them to nodes that lag too far, and fetches one when this node does. All of
 /// this runs outside the replica's steps.</summary>
-internal sealed class SnapshotTransfer(StoreHost host, ReplicaRunner runner, StoreHostServices services) : IAsyncDisposable
+internal sealed class SnapshotTransfer(ReplicaHost host, ReplicaRunner runner, ReplicaServices services) : IAsyncDisposable
 {
     // Chunks are small because a vote waits for the chunk that is being written (see the journal's README). A transfer is limited
     // to about 32 MiB per second because its link also carries votes.

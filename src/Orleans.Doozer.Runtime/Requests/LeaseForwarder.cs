@@ -6,7 +6,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// <summary>
 /// Forwards lease requests to the leader, which tracks expiry. Retries are safe, because each renews from the time it arrives.
 /// </summary>
-internal sealed class LeaseForwarder(StoreHost host, StoreHostServices services)
+internal sealed class LeaseForwarder(ReplicaHost host, ReplicaServices services)
 {
     private const int RequestBytes = 1024;
     private const int LeaseBytes = 16;

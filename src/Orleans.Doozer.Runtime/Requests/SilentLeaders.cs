@@ -8,7 +8,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// The nodes that left forwarded writes unanswered. Those writes may still be in Orleans' send queue, so such a node gets no more
 /// until it has answered a probe, which is queued behind them. It is thread-safe.
 /// </summary>
-internal sealed class SilentLeaders(string store, StoreHostServices services, TimeSpan timeout)
+internal sealed class SilentLeaders(string store, ReplicaServices services, TimeSpan timeout)
 {
     private static readonly ProposeRequest Probe = new([]);
     private readonly Lock _lock = new();

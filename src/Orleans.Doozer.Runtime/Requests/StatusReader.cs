@@ -6,7 +6,7 @@ using Orleans.Doozer.Security;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>Builds a node's status from the state that its store host publishes, without locks or messages.</summary>
-internal sealed class StatusReader(StoreHost host, StoreHostServices services)
+internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
 {
     private static readonly string Version = typeof(StatusReader).Assembly.GetName().Version?.ToString(3) ?? "0";
 

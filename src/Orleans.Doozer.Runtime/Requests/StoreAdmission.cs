@@ -9,7 +9,7 @@ namespace Orleans.Doozer.Runtime.Requests;
 /// Applies a store's size limit before a write is forwarded, and explains why a full store has rejected a write. The leader
 /// applies the limits of memory and disk, because only it knows the pending writes.
 /// </summary>
-internal sealed class StoreAdmission(StoreHost host, StoreHostServices services)
+internal sealed class StoreAdmission(ReplicaHost host, ReplicaServices services)
 {
     // A tombstone can be larger than the state that it replaces, and stays for an hour. If it were admitted up to the limit,
     // clearing small states would never make room. After a rejection, the provider deletes the file.

@@ -24,8 +24,8 @@ internal sealed class WriteForwarder
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan OverloadDelay = TimeSpan.FromMilliseconds(250);
-    private readonly StoreHost _host;
-    private readonly StoreHostServices _services;
+    private readonly ReplicaHost _host;
+    private readonly ReplicaServices _services;
     private readonly RequestBatcher<PendingWrite> _batcher;
 
     // A call is answered only when all its writes are. If retries shared their calls with new writes, those calls would time out
@@ -37,7 +37,7 @@ internal sealed class WriteForwarder
     private long _pendingBytes;
     private int _pending;
 
-    public WriteForwarder(StoreHost host, StoreHostServices services)
+    public WriteForwarder(ReplicaHost host, ReplicaServices services)
     {
         (_host, _services) = (host, services);
         _batcher = CreateBatcher(writes => _ = CallAsync(_batcher!, writes));

@@ -14,7 +14,7 @@ namespace Orleans.Doozer.Server;
 /// cluster's status would not show them.
 /// </summary>
 internal sealed partial class SoleCopyMonitor(
-    NodeSettings settings, StoreHosts stores, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
+    NodeSettings settings, OpenStores stores, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time,
     ILogger<SoleCopyMonitor> logger, RegisterNode? register = null) : BackgroundService
 {
     private const int MaxCauses = 4;

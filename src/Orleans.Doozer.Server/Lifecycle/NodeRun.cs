@@ -31,7 +31,7 @@ internal sealed class NodeRun(
     private WebUi? _web;
     private Task? _monitors;
     private volatile IStoreNode? _store;
-    private volatile StoreHosts? _serving;
+    private volatile OpenStores? _serving;
 
     /// <summary>Gets whether the node had no cluster before this start.</summary>
     public bool IsNew { get; } = plan.IsRestored || identity.ClusterId is null;
@@ -140,7 +140,7 @@ internal sealed class NodeRun(
     private async Task ServeAsync(IServiceProvider silo, CancellationToken cancellationToken)
     {
         _store = silo.GetRequiredService<IStoreNodes>().Get(settings.Stores[0]);
-        _serving = silo.GetRequiredService<StoreHosts>();
+        _serving = silo.GetRequiredService<OpenStores>();
         await _reporter!.DisposeAsync();
         try
         {

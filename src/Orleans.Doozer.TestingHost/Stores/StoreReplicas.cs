@@ -12,7 +12,7 @@ namespace Orleans.Doozer.TestingHost;
 /// <summary>A store on one running node.</summary>
 internal sealed record TestReplica(DoozerTestNode Node, OpenStore Open)
 {
-    public StoreHost Host => Open.Host;
+    public ReplicaHost Host => Open.Host;
 
     public IStoreNode Store => Open.Node;
 }
@@ -150,7 +150,7 @@ internal sealed class StoreReplicas(string name, TestLog log, Dictionary<NodeId,
         }
 
         // Tests must not affect each other, or leave anything behind, so each store has its own budget, timers and references.
-        var shared = node.Services.GetRequiredService<StoreHostServices>();
+        var shared = node.Services.GetRequiredService<ReplicaServices>();
         var services = shared with
         {
             Journal = journal,

@@ -15,7 +15,7 @@ namespace Orleans.Doozer.ClientSimulation;
 
 /// <summary>One run of a node's process.</summary>
 internal sealed record NodeProcess(
-    Machine Machine, StoreHost Host, StoreNode Store, ReadRequests Reads, Directories Directories);
+    Machine Machine, ReplicaHost Host, StoreRequests Store, ReadRequests Reads, Directories Directories);
 
 /// <summary>A node: the real store host, replica and request handlers, on a simulated disk and network.</summary>
 internal sealed class Node(World world, NodeId id) : IPeers
@@ -35,7 +35,7 @@ internal sealed class Node(World world, NodeId id) : IPeers
         var identity = NewIdentity(id, null);
         identity.AdoptClusterAsync("simulation", default).GetAwaiter().GetResult();
         var directories = new Directories(world, machine);
-        var services = new StoreHostServices(
+        var services = new ReplicaServices(
             identity, this, _disk, new DoozerOptions { InMemory = true }, machine, NullLogger.Instance, Metrics,
             exception => world.Fail(nameof(Node), $"{machine.Name} stopped: {exception}"))
         {
@@ -90,7 +90,7 @@ internal sealed class Node(World world, NodeId id) : IPeers
         public Task<ProtocolPage> GetProtocolAsync(Envelope envelope, long after, int limit) =>
             throw new NotSupportedException();
 
-        private Task<T>? Send<T>(Func<StoreHost, Task<T>> call) =>
+        private Task<T>? Send<T>(Func<ReplicaHost, Task<T>> call) =>
             network.Connects(from, to)
                 ? network.SendAsync(from.Process.Machine, to.Process, process => call(process.Host))
                 : null;

@@ -4,7 +4,7 @@ using static Orleans.Doozer.KeyStore.Tests.Commands;
 namespace Orleans.Doozer.KeyStore.Tests;
 
 /// <summary>Uses a host that records the driver's calls and feeds the replica's own replies back as inputs.</summary>
-public sealed class ReplicaDriverTests : IReplicaHost
+public sealed class ReplicaDriverTests : IReplicaEffects
 {
     private static readonly NodeId Self = NodeId.Parse("SELF");
     private readonly Queue<Message> _answers = new();
@@ -54,28 +54,28 @@ public sealed class ReplicaDriverTests : IReplicaHost
         Assert.Contains("save 19", _done);
     }
 
-    void IReplicaHost.Reply(PendingReply reply) => _answers.Enqueue(reply.Message);
+    void IReplicaEffects.Reply(PendingReply reply) => _answers.Enqueue(reply.Message);
 
-    void IReplicaHost.Send(List<Outgoing> messages) => _done.Add($"send {Names(messages.Select(outgoing => outgoing.Message))}");
+    void IReplicaEffects.Send(List<Outgoing> messages) => _done.Add($"send {Names(messages.Select(outgoing => outgoing.Message))}");
 
-    void IReplicaHost.Append(List<JournalWrite> writes, List<PendingReply> replies)
+    void IReplicaEffects.Append(List<JournalWrite> writes, List<PendingReply> replies)
     {
         _done.Add($"append {Names(writes)}, then answer {Names(replies.Select(reply => reply.Message))}");
         replies.ForEach(reply => _answers.Enqueue(reply.Message));
     }
 
-    void IReplicaHost.Complete(CommandCompletion completion) => _done.Add($"complete {completion.Token}");
+    void IReplicaEffects.Complete(CommandCompletion completion) => _done.Add($"complete {completion.Token}");
 
-    void IReplicaHost.CompleteLease(LeaseAnswer answer) => _done.Add($"leases {answer.Token}");
+    void IReplicaEffects.CompleteLease(LeaseAnswer answer) => _done.Add($"leases {answer.Token}");
 
-    void IReplicaHost.CompleteRead(long reader) => _done.Add($"release {reader}");
+    void IReplicaEffects.CompleteRead(long reader) => _done.Add($"release {reader}");
 
-    void IReplicaHost.FetchSnapshot(NodeId source) => Assert.Fail("the replica requested a snapshot, but no peer has one");
+    void IReplicaEffects.FetchSnapshot(NodeId source) => Assert.Fail("the replica requested a snapshot, but no peer has one");
 
-    void IReplicaHost.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
+    void IReplicaEffects.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations) =>
         _done.Add($"save {state.Slot}");
 
-    void IReplicaHost.WakeAt(long atMs)
+    void IReplicaEffects.WakeAt(long atMs)
     {
     }
 

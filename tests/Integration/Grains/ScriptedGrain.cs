@@ -55,5 +55,5 @@ internal static class GrainTestExtensions
     /// <summary>Counts the watches and observers of each running node.</summary>
     public static int[] CountWatches(this DoozerTestCluster cluster) =>
         [.. cluster.Nodes.Select(node =>
-            node.Services.GetRequiredService<StoreHosts>().GetStore("default").Watches.Directories.Count)];
+            node.Services.GetRequiredService<OpenStores>().GetStore("default").Watches.Directories.Count)];
 }

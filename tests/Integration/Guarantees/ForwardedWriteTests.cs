@@ -24,7 +24,7 @@ public sealed class ForwardedWriteTests(RoutedCluster routed)
         LeaderDoesNotPropose,
     }
 
-    private StoreHost Host => routed.Follower.Stores.GetHost("default");
+    private ReplicaHost Host => routed.Follower.Stores.GetHost("default");
 
     private DoozerTransaction Increment => new([], [new(WriteKind.Add, _path, Bytes.Of("1"))], []);
 
@@ -78,8 +78,8 @@ public sealed class ForwardedWriteTests(RoutedCluster routed)
     public async Task Quota_FollowerHasNotAppliedAnAcknowledgedWrite_AdmitsNoFurtherOne()
     {
         var time = new FakeTimeProvider();
-        var node = (StoreNode)routed.Follower.Store;
-        var services = routed.Follower.Services.GetRequiredService<StoreHostServices>();
+        var node = (StoreRequests)routed.Follower.Store;
+        var services = routed.Follower.Services.GetRequiredService<ReplicaServices>();
         var limiter = new TokenLimiter("shop", node, services.Memory, services.Metrics, time, TimeSpan.FromSeconds(1));
         var ahead = new CommandResult(CommandStatus.Applied, default, new(node.Current.Revision.Value + 100), default);
         using var interception = InterceptProposals(call =>
@@ -117,6 +117,6 @@ public sealed class ForwardedWriteTests(RoutedCluster routed)
     private IDisposable InterceptProposals(Func<IOutgoingGrainCallContext, Task> handle) =>
         routed.Intercept(typeof(IKeyStoreGrain), nameof(IKeyStoreGrain.Propose), handle);
 
-    private StoreHostServices ServicesWithTimeout(TimeSpan timeout) =>
-        routed.Follower.Services.GetRequiredService<StoreHostServices>() with { Options = new() { RequestTimeout = timeout } };
+    private ReplicaServices ServicesWithTimeout(TimeSpan timeout) =>
+        routed.Follower.Services.GetRequiredService<ReplicaServices>() with { Options = new() { RequestTimeout = timeout } };
 }

@@ -38,7 +38,7 @@ public sealed class RoutedCluster : IAsyncLifetime, IOutgoingGrainCallFilter
     public DoozerTestNode Follower => Cluster.Nodes.First(node => !node.IsLeader);
 
     internal IEnumerable<OpenStore> Stores =>
-        Cluster.Nodes.Select(node => node.Services.GetRequiredService<StoreHosts>().GetStore("default"));
+        Cluster.Nodes.Select(node => node.Services.GetRequiredService<OpenStores>().GetStore("default"));
 
     public IDoozer ClientOf(Route route) => _clients[route];
 

@@ -134,7 +134,7 @@ public sealed class FollowerTests : IAsyncLifetime
     {
         var time = new FakeTimeProvider();
         var services = _store.Services with { Time = time };
-        var stores = new StoreHosts(services.Identity, Options.Create(services.Options));
+        var stores = new OpenStores(services.Identity, Options.Create(services.Options));
         stores.Add(_store);
         var isUnresponsive = true;
         var hooks = new HostHooks(() => [], () => []) { IsUnresponsive = node => node == Leader && isUnresponsive };

@@ -66,11 +66,11 @@ public sealed partial class LayerTests
 
     [Fact]
     public void Layers_JournalUsesAReplica_IsDetected() => Assert.Equal(
-        ["Journal/Wrong uses Paxos/StoreHost"],
-        FindUpwardReferences(Layers, [.. Sources, new("Journal", "Wrong", "StoreHost host;")]));
+        ["Journal/Wrong uses Paxos/ReplicaHost"],
+        FindUpwardReferences(Layers, [.. Sources, new("Journal", "Wrong", "ReplicaHost host;")]));
 
     [Theory]
-    [InlineData(@"\bnew StoreHost\(", "OpenStore")]
+    [InlineData(@"\bnew ReplicaHost\(", "OpenStore")]
     [InlineData(@"\bnew OpenStore\(", "StoreFactory")]
     [InlineData(@"\bnew ReplicaRunner\(", "ReplicaHolder")]
     [InlineData(@"\b[Hh]older\.OpenAsync\(", "ReplicaActivation")]

@@ -38,11 +38,11 @@ public sealed class LeaderFailureDetectorTests : IDisposable
         await using var journal = new MemoryJournal();
         var machine = new StateMachine(new StateMachineOptions());
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
-        var services = new StoreHostServices(
+        var services = new ReplicaServices(
             _identity, new Peers(isReached), journal, new(), new FakeTimeProvider(), NullLogger.Instance, _metrics,
             error => Assert.Fail(error.ToString()))
         { NewSeed = () => 1 };
-        await using var host = new StoreHost(
+        await using var host = new ReplicaHost(
             "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(machine.CaptureAt(Slot.Zero), [voters])));
         _ = new ReplicaActivation(host);
         await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), machine.ChainHash, 0));
@@ -75,7 +75,7 @@ public sealed class LeaderFailureDetectorTests : IDisposable
     {
         var options = new SiloConnectionOptions();
         connections.Watch(options);
-        var builder = new ConnectionBuilder(DispatchProxy.Create<IServiceProvider, StoreHostTests.Slow>());
+        var builder = new ConnectionBuilder(DispatchProxy.Create<IServiceProvider, ReplicaHostTests.Slow>());
         ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options).ConfigureSiloInboundBuilder(builder);
         builder.Run(_ => Task.CompletedTask);
         using var closed = new CancellationTokenSource();

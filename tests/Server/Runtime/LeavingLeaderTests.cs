@@ -54,7 +54,7 @@ public sealed class LeavingLeaderTests
     }
 
     /// <summary>Connects the first voter to the second, in that direction only.</summary>
-    private sealed class Link(StoreHost follower) : IPeers, IPeer
+    private sealed class Link(ReplicaHost follower) : IPeers, IPeer
     {
         public IReadOnlyList<NodeId> Active { get; set; } = Voters;
 

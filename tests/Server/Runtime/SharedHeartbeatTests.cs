@@ -96,7 +96,7 @@ public sealed class SharedHeartbeatTests
         await answered.Task.WaitAsync(TestTimes.Hang);
 
         // An unknown store or an invalid heartbeat must not fail the call of the others.
-        var sender = cluster.GetService<StoreHosts>(0);
+        var sender = cluster.GetService<OpenStores>(0);
         var grain = cluster.GetService<IGrainFactory>(0).GetGrain<IHeartbeatGrain>(GrainPeers.HeartbeatKeyOf(cluster.Node(1).Id));
         var invalid = new Heartbeat(default, default, default, 0, 0);
         var replies = await grain.Heartbeats(new(sender.ClusterId, sender.Self), ["unknown", "s0"], [invalid, invalid]);

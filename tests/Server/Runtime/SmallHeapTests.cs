@@ -136,7 +136,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         await using var journal = new MemoryJournal();
         await using var host = Start(journal);
         using var watches = new StoreWatches(host, Services(journal), new LoneNode());
-        var node = new StoreNode(host, watches, Services(journal), new(NullLoggerFactory.Instance));
+        var node = new StoreRequests(host, watches, Services(journal), new(NullLoggerFactory.Instance));
         using var stop = new CancellationTokenSource();
         var reads = Enumerable.Range(0, 384).Select(_ => node.ReadAsync(DoozerRead.At(new(9)), stop.Token)).ToList();
 
@@ -253,7 +253,7 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         }
     }
 
-    private async Task<StoreHost> FollowAsync(IJournal journal)
+    private async Task<ReplicaHost> FollowAsync(IJournal journal)
     {
         var host = Start(journal);
         await host.ReceiveAsync(Leader, new Heartbeat(new(1, Leader), Slot.Zero, new(1), 0, 0));
@@ -261,16 +261,16 @@ public sealed class SmallHeapTests : IPeers, IPeer, IDisposable
         return host;
     }
 
-    private StoreHost Start(IJournal journal)
+    private ReplicaHost Start(IJournal journal)
     {
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Leader]));
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(new StateMachine(new()).CaptureAt(Slot.Zero), [voters]));
-        var host = new StoreHost("default", Services(journal), new(), PersistedState.Empty, snapshot);
+        var host = new ReplicaHost("default", Services(journal), new(), PersistedState.Empty, snapshot);
         _ = new ReplicaActivation(host);
         return host;
     }
 
-    private StoreHostServices Services(IJournal journal) => new(
+    private ReplicaServices Services(IJournal journal) => new(
         _identity, this, journal, new() { RequestTimeout = TimeSpan.FromDays(1) }, _time, NullLogger.Instance,
         _metrics, error => Assert.Fail(error.ToString()))
     {

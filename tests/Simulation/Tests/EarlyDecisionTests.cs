@@ -121,7 +121,7 @@ public class EarlyDecisionTests
     private static void Sync(OneNode node) => node.OwnVotes.ToList().ForEach(vote => node.Receive(Self, vote));
 
     /// <summary>Keeps the messages of a step, as flow control numbered them.</summary>
-    private sealed class RecordingHost : IReplicaHost
+    private sealed class RecordingHost : IReplicaEffects
     {
         public List<Outgoing> Sent { get; } = [];
 

@@ -4,9 +4,9 @@ using Orleans.Doozer.KeyStore;
 namespace Orleans.Doozer.Simulation;
 
 /// <content>Executes a step's effects. The node may crash at each one, which loses the rest of the step.</content>
-internal sealed partial class SimNode : IReplicaHost
+internal sealed partial class SimNode : IReplicaEffects
 {
-    void IReplicaHost.Send(List<Outgoing> messages)
+    void IReplicaEffects.Send(List<Outgoing> messages)
     {
         for (var i = 0; i < messages.Count && IsUp; i++)
         {
@@ -18,7 +18,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.Append(List<JournalWrite> writes, List<PendingReply> replies)
+    void IReplicaEffects.Append(List<JournalWrite> writes, List<PendingReply> replies)
     {
         if (!IsUp)
         {
@@ -54,7 +54,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.Complete(CommandCompletion completion)
+    void IReplicaEffects.Complete(CommandCompletion completion)
     {
         if (_commands.Remove(completion.Token, out var completed))
         {
@@ -62,7 +62,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.CompleteLease(LeaseAnswer answer)
+    void IReplicaEffects.CompleteLease(LeaseAnswer answer)
     {
         if (_leases.Remove(answer.Token, out var completed))
         {
@@ -70,7 +70,7 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.CompleteRead(long reader)
+    void IReplicaEffects.CompleteRead(long reader)
     {
         // If the same step discarded the state to load a snapshot, the runtime reports that the node is unavailable.
         if (_reads.Remove(reader, out var completed) && Replica!.Machine is { } machine)
@@ -79,9 +79,9 @@ internal sealed partial class SimNode : IReplicaHost
         }
     }
 
-    void IReplicaHost.FetchSnapshot(NodeId source) => RunLater(0, () => Transfers.Fetch(source));
+    void IReplicaEffects.FetchSnapshot(NodeId source) => RunLater(0, () => Transfers.Fetch(source));
 
-    void IReplicaHost.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
+    void IReplicaEffects.SaveSnapshot(CapturedState state, IReadOnlyList<ConfigurationChange> configurations)
     {
         if (Replica?.Damage is not null)
         {
@@ -91,9 +91,9 @@ internal sealed partial class SimNode : IReplicaHost
         RunLater(0, () => Transfers.Save(state, configurations));
     }
 
-    void IReplicaHost.WakeAt(long atMs) => RunLater(Math.Max(0, atMs - NowMs) * 1000, _tick);
+    void IReplicaEffects.WakeAt(long atMs) => RunLater(Math.Max(0, atMs - NowMs) * 1000, _tick);
 
-    void IReplicaHost.Reply(PendingReply reply)
+    void IReplicaEffects.Reply(PendingReply reply)
     {
         if (reply.Message is InvalidMessage untrue)
         {

@@ -19,15 +19,15 @@ internal sealed class LoneNode : IPeers, IDirectoryGrains
 
     public bool AreReachable => _tree is not null;
 
-    /// <summary>Creates the services of a node. A fault shows in <see cref="StoreHost.Failure"/>.</summary>
-    public static StoreHostServices CreateServices(NodeId self, IJournal journal, TimeProvider time) =>
+    /// <summary>Creates the services of a node. A fault shows in <see cref="ReplicaHost.Failure"/>.</summary>
+    public static ReplicaServices CreateServices(NodeId self, IJournal journal, TimeProvider time) =>
         new(NewIdentity(self, null), new LoneNode(), journal, new(), time, NullLogger.Instance, Metrics, _ => { })
         {
             NewSeed = () => 1,
         };
 
     /// <summary>Loads a store, without opening its replica.</summary>
-    public static OpenStore Load(string name, StoreHostServices services, ReplicaOptions options)
+    public static OpenStore Load(string name, ReplicaServices services, ReplicaOptions options)
     {
         var node = new LoneNode();
         var store = new OpenStore(name, services, options, node, new(NullLoggerFactory.Instance));

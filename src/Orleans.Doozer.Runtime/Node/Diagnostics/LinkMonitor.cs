@@ -13,7 +13,7 @@ namespace Orleans.Doozer.Runtime.Diagnostics;
 /// register cannot use it.
 /// </summary>
 internal sealed partial class LinkMonitor(
-    StoreHosts stores, StoreHostServices services, NodeLocator locator, IGrainFactory grains, HostHooks? hooks = null)
+    OpenStores stores, ReplicaServices services, NodeLocator locator, IGrainFactory grains, HostHooks? hooks = null)
     : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -26,7 +26,7 @@ internal sealed partial class LinkMonitor(
     [LoggerMessage(LogLevel.Debug, "Node {Node} did not answer a probe: {Reason}")]
     private static partial void LogProbeFailed(ILogger logger, NodeId node, string reason);
 
-    private static bool NeedsProbe(StoreHost host, NodeId voter)
+    private static bool NeedsProbe(ReplicaHost host, NodeId voter)
     {
         var leader = host.Leader.Node;
         return leader != host.Self && leader != voter;

@@ -6,7 +6,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Diagnostics;
 
 /// <summary>Queries the other nodes through their key store grains, and this node directly.</summary>
-internal sealed class StoreInspector(StoreHost host, StoreNode node, StoreHostServices services, HostHooks? hooks)
+internal sealed class StoreInspector(ReplicaHost host, StoreRequests node, ReplicaServices services, HostHooks? hooks)
     : IStoreInspector
 {
     private const int MaxEvents = 1000;

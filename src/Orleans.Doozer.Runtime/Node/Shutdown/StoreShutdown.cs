@@ -16,7 +16,7 @@ namespace Orleans.Doozer.Runtime.Shutdown;
 /// </summary>
 /// <remarks>A silo reports that it is stopping before it queries its peers, so two silos never both rely on each other.</remarks>
 internal sealed partial class StoreShutdown(
-    StoreHosts stores, ApplicationGrains application, NodeLocator locator, IClusterMembershipService membership,
+    OpenStores stores, ApplicationGrains application, NodeLocator locator, IClusterMembershipService membership,
     StoppingSilos routingSilos, ShutdownClock clock, NodeLifecycle stages, IOptions<DoozerOptions> options,
     ILogger<StoreShutdown> logger, IHostApplicationLifetime? host = null)
     : ILifecycleParticipant<ISiloLifecycle>, IStoreShutdown

@@ -12,7 +12,7 @@ namespace Orleans.Doozer.Runtime.Access;
 /// has applied them, so the usage exceeds the quota by at most one window for each node.
 /// </remarks>
 internal sealed class TokenLimiter(
-    string token, StoreNode node, MemoryBudget memory, DoozerMetrics metrics, TimeProvider time, TimeSpan timeout)
+    string token, StoreRequests node, MemoryBudget memory, DoozerMetrics metrics, TimeProvider time, TimeSpan timeout)
 {
     private const long MaxWindowBytes = 2 << 20;
     private const int WindowsPerQuota = 10;

@@ -24,7 +24,7 @@ internal sealed class StallableStore : IAsyncDisposable
         _store.Host.RequiredRunner.Tick();
     }
 
-    public StoreNode Node => _store.Node;
+    public StoreRequests Node => _store.Node;
 
     public DoozerOptions Options { get; }
 

@@ -9,7 +9,7 @@ using Orleans.Doozer.Runtime.Paxos;
 
 namespace Orleans.Doozer.Runtime.Tests.Replication;
 
-/// <summary>Tests the runtime's side of <see cref="IReplicaHost"/>, which the store's simulation replaces with its own.</summary>
+/// <summary>Tests the runtime's side of <see cref="IReplicaEffects"/>, which the store's simulation replaces with its own.</summary>
 public sealed class EffectExecutorTests : IAsyncLifetime
 {
     private static readonly NodeId Self = NodeId.Parse("SELF");

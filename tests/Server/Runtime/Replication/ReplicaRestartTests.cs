@@ -39,7 +39,7 @@ public sealed class ReplicaRestartTests : IAsyncLifetime, IResumeCheck
         _activation = new(Host);
     }
 
-    private StoreHost Host => _store.Host;
+    private ReplicaHost Host => _store.Host;
 
     public Task InitializeAsync() => Task.CompletedTask;
 

@@ -65,7 +65,7 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
         Assert.InRange(Assert.IsType<HighestAccepted>(reply).Slot.Value, written.Slot.Value, long.MaxValue);
     }
 
-    private async Task<StoreHost> StartLeaderAsync()
+    private async Task<ReplicaHost> StartLeaderAsync()
     {
         var host = Start(_identity.Self);
         host.RequiredRunner.StartClock();
@@ -73,12 +73,12 @@ public sealed class ReplicaRunnerTests : IAsyncLifetime
         return host;
     }
 
-    private StoreHost Start(params NodeId[] voters)
+    private ReplicaHost Start(params NodeId[] voters)
     {
         var services = LoneNode.CreateServices(_identity.Self, _journal, _steps);
         var state = new StateMachine(new StateMachineOptions()).CaptureAt(Slot.Zero);
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(state, [new(new(1), new VotingConfiguration(voters))]));
-        var host = new StoreHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
+        var host = new ReplicaHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
         _ = new ReplicaActivation(host);
         return host;
     }

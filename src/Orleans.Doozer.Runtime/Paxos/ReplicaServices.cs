@@ -11,7 +11,7 @@ using Orleans.Doozer.Runtime.Node;
 namespace Orleans.Doozer.Runtime.Paxos;
 
 /// <summary>The dependencies of a store on one node. None of them needs a silo, so simulations can supply their own.</summary>
-internal sealed record StoreHostServices(
+internal sealed record ReplicaServices(
     NodeIdentity Identity, IPeers Peers, IJournal Journal, DoozerOptions Options, TimeProvider Time, ILogger Logger,
     DoozerMetrics Metrics, Action<Exception> OnFault)
 {

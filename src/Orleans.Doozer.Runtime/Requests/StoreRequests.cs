@@ -9,7 +9,8 @@ using Orleans.Doozer.Runtime.Paxos;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>The entry point for one store's requests on this node. It validates, admits and routes them.</summary>
-internal sealed class StoreNode(StoreHost host, StoreWatches watches, StoreHostServices services, AuditTrail audit) : IStoreNode
+internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, ReplicaServices services, AuditTrail audit)
+    : IStoreNode
 {
     // A waiting read with its timer and its caller's request.
     private const int FutureReadBytes = 2048;

@@ -16,7 +16,7 @@ using Orleans.Doozer.Runtime.Requests;
 namespace Orleans.Doozer.Runtime.Tests;
 
 /// <summary>Tests one store on a node that cannot reach its peers.</summary>
-public sealed class StoreHostTests : IDisposable
+public sealed class ReplicaHostTests : IDisposable
 {
     private static readonly NodeId Other = NodeId.Parse("OTHER");
     private readonly NodeIdentity _identity = NodeIdentity.Open(new DoozerOptions { InMemory = true });
@@ -167,10 +167,10 @@ public sealed class StoreHostTests : IDisposable
         var told = new TaskCompletionSource<Exception>();
         var services = Services(journal, new(), told.SetResult);
         var alone = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self]));
-        await using var host = new StoreHost(
+        await using var host = new ReplicaHost(
             "default", services, new ReplicaOptions(), PersistedState.Empty, SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [alone])));
         using var watches = new StoreWatches(host, services, new LoneNode());
-        var node = new StoreNode(host, watches, services, new AuditTrail(NullLoggerFactory.Instance));
+        var node = new StoreRequests(host, watches, services, new AuditTrail(NullLoggerFactory.Instance));
         new ReplicaActivation(host).StartClock();
         await LeaderIsAsync(_identity.Self);
         await node.ReadAsync(DoozerRead.Local, default);
@@ -272,7 +272,7 @@ public sealed class StoreHostTests : IDisposable
         await using var journal = new MemoryJournal();
         var voters = new ConfigurationChange(new(1), new VotingConfiguration([_identity.Self, Other]));
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(_empty, [voters]));
-        await using var host = new StoreHost("default", Services(journal, new(), time: time), new(), PersistedState.Empty, snapshot);
+        await using var host = new ReplicaHost("default", Services(journal, new(), time: time), new(), PersistedState.Empty, snapshot);
         using var watches = new StoreWatches(host, Services(journal, new(), time: time), new LoneNode());
         watches.Streams.Change(new(stream, 1, [new("/a", new(1))], []));
         var duringElection = watches.Streams.FollowAsync(new(stream, TimeSpan.FromSeconds(1), 1), default);
@@ -285,15 +285,15 @@ public sealed class StoreHostTests : IDisposable
         Assert.Equal(DoozerErrorCode.Unavailable, (await partitioned).Status.Error);
     }
 
-    private StoreHost Start(IJournal journal, StoreSnapshot? snapshot)
+    private ReplicaHost Start(IJournal journal, StoreSnapshot? snapshot)
     {
         var services = Services(journal, new() { RequestTimeout = TimeSpan.FromMilliseconds(20) });
-        var host = new StoreHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
+        var host = new ReplicaHost("default", services, new ReplicaOptions(), PersistedState.Empty, snapshot);
         _ = new ReplicaActivation(host);
         return host;
     }
 
-    private StoreHostServices Services(
+    private ReplicaServices Services(
         IJournal journal, DoozerOptions options, Action<Exception>? onFault = null, TimeProvider? time = null) => new(
         _identity, new LoneNode(), journal, options,
         time ?? TimeProvider.System, NullLogger.Instance, _metrics, onFault ?? (error => Assert.Fail(error.ToString())))

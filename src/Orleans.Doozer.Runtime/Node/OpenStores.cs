@@ -7,7 +7,7 @@ using Orleans.Doozer.Runtime.Paxos;
 namespace Orleans.Doozer.Runtime.Node;
 
 /// <summary>The table of the stores that are open on this node. A lookup never creates one.</summary>
-internal sealed class StoreHosts(NodeIdentity identity, IOptions<DoozerOptions> options) : IStoreNodes, IStoreInspectors
+internal sealed class OpenStores(NodeIdentity identity, IOptions<DoozerOptions> options) : IStoreNodes, IStoreInspectors
 {
     private readonly ConcurrentDictionary<string, OpenStore> _stores = new(StringComparer.Ordinal);
     private readonly DoozerOptions _options = options.Value;
@@ -22,7 +22,7 @@ internal sealed class StoreHosts(NodeIdentity identity, IOptions<DoozerOptions> 
 
     public OpenStore GetStore(string store) => Find(store) ?? throw NoSuchStore(store);
 
-    public StoreHost GetHost(string store) => GetStore(store).Host;
+    public ReplicaHost GetHost(string store) => GetStore(store).Host;
 
     public IStoreNode Get(string store) => GetStore(store).Node;
 

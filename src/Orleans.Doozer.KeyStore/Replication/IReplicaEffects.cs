@@ -4,11 +4,11 @@ using Orleans.Doozer.Consensus;
 namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
-/// Executes a step's effects in the order in which <see cref="ReplicaDriver"/> calls it. The driver owns the lists, so the host
-/// must copy anything that it needs later.
+/// Executes a step's effects in the order in which <see cref="ReplicaDriver"/> calls it. The driver owns the lists, so an
+/// implementation must copy anything that it needs later.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplicaHost
+public interface IReplicaEffects
 {
     /// <summary>
     /// Sends a reply, after completing it if it is a <see cref="JournalRead"/>. A reply to this node becomes an input of a

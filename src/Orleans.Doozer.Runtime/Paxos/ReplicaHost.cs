@@ -9,16 +9,16 @@ namespace Orleans.Doozer.Runtime.Paxos;
 /// The silo's side of one store's Paxos instance: the last published state, the waiting callers, and the route to the replica. It
 /// lives from the silo's start to its stop. The replica runs only while a <see cref="ReplicaActivation"/> owns it.
 /// </summary>
-internal sealed class StoreHost : IAsyncDisposable
+internal sealed class ReplicaHost : IAsyncDisposable
 {
-    private readonly StoreHostServices _services;
+    private readonly ReplicaServices _services;
     private readonly ReplicaPublisher _publisher;
     private readonly CancellationTokenSource _stopping = new();
     private volatile bool _isLeaving;
     private volatile Exception? _fault;
 
-    public StoreHost(
-        string store, StoreHostServices services, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot)
+    public ReplicaHost(
+        string store, ReplicaServices services, ReplicaOptions options, PersistedState persisted, StoreSnapshot? snapshot)
     {
         Store = store;
         StateOptions = options.State;
