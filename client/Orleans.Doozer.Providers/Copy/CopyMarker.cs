@@ -1,6 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
-using Orleans.Providers;
 
 namespace Orleans.Doozer;
 
@@ -10,8 +8,6 @@ namespace Orleans.Doozer;
 /// </summary>
 internal sealed class CopyMarker
 {
-    public const string Name = "doozer-copy";
-
     private readonly CopyScope _scope;
     private readonly List<string> _silos;
     private readonly Lazy<Task> _stored;
@@ -26,14 +22,6 @@ internal sealed class CopyMarker
         _cancellationToken = cancellationToken;
         _stored = new(() => WriteAsync(isSealed: false));
     }
-
-    public static GrainId Grain { get; } = GrainId.Create(Name, "marker");
-
-    public static bool IsMarker(GrainId grain, string state) => grain == Grain && state == Name;
-
-    /// <summary>Sorts storages so that the first one has the marker.</summary>
-    public static IEnumerable<string> OrderStorages(IEnumerable<string> storages) => storages
-        .OrderBy(name => name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME).ThenBy(name => name, StringComparer.Ordinal);
 
     /// <summary>Reads the target's marker.</summary>
     /// <param name="scope">The sides.</param>
@@ -112,7 +100,7 @@ internal sealed class CopyMarker
         await WriteAsync(isSealed: true).ConfigureAwait(false);
     }
 
-    private static StateKey KeyOf(CopyScope scope) => new(scope.MarkerStorage, Grain, Name);
+    private static StateKey KeyOf(CopyScope scope) => new(scope.MarkerStorage, MarkerFormat.Grain, MarkerFormat.Name);
 
     private static Task<RawRecord> ReadAsync(CopyScope scope, ProviderHost side, CancellationToken cancellationToken) =>
         CopyException.RequireAsync(
@@ -181,13 +169,3 @@ internal sealed class CopyMarker
         }
     }
 }
-
-/// <summary>The stored form of the marker. The silos are those that the target's table had when the marker was written.</summary>
-internal sealed record MarkerRecord(bool IsSealed, string ClusterId, IReadOnlyList<string> Silos);
-
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(MarkerRecord))]
-internal sealed partial class MarkerJson : JsonSerializerContext;

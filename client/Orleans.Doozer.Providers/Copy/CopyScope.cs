@@ -15,7 +15,7 @@ internal sealed class CopyScope(ProviderCopy copy, ProviderHost source, Provider
         [.. source.StorageNames.Union(target.StorageNames).Except(copy.SkippedStorages)];
 
     /// <summary>Gets the storage that has the marker. The choice is the same in both directions.</summary>
-    public string MarkerStorage => CopyMarker.OrderStorages(Storages.Count > 0 ? Storages : target.StorageNames).First();
+    public string MarkerStorage => MarkerFormat.OrderStorages(Storages.Count > 0 ? Storages : target.StorageNames).First();
 
     /// <summary>Opens the storages. Returns false after it has reported an incomplete configuration.</summary>
     public async Task<bool> OpenAsync(PassLog log, CancellationToken cancellationToken)

@@ -6,7 +6,7 @@ using Orleans.Providers;
 
 namespace Orleans.Doozer;
 
-/// <summary>The progress of a <see cref="ProviderCopy"/> into a silo's Doozer storages.</summary>
+/// <summary>The progress of a migration into a silo's Doozer storages.</summary>
 public enum CopyStage
 {
     /// <summary>The marker is invalid, or the silo lacks the permission or the key to read it.</summary>
@@ -22,7 +22,7 @@ public enum CopyStage
     Finished,
 }
 
-/// <summary>The result of reading the marker of a <see cref="ProviderCopy"/> in a silo.</summary>
+/// <summary>The result of reading the marker of a migration in a silo.</summary>
 /// <param name="Stage">The progress, for programs.</param>
 /// <param name="Message">The finding and any remedy, for people.</param>
 public sealed record CopyStatus(CopyStage Stage, string Message)
@@ -61,7 +61,7 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
     {
         // A marker in a later storage is left over from a pass that skipped the earlier ones.
         var storages = silo.GetServices<RegisteredStorage>().ToLookup(storage => storage.Name);
-        foreach (var name in CopyMarker.OrderStorages(storages.Select(storage => storage.Key)))
+        foreach (var name in MarkerFormat.OrderStorages(storages.Select(storage => storage.Key)))
         {
             yield return storages[name].Last();
         }
@@ -77,7 +77,7 @@ public sealed record CopyStatus(CopyStage Stage, string Message)
     private static async Task<CopyStatus?> ReadAsync(IServiceProvider silo, RegisteredStorage storage, CancellationToken token)
     {
         var serviceId = silo.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
-        var path = new StateFiles(serviceId, storage.Name).Of(CopyMarker.Grain, CopyMarker.Name);
+        var path = new StateFiles(serviceId, storage.Name).Of(MarkerFormat.Grain, MarkerFormat.Name);
         var doozer = storage.Store.GetClient(silo);
         var file = await KnownStore.PeekAsync(() => doozer.GetAsync(path, default, token)).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(path, file.Value.Span))

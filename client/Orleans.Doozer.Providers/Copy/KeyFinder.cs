@@ -102,7 +102,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
                 {
                     list.Keys.Add(new(storage, grain, name));
                 }
-                else if (!CopyMarker.IsMarker(grain, name))
+                else if (!MarkerFormat.IsMarker(grain, name))
                 {
                     list.Strays.Add(new($"{grain}", UndeclaredRecords.KindOf(new(grain, name)), []));
                 }
@@ -116,7 +116,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
         {
             var states = scope.Declared.Of(grain).ToList();
             list.Keys.UnionWith(states.Where(key => list.Storages.Contains(key.Storage)));
-            if (states.Count == 0 && grain != CopyMarker.Grain)
+            if (states.Count == 0 && grain != MarkerFormat.Grain)
             {
                 list.Strays.Add(new($"{grain}", UndeclaredRecords.KindOf(new(grain, UndeclaredRecords.Unknown)), []));
             }
@@ -147,7 +147,7 @@ internal sealed class KeyFinder(CopyScope scope, PassLog log, CancellationToken 
 
     private void AddName(KeyList list, string name, List<(GrainId Grain, string State)> readings)
     {
-        if (readings.Exists(reading => CopyMarker.IsMarker(reading.Grain, reading.State)))
+        if (readings.Exists(reading => MarkerFormat.IsMarker(reading.Grain, reading.State)))
         {
             return;
         }

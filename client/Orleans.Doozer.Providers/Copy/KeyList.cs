@@ -64,7 +64,7 @@ internal sealed class KeyList(ProviderHost side, IGrouping<StateKeys?, string> s
     public async Task<List<ListedRow>> ListRowsAsync(string serviceId, CancellationToken cancellationToken)
     {
         var format = Functions!.RowFormat!;
-        var marker = format.Locate(CopyMarker.Grain, CopyMarker.Name);
+        var marker = format.Locate(MarkerFormat.Grain, MarkerFormat.Name);
         return await Functions.ListRows!(serviceId, cancellationToken)
             .Where(row => row.Readings is [var first, ..] && format.Locate(first.Grain, first.State) != marker)
             .ToListAsync(cancellationToken).ConfigureAwait(false);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Orleans.Doozer;
 
 /// <summary>Logs an error if the silo has started on an unfinished copy. It never delays or fails the start.</summary>
-internal sealed partial class UnfinishedCopyCheck(IServiceProvider silo, ILogger<ProviderCopy> logger)
+internal sealed partial class UnfinishedCopyCheck(IServiceProvider silo, ILogger<CopyStatus> logger)
     : ILifecycleParticipant<ISiloLifecycle>, ILifecycleObserver, IDisposable
 {
     // An embedded store serves only after a majority of its silos has started.
