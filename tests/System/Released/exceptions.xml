@@ -109,4 +109,64 @@
     <Target>M:Orleans.Hosting.DoozerGrainStorageOptions.set_Compress(System.Boolean)</Target>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.AmbiguousRecord</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.CopyCounts</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.CopyProblem</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.CopyProblemKind</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.CopyReport</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.CopySide</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.ProviderCopy</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.SqlStateRow</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.StateDeclaration</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
+  <!-- The changelog has the step for ProviderCopy, whose types are in Orleans.Doozer.Migration. -->
+  <Suppression>
+    <DiagnosticId>CP0001</DiagnosticId>
+    <Target>T:Orleans.Doozer.StateKeys</Target>
+    <IsBaselineSuppression>true</IsBaselineSuppression>
+  </Suppression>
 </Suppressions>
