@@ -24,7 +24,7 @@ internal static class ServiceOrder
 
     private static bool RunsApplicationCode(IHostedService service)
     {
-        if (AssemblyOf(service) is "Orleans.Doozer.Abstractions" or "Orleans.Doozer.Client" or "Orleans.Doozer.DataProtection")
+        if (AssemblyOf(service) is "Orleans.Doozer.Common" or "Orleans.Doozer.Client" or "Orleans.Doozer.DataProtection")
         {
             return service is JobService or IElectedService;
         }

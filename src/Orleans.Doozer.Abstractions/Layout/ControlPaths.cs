@@ -30,10 +30,10 @@ internal static class ControlPaths
     /// <summary>One directory per cluster name, with the address of each voter.</summary>
     public const string Addresses = Root + "/ns";
 
-    /// <summary>One file per access token that has limits; see <see cref="Doozer.TokenLimits"/>.</summary>
+    /// <summary>One file per access token that has limits; see <c>TokenLimits</c>.</summary>
     public const string TokenLimits = Root + "/quota";
 
-    /// <summary>The file that lists the versioned directories and their limits; see <see cref="VersionList"/>.</summary>
+    /// <summary>The file that lists the versioned directories and their limits; see <c>VersionList</c>.</summary>
     public const string VersionedDirectories = Root + "/versions/directories";
 
     /// <summary>Writing a path to this file removes the versions and the history at and below that path.</summary>

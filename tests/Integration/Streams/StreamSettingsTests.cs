@@ -133,7 +133,7 @@ public sealed class StreamSettingsTests
         var references = typeof(DoozerStreamBatch).Assembly.GetReferencedAssemblies().Select(assembly => assembly.Name!);
 
         Assert.Equal(
-            ["Orleans.Doozer.Abstractions", "Orleans.Doozer.Client"],
+            ["Orleans.Doozer.Abstractions", "Orleans.Doozer.Client", "Orleans.Doozer.Common"],
             references.Where(name => name.StartsWith("Orleans.Doozer", StringComparison.Ordinal)).Order());
     }
 

@@ -1,7 +1,7 @@
 using System.Text;
 using CsCheck;
 
-namespace Orleans.Doozer.Abstractions.Tests;
+namespace Orleans.Doozer.Common.Tests;
 
 public sealed class StreamSurveyTests
 {

@@ -6,7 +6,7 @@ using CsCheck;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 
-namespace Orleans.Doozer.Abstractions.Tests;
+namespace Orleans.Doozer.Common.Tests;
 
 /// <summary>Decodes what Orleans' own serializer writes, so that a change of its format fails here.</summary>
 public sealed class WireJsonTests

@@ -1,6 +1,6 @@
 using CsCheck;
 
-namespace Orleans.Doozer.Abstractions.Tests;
+namespace Orleans.Doozer.Common.Tests;
 
 public sealed class GlobMapTests
 {

@@ -9,12 +9,12 @@ namespace Orleans.Doozer;
 /// </summary>
 internal static class GeneratedCode
 {
-    /// <summary>Registers the assemblies of some types, and this one.</summary>
+    /// <summary>Registers the assemblies of some types, and that of the public contracts.</summary>
     public static void AddTo(IServiceCollection services, params Type[] types)
     {
         // The first call of AddSerializer scans the loaded assemblies, so it must remain Orleans' own call.
         var serializer = new SerializerBuilder(services);
-        foreach (var type in types.Append(typeof(GeneratedCode)))
+        foreach (var type in types.Append(typeof(IDoozer)))
         {
             serializer.AddAssembly(type.Assembly);
         }
