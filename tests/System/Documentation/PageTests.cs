@@ -11,8 +11,8 @@ public sealed partial class PageTests
         var sources = Directory.GetDirectories(Manual.PathOf("client/Samples"))
             .SelectMany(sample => Directory.GetFiles(sample, "*.cs"))
             .Concat(Manual.Find("Snippets.cs"))
-            .Append("tests/Integration/PlacementTests.cs")
-            .Append("tests/Integration/HandoverTests.cs");
+            .Append("tests/Integration/Cluster/PlacementTests.cs")
+            .Append("tests/Integration/Cluster/HandoverTests.cs");
         var compiled = Unindent(string.Join('\n', sources.Select(Manual.Read)));
 
         // Others.md shows the clients of other products. Samples match by paragraph, so that a page can omit code.

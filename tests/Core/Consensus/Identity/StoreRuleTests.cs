@@ -1,7 +1,6 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>Which silo creates a store, and what happens when two stores meet.</summary>
 public sealed class StoreRuleTests

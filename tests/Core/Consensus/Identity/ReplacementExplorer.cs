@@ -1,8 +1,7 @@
 using System.Numerics;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>
 /// Explores every order of writes, outages, two damaged disks, confirmations, moves and changes of voters among five nodes with

@@ -1,7 +1,6 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>Cases beyond the exploration, which has one node list, no expiring rows and no in-memory nodes.</summary>
 public sealed class IdentityRulesTests

@@ -1,8 +1,7 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 using static Orleans.Doozer.Consensus.Identity.ReplacementStep;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>Tests when a damaged node replaces itself. In the single cases, A is damaged and B leads.</summary>
 public sealed class ReplacementRuleTests

@@ -1,8 +1,7 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
-using static Orleans.Doozer.Clustering.Tests.Identity.StoreWorld;
+using static Orleans.Doozer.Consensus.Tests.Identity.StoreWorld;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>
 /// Visits every order in which silos open, create and copy two stores, with single and full restarts and replaced disks. A

@@ -1,7 +1,6 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>Tests that a store which has been on a disk is never created again, and which silo creates a new one.</summary>
 public sealed class StoreCreationRuleTests

@@ -1,7 +1,6 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>
 /// Explores the creation of two stores. At most one copy of a store exists, all disks belong to one cluster, neither an in-memory

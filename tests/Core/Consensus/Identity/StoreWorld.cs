@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>One silo of a <see cref="StoreWorld"/>. A copy of a store is named after the node that created the store.</summary>
 internal sealed record StoreSilo(NodeId Node, bool IsInMemory)

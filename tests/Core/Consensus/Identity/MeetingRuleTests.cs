@@ -1,7 +1,6 @@
-using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Consensus.Identity;
 
-namespace Orleans.Doozer.Clustering.Tests.Identity;
+namespace Orleans.Doozer.Consensus.Tests.Identity;
 
 /// <summary>Tests what a node does when it meets another cluster.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Orleans.Doozer.Embedded;
 using Orleans.Doozer.Security;
 
-namespace Orleans.Doozer.SystemTests.Embedded;
+namespace Doozer.Silo.Tests;
 
 /// <summary>Tests how <c>UseEmbeddedDoozer</c> interprets its settings, on a machine named app1.</summary>
 public sealed class SiloPlanTests

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Orleans.Doozer.Consensus;
 using Orleans.Doozer.Runtime.Shutdown;
 
-namespace Orleans.Doozer.Integration.Tests.Grains;
+namespace Orleans.Doozer.Runtime.Tests;
 
 /// <summary>Tests the decisions of the stopping silo A. Its peers are B and C, and a plus marks a peer with grains.</summary>
 public sealed class ShutdownRulesTests
