@@ -14,7 +14,7 @@ internal static class FaultToleranceWait
     /// <returns>The survey that allows a stop, which the caller disposes, and its result.</returns>
     /// <exception cref="CommandException">The timeout expired.</exception>
     internal static async Task<(ClusterSurvey Survey, StoreStates Stores)> RunAsync(
-        VerbContext context, OmittedStores omitted, CancellationToken cancellationToken)
+        VerbContext context, OmittedStores omitted, bool needsAllVoters, CancellationToken cancellationToken)
     {
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : DefaultTimeout;
         long start = context.Console.Time.GetTimestamp();
@@ -25,7 +25,7 @@ internal static class FaultToleranceWait
             try
             {
                 (ClusterSurvey survey, StoreStates stores) = await SurveyAsync(context, omitted, cancellationToken);
-                obstacle = stores.RestartObstacle;
+                obstacle = stores.RestartObstacle ?? (needsAllVoters ? stores.MissingVoters : null);
                 if (obstacle is null)
                 {
                     return (survey, stores);

@@ -36,6 +36,9 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
 
     internal bool TakesWrites => !All.Any(store => store.IsFailing);
 
+    /// <summary>Gets whether every readable store has a quorum and one leader, whether or not it is full.</summary>
+    internal bool HasQuorum => All.All(store => store.IsForbidden || store.State is { IsHealthy: true, Split: null });
+
     /// <summary>Gets the state that most needs the operator's attention, among those that are known.</summary>
     internal ClusterState WorstKnown => Worst.State ?? Selected;
 
@@ -59,6 +62,11 @@ internal sealed record StoreStates(IReadOnlyList<StoreState> All)
     internal string? RestartObstacle => All.Where(store => !store.Reserve.AllowsRestart)
         .OrderBy(store => store.Reserve.MayFail is null)
         .Select(store => store.Reserve.Reason + Suffix(store))
+        .FirstOrDefault();
+
+    /// <summary>Gets a description of the first store that has an unreachable voter, or null if none has one.</summary>
+    internal string? MissingVoters => All.Where(store => store.State?.VotersReachable < store.State?.Voters.Count)
+        .Select(store => $"only {store.State!.VotersReachable} of {store.State.Voters.Count} voters are reachable{Suffix(store)}")
         .FirstOrDefault();
 
     /// <summary>Gets the summary line of the worst store.</summary>

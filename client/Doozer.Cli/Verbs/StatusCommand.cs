@@ -9,6 +9,8 @@ internal sealed class StatusCommand : Verb
 {
     private static readonly VerbOption<bool> Json = VerbOption.Flag("--json");
     private static readonly VerbOption<bool> Wait = VerbOption.Flag("--wait");
+    private static readonly VerbOption<bool> AllVoters = VerbOption.Flag("--all-voters");
+    private static readonly VerbOption<bool> AllowFull = VerbOption.Flag("--allow-full");
     private static readonly VerbOption<string[]> Except = VerbOption.List("--except");
     private static readonly VerbOption<string?> ClusterId = VerbOption.Text("--cluster-id");
 
@@ -60,6 +62,9 @@ internal sealed class StatusCommand : Verb
           --wait          first wait until one more voter may stop, as a rolling restart
                           must; the exit code is 2 if the timeout expires. A full store
                           neither delays nor fails it
+          --all-voters    like --wait, but also wait until every voter is reachable. With
+                          five voters, --wait alone allows a stop while one is down
+          --allow-full    exit with 0 if every store has a quorum, even if one is full
           --except STORE  omit another store, which a rolling restart is adding or
                           removing; may be repeated
           --cluster-id ID fail unless the cluster has this ID, which 'doozerd restore' and
@@ -69,7 +74,7 @@ internal sealed class StatusCommand : Verb
 
         """;
 
-    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait, Except, ClusterId];
+    internal override IEnumerable<VerbOption> OwnOptions => [Json, Wait, AllVoters, AllowFull, Except, ClusterId];
 
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
@@ -81,13 +86,14 @@ internal sealed class StatusCommand : Verb
 
         TimeSpan timeout = context.Options.Timeout > TimeSpan.Zero ? context.Options.Timeout : ClusterSurvey.AnswerTimeout;
         var omitted = new OmittedStores(context.Get(Except), context.Console);
+        bool waits = context.Get(Wait) || context.Get(AllVoters);
         ClusterSurvey? survey = null;
         try
         {
             StoreStates stores;
-            if (context.Get(Wait))
+            if (waits)
             {
-                (survey, stores) = await FaultToleranceWait.RunAsync(context, omitted, cancellationToken);
+                (survey, stores) = await FaultToleranceWait.RunAsync(context, omitted, context.Get(AllVoters), cancellationToken);
             }
             else
             {
@@ -107,7 +113,8 @@ internal sealed class StatusCommand : Verb
                 : context.Console.Address(StatusText.Of(stores, locks, DescribeStreams(context, stores, streams ?? []))));
 
             // A full store must not fail the rolling restart that gives it more room.
-            return context.Get(Wait) || stores.TakesWrites ? ExitCode.Success : ExitCode.Failure;
+            bool isUsable = context.Get(AllowFull) ? stores.HasQuorum : stores.TakesWrites;
+            return waits || isUsable ? ExitCode.Success : ExitCode.Failure;
         }
         catch (CommandException exception) when (context.Get(Json) && exception is not UsageException)
         {

@@ -38,10 +38,15 @@ start_job() {
   wait_for check_job_started "$name" "$claim"
 }
 
-# follow_job MESSAGE prints the output of the last job, and fails with the message unless the job succeeds.
-follow_job() {
+# Prints the output of the last job, and sets job_phase once it has exited.
+await_job() {
   kube logs "$job_pod" --follow || say "the job's output is incomplete"
   wait_for check_job_exited
+}
+
+# follow_job MESSAGE prints the output of the last job, and fails with the message unless the job succeeds.
+follow_job() {
+  await_job
   [ "$job_phase" = Succeeded ] || fail "$1"
 }
 
@@ -105,9 +110,15 @@ delete_all_jobs() {
   wait_for check_gone doozer/run
 }
 
-command_status() {
+# run_status OPTION... leaves the result in job_phase, because Bash ignores every failure inside a function that 'if' calls.
+run_status() {
   start_program '' doozer status "$@"
-  follow_job "'doozer status' has failed; see its output above"
+  await_job
+}
+
+command_status() {
+  run_status "$@"
+  [ "$job_phase" = Succeeded ] || fail "'doozer status' has failed; see its output above"
 }
 
 command_copy() {

@@ -17,7 +17,7 @@ find_deployment() {
   local annotations='{.metadata.annotations.doozer/directory},{.metadata.annotations.doozer/prefix}' values name
   storage=$(kube get statefulsets -l doozer/role=storage -o name)
   [[ $storage =~ ^[a-z0-9./-]+$ ]] || fail "the namespace '$namespace' must have one StatefulSet with the label" \
-    "doozer/role=storage; check the name, or use 'roll-out' with the current files, even if the pods are unhealthy or stopped"
+    "doozer/role=storage; check the name, or see docs/reference/earlier-versions.md"
   values=$(field "{.spec.replicas},{.spec.serviceName},$annotations" "$storage")
   IFS=, read -r replicas service directory prefix <<<"$values"
   [ -n "$directory" ] || fail "$storage lacks the annotation doozer/directory; apply the current files"
@@ -73,29 +73,18 @@ check_gone() {
   [ -z "$pods" ] || obstacle="these pods have not stopped: $pods"
 }
 
-# Prints the summaries of the last status job's stores that lack a voter. The job's reasons for waiting start with "doozer:".
-incomplete_stores() {
-  kube logs "$job_pod" | sed -n '/^doozer: /d; /\([0-9][0-9]*\) of \1 voters reachable/d; /voters reachable/p'
-}
-
-# With five voters, the status alone would allow a stop while one pod is still down. It would also allow one while a new pod is
-# ready but has no name yet, because name servers cache their answers, usually for 5 to 30 s. The wait for the name only warns at
-# its limit, because a rollout may be the remedy for a voter that stays unreachable.
+# With five voters, --wait alone would allow a stop while one pod is still down. It would also allow one while a new pod is ready
+# but has no name yet, because name servers cache their answers, usually for 5 to 30 s. The wait for all voters only warns at its
+# limit, because a rollout may be the remedy for a voter that stays unreachable.
 wait_until_healthy() {
-  local pauses=0 incomplete
-  while true; do
+  local limit=$((timeout < 90 ? timeout : 90))
+  wait_for check_ready
+  run_status --all-voters --timeout "${limit}s"
+  if [ "$job_phase" != Succeeded ]; then
     wait_for check_ready
     command_status --wait --timeout "${timeout}s"
-    incomplete=$(incomplete_stores) || say "WARNING: without the job's log, it is unknown whether every voter is reachable"
-    [ -n "$incomplete" ] || break
-    if [ $pauses -eq 12 ]; then
-      say "WARNING: a voter is still unreachable, although all pods are ready; continuing, because the others tolerate a failure"
-      break
-    fi
-    say "waiting: not every voter is reachable"
-    sleep 5
-    pauses=$((pauses + 1))
-  done
+    say "WARNING: a voter may still be unreachable, although all pods are ready; continuing, because the others tolerate a failure"
+  fi
   # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.
   annotate pvc -l "$selector" doozer/lost-
 }

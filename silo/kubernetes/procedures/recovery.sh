@@ -115,31 +115,28 @@ exchange_data() {
 record_staged() {
   local created
   created=$(kube logs "$job_pod" | sed -n 's/.* --cluster-id \([^ ]*\)$/\1/p')
+  [ -n "$created" ] || fail "doozerd has not printed the new cluster's ID, and the old data is unchanged; use the current image"
   annotate "$storage" "doozer/progress=staged $1" "doozer/cluster=$created"
 }
 
 # Pods that do not find the new data bootstrap an empty cluster, which is healthy too.
 confirm_cluster() {
-  local created serving
+  local created
   created=$(field '{.metadata.annotations.doozer/cluster}' "$storage")
-  start_program '' doozer status --json
-  wait_for check_job_exited
-  serving=$(kube logs "$job_pod" | sed -n 's/^ *"clusterId": "\(.*\)",$/\1/p')
-  [ -n "$serving" ] || fail "'doozer status' has not reported the cluster's ID"
-  if [ -z "$created" ]; then
-    # An earlier doozerd prints no ID. The ID of a bootstrapped cluster has neither the mark of a restore nor that of a recovery.
-    [[ $serving == *-restored-* || $serving == *~* ]] || reject_cluster "$serving" "another one"
-    say "WARNING: an earlier version has not recorded the new cluster's ID, so check that the pods serve your data"
-  else
-    [ "$serving" = "$created" ] || reject_cluster "$serving" "$created"
-    say "the pods serve the new cluster $created"
+  run_status --wait --timeout "${timeout}s" --cluster-id "$created"
+  if [ "$job_phase" != Succeeded ]; then
+    # An outage has the same exit code as another ID, so only a second failure, right after a healthy status, is a rejection.
+    command_status --wait --timeout "${timeout}s"
+    run_status --wait --timeout "${timeout}s" --cluster-id "$created"
+    [ "$job_phase" = Succeeded ] || reject_cluster "$created"
   fi
+  say "the pods serve the new cluster $created"
   annotate "$storage" "doozer/progress=done $last_operation" doozer/cluster-
 }
 
 # The wrong cluster stops, because applications and the nightly backup would take it for the real one.
 reject_cluster() {
-  say "the pods serve the cluster $1, but '$last_operation' has created $2; stopping them"
+  say "the pods do not serve the cluster $1, which '$last_operation' has created; stopping them"
   annotate "$storage" "doozer/progress=abandoned $last_operation"
   command_stop
   advice=

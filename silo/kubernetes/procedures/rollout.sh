@@ -5,35 +5,6 @@ program_field='{.metadata.annotations.doozer/program}'
 # planned JSONPATH DIRECTORY prints a field of the StatefulSet in the files.
 planned() { kube create -k "$2" -l doozer/role=storage --dry-run=client -o "jsonpath=$1"; }
 
-# adopt DIRECTORY NAME REPLICAS gives a StatefulSet from before this script the jobs and labels that the other commands need. It
-# starts and stops no pod, because the deployment may be unhealthy, or stopped on empty volumes.
-adopt() {
-  local files=$1 name=$2 count=$3 role routing deployment found annotations command
-  role=$(field '{.metadata.labels.doozer/role}' statefulset "$name")
-  [ -z "$role" ] || return 0
-  # The sample's component for repairs ran doozerd in the place of the application, and did not mark the StatefulSet.
-  command=$(field '{.spec.template.spec.containers[0].command[0]}' statefulset "$name")
-  kube apply -k "$files" -l 'doozer/role notin (storage, routing)'
-  routing=$(kube create -k "$files" --dry-run=client -o 'jsonpath={.metadata.labels.doozer/role} {.metadata.name}{"\n"}' |
-    sed -n 's/^routing //p')
-  for deployment in $routing; do
-    found=$(field '{.spec.replicas}' deployment "$deployment")
-    [ -n "$found" ] || continue
-    kube label --overwrite deployment "$deployment" doozer/role=routing
-    if [ "$count $found" = '0 0' ] && [ "$command" != doozerd ]; then
-      annotate deployment "$deployment" doozer/replicas=1
-    fi
-  done
-  annotations='doozer/directory={.metadata.annotations.doozer/directory} doozer/prefix={.metadata.annotations.doozer/prefix}'
-  [ "$count" -gt 0 ] || annotations+=' doozer/replicas={.spec.replicas}'
-  annotations=$(planned "$annotations" "$files")
-  [ "$command" != doozerd ] || annotations+=' doozer/program=doozerd'
-  # shellcheck disable=SC2086 # Each word is one annotation.
-  annotate statefulset "$name" $annotations
-  kube label statefulset "$name" doozer/role=storage
-  say "the other commands now work with this deployment; if its pods are unhealthy, interrupt this one, and repair them first"
-}
-
 # The files set the number of pods, so they would also start a cluster whose volumes are being exchanged.
 apply_files() {
   local name state count strategy program next
@@ -41,7 +12,8 @@ apply_files() {
   state=$(field "{.spec.replicas} {.spec.updateStrategy.type}" statefulset "$name")
   if [ -n "$state" ]; then
     read -r count strategy <<<"$state"
-    adopt "$1" "$name" "$count"
+    # The checks below need the StatefulSet's label and annotations, so this refuses one that lacks them.
+    find_deployment
     program=$(field "$program_field" statefulset "$name")
     next=$(planned "$program_field" "$1")
     [ "$program" = "$next" ] || fail "these files exchange the application and doozerd, which needs a full stop; use 'switch'"

@@ -38,13 +38,9 @@ require_mountable() {
 }
 
 require_quorum() {
-  local report outages='NO QUORUM|NO LEADER|SPLIT BRAIN|UNKNOWN:'
-  start_program '' doozer status
-  wait_for check_job_exited
-  report=$(kube logs "$job_pod")
-  echo "$report"
-  # The status also fails for a store that has a quorum but is full, for which a new volume can be the remedy.
-  [ "$job_phase" = Succeeded ] || [[ $report == *"STORE FULL"* && ! $report =~ $outages ]] ||
+  # A new volume can be the remedy for a full store.
+  run_status --allow-full
+  [ "$job_phase" = Succeeded ] ||
     fail "nothing has changed, because 'doozer status' has not confirmed a quorum; see its output above"
 }
 

@@ -39,6 +39,22 @@ public sealed class StatusCommandTests
     }
 
     [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 2)]
+    public async Task Status_FullStoreIsAllowed_SucceedsOnlyWithAQuorum(bool hasQuorum, int exitCode)
+    {
+        await using MemberStore store = Three(out string[] addresses);
+        store.Report = report => report.StoreFull = true;
+        store.Before = (id, _) => hasQuorum || id == "NODE1" ? null : new Response { ErrCode = ServerError.Other };
+        string[] status = ["-a", $"doozer:?ca={addresses[0]}", "status"];
+
+        CommandResult plain = await CommandRun.OfAsync(status);
+        CommandResult allowed = await CommandRun.OfAsync([.. status, "--allow-full"]);
+
+        Assert.Equal((2, exitCode), (plain.ExitCode, allowed.ExitCode));
+    }
+
+    [Theory]
     [InlineData("status")]
     [InlineData("rev")]
     public async Task AnyCommand_WithoutTheSecret_ReportsTheRejection(string command)
@@ -283,6 +299,29 @@ public sealed class StatusCommandTests
 
         Assert.Equal(0, result.ExitCode);
         Assert.EndsWith("\n3 of 3 voters reachable, leader NODE1, quorum ok\n", result.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--wait", int.MaxValue, 0, 0)]
+    [InlineData("--all-voters", 3, 0, 3)]
+    [InlineData("--all-voters", int.MaxValue, 2, 4)]
+    public async Task Wait_OneOfFiveVotersIsDown_WaitsForItOnlyOnRequest(string option, int downPauses, int exitCode, int pauses)
+    {
+        await using var store = new MemberStore();
+        string[] nodes = ["NODE1", "NODE2", "NODE3", "NODE4", "NODE5"];
+        string[] addresses = [.. nodes.Select(node => store.AddNode(node))];
+        for (int slot = 0; slot < nodes.Length; slot++)
+        {
+            store.Put($"/ctl/cal/{slot}", nodes[slot]);
+        }
+
+        var run = new CommandRun();
+        store.Before = (id, _) =>
+            id == "NODE5" && run.Pauses.Count < downPauses ? new Response { ErrCode = ServerError.Other } : null;
+
+        CommandResult result = await run.RunAsync(["-a", $"doozer:?ca={addresses[0]}", "status", option, "-t", "2s"], []);
+
+        Assert.Equal((exitCode, pauses), (result.ExitCode, run.Pauses.Count));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
     public Task Rollout_OverTheReleasedFilesAfterAWrongTag_FailsNoCall() => KubernetesCluster.RunAsync(
         Deployment.Doozerd with { NameSeconds = 30 }, output.WriteLine, async cluster =>
         {
-            await Rollouts.InstallReleasedAsync(cluster, commit: Rollouts.BeforeTheRunbook);
+            await Rollouts.InstallReleasedAsync(cluster, () => cluster.Operator.Edit("components:\n  - ../mounted-secret\n", ""));
             var processes = cluster.ListProcesses();
             cluster.Operator.Edit("newTag: local", "newTag: missing");
             var rollout = Operator.Block(cluster.Deployment.Rollout, cluster.Deployment.Page);
@@ -58,7 +58,7 @@ public sealed class DoozerdDrillTests(ITestOutputHelper output)
 
         var output = await cluster.Operator.PasteAsync($"{Runbook} start");
 
-        Assert.Matches("(?s)4 of 5 voters reachable.*waiting: not every voter.*WARNING", output);
+        Assert.Matches("(?s)waiting: only 4 of 5 voters.*4 of 5 voters reachable.*WARNING", output);
     });
 
     [SkippableFact]

@@ -24,60 +24,6 @@ public sealed class SampleDrillTests(ITestOutputHelper output)
     });
 
     [SkippableFact]
-    public Task Rollout_OverAStoppedRelease_StartsNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
-    {
-        var person = cluster.Operator;
-        await Rollouts.InstallReleasedAsync(cluster, commit: Rollouts.BeforeTheRunbook);
-        await RequireClientOrderAsync(cluster, 1);
-        await person.KubectlAsync("scale deployment/routing statefulset/storage --replicas=0");
-        await person.KubectlAsync("wait --for=delete pods --all --timeout=2m");
-        await person.FailAsync($"{Runbook} start", "'roll-out'");
-
-        await person.FailAsync(Operator.Block("Update", Page), "the pods are stopped");
-
-        Assert.Equal("0 0", await person.KubectlAsync("get deployments,statefulsets -o jsonpath={.items[*].spec.replicas}"));
-        await person.PasteAsync($"{Runbook} start");
-        Assert.Equal(4, cluster.ListProcesses().Count);
-        await RequireClientOrderAsync(cluster, 2);
-    });
-
-    [SkippableFact]
-    public Task Rollout_OverAnUnhealthyRelease_ChangesNoPodButEnablesTheRunbook() => RunAsync(async cluster =>
-    {
-        var person = cluster.Operator;
-        await person.CopyReleasedFilesAsync(Rollouts.BeforeTheRunbook);
-        person.Edit("newTag: local", "newTag: missing");
-        await person.KubectlAsync("create namespace $NAMESPACE");
-        await person.KubectlAsync($"apply -k {cluster.Deployment.Files}");
-        await person.CopyCurrentFilesAsync();
-
-        await person.FailAsync($"export RUNBOOK_TIMEOUT=3\n{Operator.Block("Update", Page)}", "timed out");
-
-        Assert.Equal("1", await person.KubectlAsync("get statefulset storage -o jsonpath={.metadata.generation}"));
-        await person.PasteAsync($"{Runbook} list");
-        await person.PasteAsync($"{Runbook} stop");
-        Assert.Equal("0 0", await person.KubectlAsync("get deployments,statefulsets -o jsonpath={.items[*].spec.replicas}"));
-    });
-
-    [SkippableFact]
-    public Task Rollout_OverAReleaseThatRunsDoozerd_RestartsNoPodButEnablesTheSwitch() => RunAsync(async cluster =>
-    {
-        var person = cluster.Operator;
-        await Rollouts.InstallReleasedAsync(
-            cluster, () => person.Edit("# components:", "components:"), Rollouts.BeforeTheRunbook);
-        await cluster.DoozerAsync("put", "/repaired", "yes");
-        var processes = cluster.ListProcesses();
-
-        await person.FailAsync(Operator.Block("Update", Page), "needs a full stop");
-
-        Assert.Equal(processes, cluster.ListProcesses());
-        await person.PasteAsync(Operator.Blocks("Serve the volumes without the application", Page)[1]);
-        Assert.Equal(4, cluster.ListProcesses().Count);
-        Assert.Equal("yes", await cluster.DoozerAsync("get", "/repaired"));
-        await RequireClientOrderAsync(cluster, 1);
-    });
-
-    [SkippableFact]
     public Task Pods_ScaledKilledAndAllDeleted_LoseNoOrder() => RunAsync(async cluster =>
     {
         var person = cluster.Operator;

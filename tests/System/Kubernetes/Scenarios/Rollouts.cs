@@ -6,14 +6,11 @@ namespace Orleans.Doozer.SystemTests.Kubernetes;
 /// <summary>Rolls the current files out over those of a release, on either deployment.</summary>
 internal static class Rollouts
 {
-    /// <summary>A version whose files lack the runbook's labels and jobs, so that a rollout must adopt them.</summary>
-    public const string BeforeTheRunbook = "3e069af6";
-
     /// <summary>Installs the released files with their own commands, and then replaces the files with the current ones.</summary>
-    public static async Task InstallReleasedAsync(KubernetesCluster cluster, Action? edit = null, string? commit = null)
+    public static async Task InstallReleasedAsync(KubernetesCluster cluster, Action? edit = null)
     {
         var person = cluster.Operator;
-        await person.CopyReleasedFilesAsync(commit ?? Baseline.Release);
+        await person.CopyReleasedFilesAsync(Baseline.Release);
         person.Edit("newTag: local", "newTag: released");
         edit?.Invoke();
         await person.KubectlAsync("create namespace $NAMESPACE");
