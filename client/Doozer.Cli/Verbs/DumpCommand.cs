@@ -46,11 +46,10 @@ internal sealed class DumpCommand : Verb
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {
             // The earliest versions have no snapshots. Later versions cannot read their data, so a dump is the migration path.
-            List<DoozerEntry> files = await FileList.ReadAsync(
-                session.SendAsync, context.Path, await context.GetRevisionAsync(session, cancellationToken), cancellationToken);
-            IEnumerable<SnapshotFile> listed = files.Select(
-                file => new SnapshotFile { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value) });
-            isEmpty = await PrintAsync(context, listed.ToAsyncEnumerable(), cancellationToken);
+            long revision = await context.GetRevisionAsync(session, cancellationToken);
+            IAsyncEnumerable<SnapshotFile> listed = session.Reads.WalkAsync(context.Path, revision, cancellationToken)
+                .Select(file => new SnapshotFile { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value) });
+            isEmpty = await PrintAsync(context, listed, cancellationToken);
         }
 
         if (isEmpty)
