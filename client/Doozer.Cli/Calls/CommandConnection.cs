@@ -25,7 +25,9 @@ internal sealed class CommandConnection : IDisposable
 
     internal CommandConnection(DoozerUri uri, CliConsole console)
     {
-        (time, Notice, CanFailOver) = (console.Time, new(console), uri.Addresses.Distinct().Count() > 1);
+        time = console.Time;
+        Notice = new(console);
+        OtherAddresses = uri.Addresses.Distinct().Count() - 1;
 
         // Every attempt opens a connection, so the pauses are longer than those of an application.
         var retry = new RetrySchedule(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2))
@@ -42,7 +44,8 @@ internal sealed class CommandConnection : IDisposable
 
     internal ClusterConnection State => transport.Connection;
 
-    internal bool CanFailOver { get; }
+    /// <summary>Gets the number of addresses to which a command can move from its first node.</summary>
+    internal int OtherAddresses { get; }
 
     /// <summary>Gets the highest revision that a node has reported.</summary>
     internal long NewestRevision => Volatile.Read(ref newestRevision);

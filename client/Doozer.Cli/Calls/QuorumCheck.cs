@@ -31,7 +31,7 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
     internal async Task<bool> HasQuorumAsync(CancellationToken cancellationToken)
     {
         var read = new Request { Verb = DoozerVerb.Read, Value = new ReadCall { Kind = ReadKind.Position }.ToByteString() };
-        Response response = await caller.CallAsync(read, cancellationToken);
+        Response response = await caller.ProbeAsync(read, cancellationToken);
         return TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable;
     }
 

@@ -23,9 +23,16 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
     private readonly SemaphoreSlim reconnecting = new(1, 1);
     private volatile Outage? outage;
 
-    /// <summary>Sends a request until a node answers. A write moves on from nodes that are read-only.</summary>
+    /// <summary>
+    /// Sends a request until a node answers. It tries the other addresses if that node lacks a quorum, and a write also moves on
+    /// from nodes that are read-only.
+    /// </summary>
     /// <exception cref="CommandException">No node could be used, or the outcome of a write is unknown.</exception>
     internal Task<Response> CallAsync(Request request, CancellationToken cancellationToken) =>
+        new Call(this, connection, request, time, cancellationToken) { MovesLeft = connection.OtherAddresses }.RunAsync();
+
+    /// <summary>Sends a request like <see cref="CallAsync"/>, but returns the first node's report of a missing quorum.</summary>
+    internal Task<Response> ProbeAsync(Request request, CancellationToken cancellationToken) =>
         new Call(this, connection, request, time, cancellationToken).RunAsync();
 
     /// <summary>Connects, and returns the node's response to a recent STATUS.</summary>
@@ -101,6 +108,9 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
         private CompatibleConnection node = null!;
         private long sentAt;
 
+        /// <summary>Gets or sets how many more nodes without a quorum the request may leave.</summary>
+        public int MovesLeft { get; set; }
+
         protected override async ValueTask PrepareAsync(int attempt)
         {
             node = await caller.ConnectAsync(readOnly, cancellationToken);
@@ -127,6 +137,13 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
             {
                 readOnly.Add($"{node.Wire.Address}");
                 node.Wire.Dispose();
+                return false;
+            }
+
+            if (ErrorOf(reply) == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow && MovesLeft > 0)
+            {
+                // The connection has already left that node.
+                MovesLeft--;
                 return false;
             }
 
