@@ -2,7 +2,6 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Google.Protobuf;
-using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
 using Orleans.Doozer.Operations.Dump;
 using Orleans.Doozer.Protocol.Wire;
