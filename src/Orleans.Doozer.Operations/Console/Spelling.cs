@@ -1,8 +1,12 @@
+using F23.StringSimilarity;
+
 namespace Orleans.Doozer.Operations.Console;
 
 /// <summary>Suggests corrections for misspelled words.</summary>
 internal static class Spelling
 {
+    private static readonly OptimalStringAlignment Alignment = new();
+
     /// <summary>Returns the known word that was probably meant, or null if none is similar.</summary>
     internal static string? FindNearest(string word, IEnumerable<string> known)
     {
@@ -28,21 +32,6 @@ internal static class Spelling
             return 1;
         }
 
-        int[,] distances = new int[left.Length + 1, right.Length + 1];
-        for (int i = 0; i <= left.Length; i++)
-        {
-            for (int j = 0; j <= right.Length; j++)
-            {
-                distances[i, j] = i == 0 || j == 0 ? i + j : Math.Min(
-                    Math.Min(distances[i - 1, j], distances[i, j - 1]) + 1,
-                    distances[i - 1, j - 1] + (left[i - 1] == right[j - 1] ? 0 : 1));
-                if (i > 1 && j > 1 && left[i - 1] == right[j - 2] && left[i - 2] == right[j - 1])
-                {
-                    distances[i, j] = Math.Min(distances[i, j], distances[i - 2, j - 2] + 1);
-                }
-            }
-        }
-
-        return distances[left.Length, right.Length];
+        return (int)Alignment.Distance(left, right);
     }
 }

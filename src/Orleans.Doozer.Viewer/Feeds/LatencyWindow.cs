@@ -4,6 +4,7 @@ namespace Orleans.Doozer.Viewer.Feeds;
 
 /// <summary>A histogram of one second's latencies, with eight buckets per power of two, from a microsecond to a few minutes.
 /// Recording is thread-safe, lock-free and allocation-free.</summary>
+/// <remarks>HdrHistogram 2.5.0 would add NETStandard.Library 1.6.1 and its dependencies to each embedding application.</remarks>
 internal sealed class LatencyWindow
 {
     private const int StepsPerDouble = 8;
