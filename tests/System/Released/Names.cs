@@ -49,7 +49,7 @@ internal static partial class Names
             .Concat(typeof(ExitCode).GetFields(BindingFlags.Static | BindingFlags.NonPublic).Select(code => $"exit code {code.GetRawConstantValue()}: {code.Name}"))
             .Concat(VariablesIn(typeof(ExitCode).Assembly)).Concat(VariablesIn(typeof(WireConnection).Assembly)).Concat(VariablesIn(typeof(IdentitySettings).Assembly))
             .Concat(OfJson(typeof(ExitCode).Assembly))
-            .Concat(OfJson(typeof(IDoozer).Assembly)
+            .Concat(OfJson(typeof(JobState).Assembly)
                 .Where(name => name.StartsWith("json JobState", StringComparison.Ordinal)));
     }
 
