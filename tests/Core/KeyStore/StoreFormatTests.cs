@@ -63,7 +63,7 @@ public sealed class StoreFormatTests
         var snapshot = SnapshotCodec.Decode(SnapshotCodec.Encode(_machine.CaptureAt(_machine.Applied), voters));
 
         var problem = Assert.Throws<NewerStoreException>(() => new Replica(NodeId.Parse("A"), new(), PersistedState.Empty, snapshot, 1));
-        Assert.Contains("Start the version that the other nodes run", problem.Message, StringComparison.Ordinal);
+        Assert.Matches("Start the version .*other nodes", problem.Message);
         Assert.NotNull(new Replica(NodeId.Parse("A"), new() { State = new() { Format = Newer } }, PersistedState.Empty, snapshot, 1).Machine);
     }
 

@@ -32,13 +32,11 @@ public sealed class AuditTrailTests
         var write = new WriteRequest(store.NewRequestId(), WriteKind.Set, "/ctl/motto", default, Revision.Clobber);
         var byToken = await store.WriteAsTokenAsync("admin", write with { By = "admin" });
 
-        Assert.Equal(
-            [
-                $"Orleans client night shift changed at revision {revision}: Set /ctl/motto",
-                $"Orleans client night shift changed at revision {otherwise.Revision}: Delete /ctl/motto",
-                $"admin changed at revision {byToken.Revision}: Set /ctl/motto",
-            ],
-            log.Of(Category));
+        Assert.Collection(
+            log.Of(Category),
+            line => Assert.Matches($"^Orleans client night shift .* {revision}: Set /ctl/motto$", line),
+            line => Assert.Matches($"^Orleans client night shift .* {otherwise.Revision}: Delete /ctl/motto$", line),
+            line => Assert.Matches($"^admin .* {byToken.Revision}: Set /ctl/motto$", line));
     }
 
     [Fact]

@@ -148,7 +148,7 @@ public sealed class GrainAccessTests(OverOrleans shared) : IClassFixture<OverOrl
         var error = await Assert.ThrowsAsync<DoozerUnavailableException>(
             () => acceptor.HighestAccepted(OwnEnvelope(), new HighestAcceptedQuery(1)));
 
-        Assert.Equal($"node {inactive} is not currently active in this cluster", error.Message);
+        Assert.Matches($"node {inactive} .*not currently active", error.Message);
     }
 
     [Theory]

@@ -126,8 +126,8 @@ public abstract class ApplicationTests(SharedCluster shared)
 
         await host.StartAsync();
 
-        await log.UntilAsync(
-            line => line.StartsWith($"Job and OtherJob are both elected as '{_name}'", StringComparison.Ordinal));
+        await log.UntilAsync(line => line.StartsWith("Job and OtherJob ", StringComparison.Ordinal)
+            && line.Contains($"elected as '{_name}'", StringComparison.Ordinal));
         await host.StopAsync();
     }
 

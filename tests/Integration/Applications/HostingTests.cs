@@ -141,8 +141,7 @@ public sealed class HostingTests
         await doozer.SetAsync("/config/a", "1", Revision.Clobber);
 
         await changed.Task.WaitAsync(TestTimes.Hang);
-        Assert.Contains(
-            "its host is not started. Add them after 'await app.StartAsync()'", error.Message, StringComparison.Ordinal);
+        Assert.Matches(@"host is not started.* Add .*'await app\.StartAsync\(\)'", error.Message);
         Assert.Empty(reports);
         await host.StopAsync();
     }

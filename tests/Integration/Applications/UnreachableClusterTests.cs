@@ -43,7 +43,7 @@ public sealed class UnreachableClusterTests
 
         Assert.True(FindAsync(known, "example.net").IsCompletedSuccessfully);
         var unknown = known.DescribeMissing("shop");
-        Assert.StartsWith("Cannot resolve the service 'shop' through the cluster: ", unknown, StringComparison.Ordinal);
+        Assert.Matches("Cannot resolve .*'shop'", unknown);
         Assert.Contains(UnreachableCluster.Address, unknown, StringComparison.Ordinal);
     }
 

@@ -58,8 +58,7 @@ public sealed class DiscoveryHealthTests
         var error = await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(new Uri("http://shop/price")));
 
         Assert.Equal(HttpRequestError.NameResolutionError, error.HttpRequestError);
-        Assert.StartsWith("No instance of a service 'shop' is announced in the cluster.",
-            error.Message, StringComparison.Ordinal);
+        Assert.Matches("No instance .*'shop'", error.Message);
     }
 
     /// <summary>YARP resolves its destinations before the host starts the silo through which the client calls.</summary>

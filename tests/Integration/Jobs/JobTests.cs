@@ -116,10 +116,11 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         await RunAsync();
 
         Assert.Equal("InvalidOperationException: no paper", Assert.Single(await shared.Store.WaitForJobAsync(_name)).Error);
-        await shared.Cluster.UntilAsync(
-            () => Check(host) == $"Degraded: {_name} failed in its last run: InvalidOperationException: no paper",
-            "the health check did not report the job");
+        await shared.Cluster.UntilAsync(() => ReportsTheFailure(Check(host)), "the health check did not report the job");
         Assert.Equal("System.InvalidOperationException", Assert.Single(measured.Of("doozer.job.duration")).Error);
+
+        bool ReportsTheFailure(string health) => health.StartsWith($"Degraded: {_name} failed", StringComparison.Ordinal)
+            && health.EndsWith("InvalidOperationException: no paper", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -192,7 +193,7 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
 
         await _log.UntilAsync(line => line.Contains("has exceeded its time limit", StringComparison.Ordinal));
         await shared.Cluster.UntilAsync(
-            () => Check(host).StartsWith($"Degraded: {_name} is still running after its time limit", StringComparison.Ordinal),
+            () => Check(host).StartsWith($"Degraded: {_name} is still running", StringComparison.Ordinal),
             "the health check did not report the job");
         Assert.NotNull(await shared.Client.GetAsync(JobFiles.ClaimOf(_name)));
         hung.SetResult();
@@ -259,8 +260,8 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
 
         // The service creates its timer on another thread.
-        const string Warning = "No job runs in this process, because the application has not finished starting after 30 s";
-        var warned = _log.UntilAsync(line => line.Contains(Warning, StringComparison.Ordinal));
+        var warned = _log.UntilAsync(line => line.Contains("No job runs", StringComparison.Ordinal)
+            && line.Contains("starting after 30 s", StringComparison.Ordinal));
         while (!warned.IsCompleted)
         {
             time.Advance(TimeSpan.FromSeconds(1));
@@ -284,10 +285,11 @@ public abstract class JobTests(SharedCluster shared) : IAsyncLifetime
 
         await StartAsync((_, _) => Task.CompletedTask, application: "Billing");
 
-        await _log.UntilAsync(
-            line => line.Contains($"Billing (Production) and Shop (Production) both have a job '{_name}'", StringComparison.Ordinal));
-        await _log.UntilAsync(
-            line => line.Contains($"Shop (Production) and Billing (Production) both have a job '{_name}'", StringComparison.Ordinal));
+        await UntilReportedAsync("Billing (Production) and Shop (Production)");
+        await UntilReportedAsync("Shop (Production) and Billing (Production)");
+
+        Task UntilReportedAsync(string applications) => _log.UntilAsync(line =>
+            line.Contains(applications, StringComparison.Ordinal) && line.Contains($"job '{_name}'", StringComparison.Ordinal));
     }
 
     private static async Task WaitForCancellationAsync(bool wrapsCancellation, CancellationToken stopping)

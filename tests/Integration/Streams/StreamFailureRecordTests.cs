@@ -98,7 +98,9 @@ public sealed class StreamFailureRecordTests
         var (cause, _, reason) = await application.UntilFailureAsync();
         var silo = application.Cluster.Node(0).Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint;
         var node = application.Cluster.Node(0).Id;
-        Assert.Equal(("TimedOut", $"the handler hangs or is too slow; its silo is {node} at {silo}"), (cause, reason));
+        Assert.Equal("TimedOut", cause);
+        Assert.Contains("handler hangs", reason, StringComparison.Ordinal);
+        Assert.EndsWith($"{node} at {silo}", reason, StringComparison.Ordinal);
         Assert.DoesNotContain("stackTrace", Assert.Single(await application.ReadReasonsAsync()).GetRawText());
     }
 

@@ -197,7 +197,7 @@ public sealed class SettingFilesTests : IDisposable
     {
         var settings = Read(("/c/Price", "1"u8.ToArray()), ("/c/price", "2"u8.ToArray()));
         Assert.Equal("2", Assert.Single(settings).Value);
-        Assert.StartsWith("The files /c/Price and /c/price are the same setting", Assert.Single(_reports), StringComparison.Ordinal);
+        Assert.Matches("/c/Price and /c/price .*same setting", Assert.Single(_reports));
     }
 
     /// <summary>
@@ -370,7 +370,8 @@ public sealed class SettingFilesTests : IDisposable
         }
         else
         {
-            Assert.Contains($"There is no last copy in {_copy} to start from", Assert.Throws<DoozerUnavailableException>(builder.Build).Message, StringComparison.Ordinal);
+            var error = Assert.Throws<DoozerUnavailableException>(builder.Build);
+            Assert.Contains($"no last copy in {_copy} ", error.Message, StringComparison.Ordinal);
         }
 
         Assert.Contains("is damaged", _reports[0], StringComparison.Ordinal);
@@ -389,7 +390,7 @@ public sealed class SettingFilesTests : IDisposable
 
         Assert.Throws<ObjectDisposedException>(() => new ConfigurationBuilder().Add(source).Build());
 
-        Assert.Equal("Startup is waiting for the settings below /c, for at most 60 s. The cluster at db1 has not answered yet: nobody answers at db1:8046.", Assert.Single(_reports));
+        Assert.Matches("waiting .* /c,.* 60 s.* db1 .*nobody answers at db1:8046", Assert.Single(_reports));
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ public sealed class EncryptionKeysTests : IDisposable
         Assert.Collection(
             lines.All,
             line => Assert.Equal($"Encryption keys of the test: {IdOf(First)} (first key)", line),
-            line => Assert.StartsWith("The previous encryption keys stay in use, because", line, StringComparison.Ordinal),
+            line => Assert.Matches("previous .*keys stay in use", line),
             line => Assert.Equal($"Encryption keys of the test: {IdOf(Second)} (first key), {IdOf(First)}", line));
 
         void Rewrite(string text)

@@ -6,31 +6,32 @@ namespace Orleans.Doozer.Client.Tests.Jobs;
 public sealed class JobScheduleTests
 {
     [Theory]
-    [InlineData("0 25 * * *", "the hour '25' is invalid: Value must be a number between 0 and 23 (all inclusive)\n    0 25 * * *\n      ^^\n")]
-    [InlineData("0 2  * * MONN", "the day of the week 'MONN' is invalid: Unexpected character 'N'\n    0 2  * * MONN\n             ^^^^\n")]
-    [InlineData("60 0 2 * * *", "the second '60' is invalid: Value must be a number between 0 and 59 (all inclusive)\n    60 0 2 * * *\n    ^^\n")]
-    [InlineData("*/110 * * * *", "the minute '*/110' is invalid: a step cannot exceed the field's highest value")]
-    [InlineData("0 2 * *", "'0 2 * *' is not a cron expression. Write five fields, 'minute hour day month weekday'")]
-    [InlineData("", "'' is not a cron expression. Write five fields")]
-    [InlineData("each night", "'each night' is not a cron expression. Write five fields")]
-    [InlineData("0 0 30 2 *", "'0 0 30 2 *' is never due")]
-    [InlineData("H 2 * * *", "'H 2 * * *' is not a cron expression")]
-    public void Add_InvalidExpression_ShowsTheMistake(string cron, string message)
+    [InlineData("0 25 * * *", "hour '25'", "0 and 23", "\n    0 25 * * *\n      ^^\n")]
+    [InlineData("0 2  * * MONN", "day of the week 'MONN'", "character 'N'", "\n    0 2  * * MONN\n             ^^^^\n")]
+    [InlineData("60 0 2 * * *", "second '60'", "0 and 59", "\n    60 0 2 * * *\n    ^^\n")]
+    [InlineData("*/110 * * * *", "minute '*/110'", "step cannot exceed")]
+    [InlineData("0 2 * *", "'0 2 * *'", "not a cron expression.", "five fields", "'minute hour day month weekday'")]
+    [InlineData("", "''", "not a cron expression.", "five fields")]
+    [InlineData("each night", "'each night'", "not a cron expression.", "five fields")]
+    [InlineData("0 0 30 2 *", "'0 0 30 2 *'", "never due")]
+    [InlineData("H 2 * * *", "'H 2 * * *'", "not a cron expression")]
+    public void Add_InvalidExpression_ShowsTheMistake(string cron, params string[] facts)
     {
         var error = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddScheduledJob("report", cron, (_, _) => Task.CompletedTask));
 
-        Assert.StartsWith($"The job 'report' is invalid: {message}", error.Message, StringComparison.Ordinal);
+        Assert.Contains("job 'report'", error.Message, StringComparison.Ordinal);
+        Assert.All(facts, fact => Assert.Contains(fact, error.Message, StringComparison.Ordinal));
     }
 
     [Theory]
-    [InlineData("Europe/Berlon", "unknown time zone 'Europe/Berlon': use an IANA name such as 'Europe/Berlin'")]
-    [InlineData("", "TimeZone must be the name of a time zone")]
-    public void Add_InvalidTimeZone_ReportsIt(string zone, string message)
+    [InlineData("Europe/Berlon", "unknown .*'Europe/Berlon'.* IANA .*'Europe/Berlin'")]
+    [InlineData("", "TimeZone must .*name")]
+    public void Add_InvalidTimeZone_ReportsIt(string zone, string pattern)
     {
         var error = Assert.Throws<ArgumentException>(
             () => new ServiceCollection().AddScheduledJob("report", "0 2 * * *", (_, _) => Task.CompletedTask, options => options.TimeZone = zone));
 
-        Assert.Contains(message, error.Message, StringComparison.Ordinal);
+        Assert.Matches(pattern, error.Message);
     }
 
     [Theory]

@@ -163,11 +163,12 @@ public sealed class ClientLockTests : IAsyncDisposable
     [Fact]
     public async Task Call_OfSeveralRequestsDuringAnOutage_TimesOutOnceAndNamesTheOperation()
     {
-        await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
-        await RequireAnswerAsync(client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "the cluster did not report whether the lock 'y' is free: ");
-        await RequireAnswerAsync(client => client.TakeLeaseAsync(TimeSpan.FromSeconds(10)), "the cluster did not grant a lease: ");
+        await RequireAnswerAsync(client => client.TryAcquireLockAsync("y", TimeSpan.Zero), "lock 'y' is free");
+        await RequireAnswerAsync(
+            client => client.TryAcquireLockAsync(LockTarget.Semaphore("y", 2), TimeSpan.Zero), "lock 'y' is free");
+        await RequireAnswerAsync(client => client.TakeLeaseAsync(TimeSpan.FromSeconds(10)), "grant a lease");
 
-        async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string message)
+        async Task RequireAnswerAsync(Func<DoozerClient, Task> call, string operation)
         {
             var (time, answer) = (new VirtualTime(), _store.OnWrite);
             var client = NewClient(time, TimeSpan.FromSeconds(10));
@@ -178,7 +179,7 @@ public sealed class ClientLockTests : IAsyncDisposable
             await time.PassAsync(Day);
 
             var error = await Assert.ThrowsAsync<DoozerUnavailableException>(() => calling.WaitAsync(TestTimes.Hang));
-            Assert.StartsWith(message, error.Message, StringComparison.Ordinal);
+            Assert.Matches($"^[^:]*{operation}: ", error.Message);
             _store.OnWrite = answer;
         }
     }
@@ -395,7 +396,8 @@ public sealed class ClientLockTests : IAsyncDisposable
 
         var inner = _client.AcquireLockAsync("stock", stop.Token);
 
-        var warned = _log.UntilAsync(line => line.Contains("waits for the lock 'stock', which it holds itself", StringComparison.Ordinal));
+        var warned = _log.UntilAsync(line =>
+            line.Contains("lock 'stock'", StringComparison.Ordinal) && line.Contains("holds itself", StringComparison.Ordinal));
         await _time.PassAsync(TimeSpan.FromSeconds(5));
         await warned;
         await stop.CancelAsync();

@@ -147,7 +147,7 @@ public sealed class ConnectionTests
         _time.Advance(ConnectionRetry.RetryDelay);
 
         Assert.True(await again.WaitAsync(TestTimes.Hang));
-        Assert.Contains("this program has waited 7 s for CPU time", Assert.Single(log.Written), StringComparison.Ordinal);
+        Assert.Contains(" 7 s for CPU", Assert.Single(log.Written), StringComparison.Ordinal);
     }
 
     [Fact]

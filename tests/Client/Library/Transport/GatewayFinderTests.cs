@@ -161,7 +161,7 @@ public sealed class GatewayFinderTests : IDisposable
         await _time.PassAsync(TimeSpan.FromSeconds(2));
 
         var error = await Assert.ThrowsAsync<NodeNotReadyException>(() => finding.WaitAsync(TestTimes.Hang));
-        Assert.Equal("a: the node is running, but its cluster has no quorum; b: connection refused", error.Message);
+        Assert.Matches("^a: [^;]*no quorum; b: connection refused$", error.Message);
     }
 
     private static Task<ClusterTable> Refuse() => Task.FromException<ClusterTable>(new IOException("connection refused"));

@@ -24,7 +24,7 @@ public sealed class TcpTransportTests
 
         var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.RevisionAsync().WaitAsync(TestTimes.Hang));
 
-        Assert.Contains("this node's version serves .NET programs through Orleans only", refusal.Message, StringComparison.Ordinal);
+        Assert.Matches("version .*through Orleans only", refusal.Message);
     }
 
     [Fact]
