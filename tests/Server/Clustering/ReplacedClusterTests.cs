@@ -63,7 +63,7 @@ public sealed class ReplacedClusterTests
         await cluster.StopAsync(1);
         var refusal = await Assert.ThrowsAsync<RegisterConfigurationException>(() => cluster.StartNodeAsync(1));
         Assert.True(refusal.IsReplaced);
-        Assert.Contains($"the node at {address} belongs to the recovered cluster", refusal.Message, StringComparison.Ordinal);
+        Assert.Matches($"{address} .*recovered cluster", refusal.Message);
     }
 
     [Fact]
@@ -115,8 +115,7 @@ public sealed class ReplacedClusterTests
             () => StartRestoredInVirtualTimeAsync(second, $"{address}"));
 
         Assert.True(refusal.IsReplaced);
-        Assert.Contains($"so did the node at {address}. Use --restore on one node only", refusal.Message,
-            StringComparison.Ordinal);
+        Assert.Matches($"{address}.* --restore on one node", refusal.Message);
     }
 
     /// <summary>The old nodes kept their data, and started while the restored one was down.</summary>

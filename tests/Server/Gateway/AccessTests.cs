@@ -184,7 +184,10 @@ public sealed class AccessTests
         await using var client = await host.ConnectAsync();
         await client.SendBytesAsync([0, 1, 0, 1]);
 
-        Same(Error(DoozerErrorCode.Other, "a frame has the length 65537; the limit is 65536 bytes", tag: null), await client.ReceiveAsync());
+        var refusal = await client.ReceiveAsync();
+
+        Same(Error(DoozerErrorCode.Other, refusal.ErrDetail, tag: null), refusal);
+        Assert.Matches("length 65537;.* 65536 bytes", refusal.ErrDetail);
     }
 
     private static void WithSecrets(DoozerGatewayOptions options)

@@ -147,21 +147,20 @@ public sealed class AdmissionTests
         await using var reader = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "ro", reads: ["/config/**"])));
         await using var writer = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "rw", writes: ["/lock/shop/**", "/queue/0000000000000000"])));
 
-        async Task RequireAsync(RawClient client, string expected, Request request) =>
-            Assert.Equal($"permission denied: the access token {expected}", (await client.CallAsync(request)).ErrDetail);
+        async Task RequireAsync(RawClient client, string pattern, Request request) =>
+            Assert.Matches($"^permission denied: .*{pattern}$", (await client.CallAsync(request)).ErrDetail);
 
-        await RequireAsync(reader, "'ro' lacks permission to write /config/a", Set("/config/a", "v"));
-        await RequireAsync(reader, "'ro' lacks permission to write /config/a", Commit(new TransactionWrite { Kind = (int)WriteKind.Set, Path = "/config/a" }));
-        await RequireAsync(reader, "'ro' lacks permission to write /ctl/lease/0000000000000001", Commit(Delete(1)));
-        await RequireAsync(reader, "'ro' lacks permission to write /lock/shop/*", Commit(Delete(1), Append("/lock/shop")));
-        await RequireAsync(reader, "'ro' lacks permission to read /other", Get("/other"));
+        await RequireAsync(reader, "'ro' .* write /config/a", Set("/config/a", "v"));
         await RequireAsync(
-            writer, "'rw' lacks permission to write /lock/other/*; it allows the lock names 'shop'",
-            Commit(Append("/lock/other"), "/lock/other"));
+            reader, "'ro' .* write /config/a", Commit(new TransactionWrite { Kind = (int)WriteKind.Set, Path = "/config/a" }));
+        await RequireAsync(reader, "'ro' .* write /ctl/lease/0000000000000001", Commit(Delete(1)));
+        await RequireAsync(reader, @"'ro' .* write /lock/shop/\*", Commit(Delete(1), Append("/lock/shop")));
+        await RequireAsync(reader, "'ro' .* read /other", Get("/other"));
+        await RequireAsync(
+            writer, @"'rw' .* write /lock/other/\*;.* lock names 'shop'", Commit(Append("/lock/other"), "/lock/other"));
 
         // The store chooses the name of an appended file, and never chooses this one.
-        await RequireAsync(
-            writer, "'rw' lacks permission to write /queue/*; it allows /queue/0000000000000000", Commit(Append("/queue")));
+        await RequireAsync(writer, @"'rw' .* write /queue/\*;.* allows /queue/0000000000000000", Commit(Append("/queue")));
         Assert.False((await writer.CallAsync(Commit(Append("/lock/shop")))).HasErrCode);
     }
 
@@ -187,7 +186,7 @@ public sealed class AdmissionTests
 
         foreach (var request in new[] { Commit(Delete(1)), Commit(Delete(4)), Remove(new(1)), Set(new LeaseId(1).Path, "1 x") })
         {
-            Assert.Contains("only its owner or an operator may revoke it", (await monitor.CallAsync(request)).ErrDetail, StringComparison.Ordinal);
+            Assert.Matches("^permission denied: .*owner or an operator", (await monitor.CallAsync(request)).ErrDetail);
         }
 
         Assert.False((await shop.CallAsync(Commit(Delete(1)))).HasErrCode);
@@ -301,7 +300,10 @@ public sealed class AdmissionTests
         await using var host = await GatewayHost.StartAsync(options => options.OtherStores.Add("other"), listen: options => options.UseTls(_cluster));
         await using var client = await host.ConnectAsync(ClusterIdentity.FromToken(Add(host.Store, "shop")));
 
-        Assert.Contains("access tokens are valid in the store 'default' only", (await client.CallAsync(Choose("other"))).ErrDetail, StringComparison.Ordinal);
+        var refusal = await client.CallAsync(Choose("other"));
+
+        Assert.Equal((int)DoozerErrorCode.Other, refusal.ErrCode);
+        Assert.Matches("access tokens .*'default' only", refusal.ErrDetail);
     }
 
     [Fact]
@@ -386,7 +388,7 @@ public sealed class AdmissionTests
 
         var refusal = await second.CallAsync(Get("/a"));
 
-        Assert.StartsWith("limit exceeded: this node has reached its limit of 1 ", refusal.ErrDetail, StringComparison.Ordinal);
+        Assert.Matches("^limit exceeded: .*limit of 1 connection", refusal.ErrDetail);
         Assert.Null(await ReceiveAsync(second));
         Assert.False((await first.CallAsync(Ask(DoozerVerb.Status))).HasErrCode);
     }

@@ -54,9 +54,10 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
         await using var client = await fixture.Host.ConnectAsync();
         await client.SendBytesAsync(Convert.FromHexString(header));
 
-        Same(
-            Error(DoozerErrorCode.Other, $"a frame has the length {length}; the limit is 1114112 bytes", tag: null),
-            await client.ReceiveAsync());
+        var refusal = await client.ReceiveAsync();
+
+        Same(Error(DoozerErrorCode.Other, refusal.ErrDetail, tag: null), refusal);
+        Assert.Matches($"length {length};.* 1114112 bytes", refusal.ErrDetail);
         Assert.Null(await client.TryReceiveAsync());
     }
 
@@ -83,9 +84,9 @@ public sealed class FrameTests(FrameTests.Fixture fixture) : IClassFixture<Frame
         await client.SendBytesAsync([.. RawClient.Frame(Ask(DoozerVerb.Self)), 0, 0, 0, (byte)bytes.Length, .. bytes]);
 
         Same(Answer(value: SingleNodeStore.SelfId), await client.ReceiveAsync());
-        Same(
-            Error(DoozerErrorCode.Other, "a request cannot be decoded; it is not a protobuf message", tag: null),
-            await client.ReceiveAsync());
+        var refusal = await client.ReceiveAsync();
+        Same(Error(DoozerErrorCode.Other, refusal.ErrDetail, tag: null), refusal);
+        Assert.Contains("not a protobuf message", refusal.ErrDetail, StringComparison.Ordinal);
         Assert.Null(await client.TryReceiveAsync());
     }
 

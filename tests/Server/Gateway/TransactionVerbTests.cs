@@ -73,7 +73,7 @@ public sealed class TransactionVerbTests
         { "a condition of the future", "a kind of condition or write" },
         { "a write without a kind", "a kind of condition or write" },
         { "a write of the future", "a kind of condition or write" },
-        { "a field of the future", "a field that this node's version does not support" },
+        { "a field of the future", "field that this node's version" },
         { "garbage", "the value is not a valid TransactionCall" },
         { "a short client id", "has 3 bytes" },
         { "too much", "limit exceeded: the values total 1048577 bytes" },

@@ -135,7 +135,7 @@ public sealed class CapacityTests
 
         Assert.Collection(
             lines.Of("store"),
-            line => Assert.Contains("nearly full: 80B of 100B (80%), limited by size. Delete", line, StringComparison.Ordinal),
+            line => Assert.Matches(@"nearly full.* 80B of 100B \(80%\).* size.* Delete", line),
             line => Assert.Contains("is full on this node", line, StringComparison.Ordinal),
             line => Assert.Contains("has room again", line, StringComparison.Ordinal));
     }

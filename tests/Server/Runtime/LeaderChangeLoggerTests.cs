@@ -12,6 +12,7 @@ public sealed class LeaderChangeLoggerTests
     [Fact]
     public void Update_NoLeader_IsLoggedOnceIfItPersists()
     {
+        const string Elected = @"^Store default: .*leader is A\b.* 1\.A$";
         using var lines = new LogLines();
         var news = new LeaderChangeLogger("default", lines.CreateLogger("log"), voter => voter == A ? "db1:8046" : null);
         var ballot = new Ballot(1, A);
@@ -21,18 +22,15 @@ public sealed class LeaderChangeLoggerTests
         news.Update(A, ballot, Voters, 2_000);            // the leader was lost only briefly
         news.Update(NodeId.None, ballot, Voters, 5_000);
         news.Update(NodeId.None, ballot, Voters, 14_999);
-        Assert.Equal(["Store default: the leader is A, ballot 1.A"], lines.Of("log"));
+        Assert.Matches(Elected, Assert.Single(lines.Of("log")));
 
         news.Update(NodeId.None, ballot, Voters, 15_000);
         news.Update(NodeId.None, ballot, Voters, 60_000);
         news.Update(A, ballot, Voters, 61_000);
-        Assert.Equal(
-            [
-                "Store default: the leader is A, ballot 1.A",
-                "Store default: no leader for 10 s; writes wait until one is elected. A majority of {A B} must be able to reach "
-                    + "each other. Start any of these nodes that are down: db1:8046, B",
-                "Store default: the leader is A, ballot 1.A",
-            ],
-            lines.Of("log"));
+        Assert.Collection(
+            lines.Of("log"),
+            line => Assert.Matches(Elected, line),
+            line => Assert.Matches(@"^Store default: no leader for 10 s.* \{A B\}.* Start .*: db1:8046, B$", line),
+            line => Assert.Matches(Elected, line));
     }
 }

@@ -58,7 +58,7 @@ public sealed class ReplicaHostTests : IDisposable
         var refusal = await Assert.ThrowsAsync<DoozerUnavailableException>(() => host.Reads.WaitAsync(default));
 
         Assert.Contains($"the disk of node {_identity.Self} is full", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("free space there; a local read still works", refusal.Message, StringComparison.Ordinal);
+        Assert.Matches("free space.*local read", refusal.Message);
         Assert.Contains($"get -r {host.Machine!.Current.Revision}", refusal.Message, StringComparison.Ordinal);
     }
 

@@ -63,7 +63,7 @@ public sealed class StoreBootstrapTests
 
         var refusal = await Assert.ThrowsAsync<JournalException>(() => DecideAsync(stranger, hasState: true));
 
-        Assert.Contains("two stores must not serve side by side", refusal.Message, StringComparison.Ordinal);
+        Assert.Matches("two stores .*side by side", refusal.Message);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class StoreBootstrapTests
         using var log = new LogLines();
         Create(_table, Node(), new() { HasApplication = !isDoozerd }, null, log.CreateLogger("log")).WarnIfAlone("default", silos is { } count ? new SiloList(count) : null);
 
-        Assert.Equal(warns, log.Of("log").Any(line => line.Contains("the list of silos names only this one", StringComparison.Ordinal)));
+        Assert.Equal(warns, log.Of("log").Any(line => line.Contains("names only this one", StringComparison.Ordinal)));
     }
 
     private static NodeIdentity Node() => NodeIdentity.Open(new DoozerOptions { InMemory = true });

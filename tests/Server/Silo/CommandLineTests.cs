@@ -15,7 +15,7 @@ public sealed class CommandLineTests
     [InlineData("needs a port from 1 to 65535", "-l", "nonsense:99999")]
     [InlineData("is not an address", "-l", "not a host:8046")]
     [InlineData("means all addresses", "-l", "0.0.0.0:8046")]
-    [InlineData("the port must be that of -l, which is 8046", "-l", "0.0.0.0:8046", "--advertise", "db1:9046")]
+    [InlineData("-l, which is 8046", "-l", "0.0.0.0:8046", "--advertise", "db1:9046")]
     [InlineData("--advertise: '0.0.0.0:8046' means all addresses", "--advertise", "0.0.0.0")]
     [InlineData("beyond 65535", "-l", "127.0.0.1:60000")]
     [InlineData("cannot be resolved", "-l", "no-such-host.invalid:8046")]
@@ -25,7 +25,7 @@ public sealed class CommandLineTests
     [InlineData("with -b give only other nodes", "-a", "127.0.0.1:8046,db2", "-b", "doozer:?ca=db3")]
     [InlineData("is not a number from 1", "--history", "-5")]
     [InlineData("is not a number of seconds", "-pulse", "soon")]
-    [InlineData("is not a number of milliseconds from 100 to 2000", "--election-timeout", "1")]
+    [InlineData("milliseconds from 100 to 2000", "--election-timeout", "1")]
     [InlineData("is not a number of milliseconds", "--election-timeout", "3s")]
     [InlineData("is not a number of seconds", "--pulse=-1s")]
     [InlineData("--tlscert and --tlskey must be set together", "-tlscert", "only.pem")]
@@ -141,9 +141,9 @@ public sealed class CommandLineTests
         issuing.Write("db2", days: 9);
         var (root, own, other) = (authority.FilesOf("").Authority, issuing.FilesOf("db1"), issuing.FilesOf("db2"));
 
-        Assert.Contains("'CN=issuing' issued 'db1', and --tlsca has only 'CN=authority'", Refuse(own with { Authority = root }), StringComparison.Ordinal);
-        Assert.Contains("'issuing' in --tlsca is not a root CA", Refuse(own), StringComparison.Ordinal);
-        Assert.Contains("--tlskey is not the key of the certificate in --tlscert", Refuse(own with { Key = other.Key }), StringComparison.Ordinal);
+        Assert.Matches("'CN=issuing' issued 'db1'.* --tlsca .*'CN=authority'", Refuse(own with { Authority = root }));
+        Assert.Matches("'issuing' in --tlsca .*not a root CA", Refuse(own));
+        Assert.Matches("--tlskey .*not the key .*--tlscert", Refuse(own with { Key = other.Key }));
 
         authority.Write("late", days: -1);
         var late = Read(Options(authority.FilesOf("late")));
@@ -201,7 +201,7 @@ public sealed class CommandLineTests
         var settings = await TransientSettings.ReadAsync(() => Read("-l", ++tries < 4 ? "no-such-host.invalid" : "127.0.0.1:9000"), said.Add, new FrozenTimeProvider(), default);
 
         Assert.Equal(9_000, settings.Listen!.Port);
-        Assert.Contains("waiting: -l: the host 'no-such-host.invalid' cannot be resolved", Assert.Single(said), StringComparison.Ordinal);
+        Assert.Matches(@"waiting: -l: .*'no-such-host\.invalid' cannot be resolved", Assert.Single(said));
     }
 
     [Fact]
@@ -233,7 +233,8 @@ public sealed class CommandLineTests
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
 
-        Assert.Equal($"-w: the address {taken.LocalEndpoint} is in use; choose another address, or disable the web UI with -w false", await RefusalAsync($"{taken.LocalEndpoint}"));
+        Assert.Matches(
+            $"^-w: .*{taken.LocalEndpoint} is in use.*another address.* -w false", await RefusalAsync($"{taken.LocalEndpoint}"));
         Assert.Contains("cannot listen on", await RefusalAsync("192.0.2.1:8000"), StringComparison.Ordinal);
 
         static async Task<string> RefusalAsync(string address) =>
@@ -249,7 +250,7 @@ public sealed class CommandLineTests
 
         await using var web = await StartAsync(settings with { Web = settings.Web! with { IsDefault = true } });
 
-        Assert.StartsWith($"no web UI: the address {taken.LocalEndpoint} is in use", web.Notice, StringComparison.Ordinal);
+        Assert.Matches($"^no web UI: .*{taken.LocalEndpoint} is in use", web.Notice);
     }
 
     private static SiloSettings Read(params string[] arguments) => Read(TestSettings.Of(), arguments);

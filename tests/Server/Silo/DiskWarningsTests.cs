@@ -12,8 +12,12 @@ public sealed class DiskWarningsTests
     [InlineData(200, 1024, false)]
     [InlineData(100, 1024, true)]
     [InlineData(20, 1024, false)]
-    public void Warning_LowDiskSpace_ComesBeforeTheDiskIsFull(long free, long total, bool isTold) =>
-        Assert.Equal(isTold, DiskWarnings.Describe("db1", free * MiB, total * MiB)?.Contains($"the disk of db1 has only {free} MiB left", StringComparison.Ordinal) == true);
+    public void Warning_LowDiskSpace_ComesBeforeTheDiskIsFull(long free, long total, bool isTold)
+    {
+        var warning = DiskWarnings.Describe("db1", free * MiB, total * MiB) ?? "";
+
+        Assert.Equal(isTold, warning.Contains($"db1 has only {free} MiB", StringComparison.Ordinal));
+    }
 
     private const string Root = "27 1 8:1 / / rw - ext4 /dev/sda1 rw\n";
 

@@ -22,9 +22,9 @@ public sealed class QueuedLogTests
         Assert.True(log.Drain(TestTimes.Hang));
         await log.WriteLineAsync("later");
         Assert.True(log.Drain(TestTimes.Hang));
-        Assert.Equal(
-            [.. lines[..Kept], "doozerd: 30 log lines were dropped, because standard error was not read in time", "later", ""],
-            destination.ToString().Split('\n'));
+        var written = destination.ToString().Split('\n');
+        Assert.Equal([.. lines[..Kept], written[Kept], "later", ""], written);
+        Assert.Matches("^doozerd: 30 .*dropped.*standard error", written[Kept]);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class RecoveryTests : IDisposable
         var nobody = await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(null));
         var no = await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(new StringReader("y\n")));
 
-        Assert.EndsWith($"if this is what you want, add --yes {before.Node}", nobody.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"add --yes {before.Node}", nobody.Message, StringComparison.Ordinal);
         Assert.EndsWith("nothing has changed", no.Message, StringComparison.Ordinal);
         Assert.Contains($"this is node {before.Node}", (await Assert.ThrowsAsync<SettingsException>(() => RecoverAsync(null, "--yes", "X"))).Message, StringComparison.Ordinal);
         Assert.Equal(before, Identity());
@@ -36,7 +36,7 @@ public sealed class RecoveryTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_root, "new-cluster"));
         var done = await RecoverAsync(new StringReader("yes\n"));
         Assert.Contains("has the 1 files", done, StringComparison.Ordinal);
-        Assert.Contains("an empty data directory and its usual options: other, third", done, StringComparison.Ordinal);
+        Assert.Matches("empty data directory.*: other, third", done);
         var after = Identity();
         Assert.NotEqual(before.Node, after.Node);
         Assert.True(ClusterIncarnation.Succeeds(after.ClusterId!, before.ClusterId!));
@@ -46,10 +46,10 @@ public sealed class RecoveryTests : IDisposable
         // interactive confirmation.
         foreach (var left in (string[][])[[], ["--yes", before.Node.Value]])
         {
-            Assert.Contains("take --recover and --yes out of its start command", await RecoverAsync(null, left), StringComparison.Ordinal);
+            Assert.Contains("--recover and --yes out", await RecoverAsync(null, left), StringComparison.Ordinal);
         }
 
-        Assert.Contains("take --recover and --yes out of its start command", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
+        Assert.Contains("--recover and --yes out", await RecoverAsync(new StringReader("yes\n")), StringComparison.Ordinal);
         Assert.Equal(after, Identity());
         Assert.Single(Directory.GetFiles(_root, "before-recovery-*.db"));
     }

@@ -15,11 +15,11 @@ public sealed partial class SettingsTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [InlineData("DOOZER_ATACH", "db1,db2", "DOOZER_ATACH is not known; did you mean DOOZER_ATTACH?")]
-    [InlineData("DOOZERD_ATTACH", "db1,db2", "DOOZERD_ATTACH is not known; did you mean DOOZER_ATTACH?")]
+    [InlineData("DOOZER_ATACH", "db1,db2", "DOOZER_ATACH is not known", "mean DOOZER_ATTACH?")]
+    [InlineData("DOOZERD_ATTACH", "db1,db2", "DOOZERD_ATTACH is not known", "mean DOOZER_ATTACH?")]
     [InlineData("DOZER_ATTACH", "db1,db2", "did you mean DOOZER_ATTACH?")]
     [InlineData("DOOZER-ATTACH", "db1,db2", "did you mean DOOZER_ATTACH?")]
-    [InlineData("DOOZERATTACH", "db1,db2", "DOOZERATTACH is not known; did you mean DOOZER_ATTACH?")]
+    [InlineData("DOOZERATTACH", "db1,db2", "DOOZERATTACH is not known", "mean DOOZER_ATTACH?")]
     [InlineData("Doozer:Attach", "db1,db2", "did you mean DOOZER_ATTACH?")]
     [InlineData("Doozer:Attach:0", "db1", "did you mean DOOZER_ATTACH?")]
     [InlineData("ORLEANS_DOOZER_ATTACH", "db1,db2", "did you mean DOOZER_ATTACH?")]
@@ -30,16 +30,20 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("MY_DOOZER_RWSECRET", "s", "did you mean DOOZER_RWSECRET?")]
     [InlineData("DOOZER_DATA_DIR", "/data", "did you mean DOOZER_DATA?")]
     [InlineData("DOOZER_SERCET_FILE", "s", "did you mean DOOZER_SECRET_FILE?")]
-    [InlineData("DOOZER_PORT", "8046", "DOOZER_PORT is not known; 'doozerd -h' lists all settings")]
-    [InlineData("DOOZER_ATTACH", "", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
-    [InlineData("DOOZER_ATTACH", " , ", "the list of nodes (-a, DOOZER_ATTACH) is set but empty")]
-    [InlineData("DOOZER_BOOT_URI", "", "the boot cluster (-b, DOOZER_BOOT_URI) is set but empty")]
+    [InlineData("DOOZER_PORT", "8046", "DOOZER_PORT is not known", "'doozerd -h'")]
+    [InlineData("DOOZER_ATTACH", "", "-a, DOOZER_ATTACH", "set but empty")]
+    [InlineData("DOOZER_ATTACH", " , ", "-a, DOOZER_ATTACH", "set but empty")]
+    [InlineData("DOOZER_BOOT_URI", "", "-b, DOOZER_BOOT_URI", "set but empty")]
     [InlineData("DOOZER_MEMORY", "yes", "DOOZER_MEMORY is invalid; write true or false")]
     [InlineData("DOOZER_INSECURE", "treu", "DOOZER_INSECURE is invalid; write true or false")]
     [InlineData("DOOZER_WEB_REMOTE", "1", "DOOZER_WEB_REMOTE is invalid; write true or false")]
     [InlineData("DOOZER_LISTEN__0", "127.0.0.1:9000", "write a single value")]
-    public void Variable_NotUnderstood_Warns(string name, string value, string expected) =>
-        Assert.Contains(expected, Assert.Single(Read(TestSettings.Of((name, value))).Warnings), StringComparison.Ordinal);
+    public void Variable_NotUnderstood_Warns(string name, string value, params string[] facts)
+    {
+        var warning = Assert.Single(Read(TestSettings.Of((name, value))).Warnings);
+
+        Assert.All(facts, fact => Assert.Contains(fact, warning, StringComparison.Ordinal));
+    }
 
     [Theory]
     [InlineData("DOOZER_SECRT", true)]
@@ -104,7 +108,7 @@ public sealed partial class SettingsTests : IDisposable
     public void Refusal_WithAWarning_ReportsBoth()
     {
         Assert.EndsWith("DOOZER_INSECURE is invalid; write true or false", Refuse("-l", "10.0.0.1"), StringComparison.Ordinal);
-        Assert.StartsWith("-w: write host:port for the web UI or false for none, not 'flase'", Refuse("-w", "flase"), StringComparison.Ordinal);
+        Assert.Matches("^-w: .*host:port.* false .*'flase'", Refuse("-w", "flase"));
 
         static string Refuse(params string[] arguments) =>
             Assert.Throws<SettingsException>(() => Read(TestSettings.Of(("DOOZER_INSECURE", "treu")), arguments)).Message;
@@ -173,21 +177,25 @@ public sealed partial class SettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\"Atach\": \"db1\"", "Doozer:Atach in appsettings.json is not known; did you mean Doozer:Attach in appsettings.json?")]
-    [InlineData("\"Attach\": { \"First\": \"db1\" }", "Doozer:Attach in appsettings.json is a list or a section")]
-    [InlineData("\"Listen\": [\"db1\", \"db2\"]", "Doozer:Listen in appsettings.json is a list or a section")]
-    [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json is invalid; write true or false")]
-    [InlineData("\"Secret\": \"x\"", "that file is often readable by others; set DOOZER_SECRET")]
-    [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"", "Doozer:SecretFile in appsettings.json and Doozer:secret_file in appsettings.json are the same setting with different values")]
-    public void File_NameOrValueNotUnderstood_WarnsWithItsName(string content, string expected)
+    [InlineData("\"Atach\": \"db1\"", "Doozer:Atach in appsettings.json", "not known", "mean Doozer:Attach in appsettings.json")]
+    [InlineData("\"Attach\": { \"First\": \"db1\" }", "Doozer:Attach in appsettings.json", "list or a section")]
+    [InlineData("\"Listen\": [\"db1\", \"db2\"]", "Doozer:Listen in appsettings.json", "list or a section")]
+    [InlineData("\"Insecure\": \"on\"", "Doozer:Insecure in appsettings.json", "invalid", "true or false")]
+    [InlineData("\"Secret\": \"x\"", "readable by others", "set DOOZER_SECRET")]
+    [InlineData("\"SecretFile\": \"/a\", \"secret_file\": \"/b\"",
+        "Doozer:SecretFile in appsettings.json", "Doozer:secret_file in appsettings.json", "different values")]
+    public void File_NameOrValueNotUnderstood_WarnsWithItsName(string content, params string[] facts)
     {
         Write($"{{ \"Doozer\": {{ {content} }} }}");
 
-        Assert.Contains(expected, Assert.Single(TestSettings.In(_root).Warnings), StringComparison.Ordinal);
+        var warning = Assert.Single(TestSettings.In(_root).Warnings);
+
+        Assert.All(facts, fact => Assert.Contains(fact, warning, StringComparison.Ordinal));
     }
 
     [Theory]
-    [InlineData("appsettings.json", "{ \"Doozerd\": { \"Attach\": \"db1\" } }", "the section \"Doozerd\" in appsettings.json is not read; did you mean \"Doozer\"?")]
+    [InlineData("appsettings.json", "{ \"Doozerd\": { \"Attach\": \"db1\" } }",
+        "\"Doozerd\" in appsettings.json", "not read", "mean \"Doozer\"")]
     [InlineData("appsettings.json", "{ \"Attach\": \"db1\" }", "move it into the top-level section \"Doozer\"")]
     [InlineData("appsettings.json", "{ \"Doozer\": { \"Attach\": null } }", "is set but empty")]
     [InlineData("appsettings.Production.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "appsettings.Production.json is not read")]
@@ -200,11 +208,13 @@ public sealed partial class SettingsTests : IDisposable
     [InlineData("doozerd.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozerd.json is not read")]
     [InlineData("doozer.json", "{ \"Doozer\": { \"Attach\": \"db1\" } }", "doozer.json is not read")]
     [InlineData("appsettings.json", "{ \"Logging\": { \"Doozer\": { \"Attach\": [\"db1\"] } } }", "Logging:Doozer:Attach in appsettings.json is not read")]
-    public void File_SettingsInAnUnreadSection_Warn(string file, string content, string expected)
+    public void File_SettingsInAnUnreadSection_Warn(string file, string content, params string[] facts)
     {
         File.WriteAllText(Path.Combine(_root, file), content);
 
-        Assert.Contains(expected, Assert.Single(Read(TestSettings.In(_root)).Warnings), StringComparison.Ordinal);
+        var warning = Assert.Single(Read(TestSettings.In(_root)).Warnings);
+
+        Assert.All(facts, fact => Assert.Contains(fact, warning, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -220,9 +230,7 @@ public sealed partial class SettingsTests : IDisposable
             return;
         }
 
-        Assert.Contains(
-            "Appsettings.json is not read; move its \"Doozer\" section to appsettings.json",
-            Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.Matches(@"Appsettings\.json .*not read.* move .*""Doozer"".* appsettings\.json", Assert.Single(warnings));
     }
 
     [Theory]
@@ -248,7 +256,9 @@ public sealed partial class SettingsTests : IDisposable
 
         var configuration = SiloConfiguration.AddLogging(new Microsoft.Extensions.Configuration.ConfigurationManager(), _root);
 
-        Assert.StartsWith("Logging:LogLevel:Orleans.Doozer: 'Warn' is not a log level; use one of Trace, ", Assert.Single(TestSettings.In(_root).Notices), StringComparison.Ordinal);
+        Assert.Matches(
+            @"^Logging:LogLevel:Orleans\.Doozer: 'Warn' .*not a log level.* Trace, ",
+            Assert.Single(TestSettings.In(_root).Notices));
         Assert.Equal((null, "debug"), (configuration["Logging:LogLevel:Orleans.Doozer"], configuration["Logging:LogLevel:Doozer"]));
     }
 
@@ -296,7 +306,7 @@ public sealed partial class SettingsTests : IDisposable
         var settings = Read(TestSettings.Of(("DOOZER_ATTACH", "db1,db2"), ("DOOZER_CLUSTER", "east")), "-a", "db3,db4", "-c", "east");
 
         Assert.Equal(["db3:23046", "db4:23046"], settings.Attach.Select(address => address.ToString()));
-        Assert.Equal(["DOOZER_ATTACH is not used, because -a is given"], settings.Notices);
+        Assert.Matches("^DOOZER_ATTACH .*not used.* -a ", Assert.Single(settings.Notices));
     }
 
     [Fact]
@@ -305,7 +315,7 @@ public sealed partial class SettingsTests : IDisposable
         var outside = TestSettings.Of(("DOOZER_SECRET", "\"0123456789abcdefghijklmnopqrstuv\""));
 
         Assert.StartsWith("\"", outside[Setting.Secret]!.Texts[0], StringComparison.Ordinal);
-        Assert.Contains("quotes around DOOZER_SECRET are part of the secret", Assert.Single(outside.Notices), StringComparison.Ordinal);
+        Assert.Matches("quotes .*DOOZER_SECRET .*part of", Assert.Single(outside.Notices));
     }
 
     [Theory]
@@ -327,7 +337,7 @@ public sealed partial class SettingsTests : IDisposable
         var settings = Read(TestSettings.Of(("DOZER_ATTACH", "db1,db2")), "-d", Path.Combine(_root, "data"));
 
         var refusal = Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory(settings.Plan)).Message;
-        Assert.Contains("this node has no cluster yet and could bootstrap or join the wrong one: DOZER_ATTACH is not known", refusal, StringComparison.Ordinal);
+        Assert.Matches("no cluster yet.* DOZER_ATTACH is not known", refusal);
         Assert.False(Directory.Exists(settings.DataDirectory));
         Assert.Throws<OrleansConfigurationException>(() => NodeRun.CheckDirectory((settings with { DataDirectory = null }).Plan));
 

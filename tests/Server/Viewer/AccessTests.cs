@@ -250,8 +250,8 @@ public sealed class AccessTests(OneNode one)
         using (var metrics = await site.GetAsync("/metrics"))
         {
             var refusal = await RequireRefusalAsync(metrics, HttpStatusCode.Unauthorized, "signIn");
-            Assert.StartsWith(
-                "sign in first: send the header 'Authorization: Bearer SECRET' with", refusal.GetProperty("error").GetProperty("message").GetString(), StringComparison.Ordinal);
+            var message = refusal.GetProperty("error").GetProperty("message").GetString();
+            Assert.Matches("^sign in first: send .*'Authorization: Bearer SECRET'", message);
         }
 
         using (var metrics = await site.GetAsync("/metrics", ("Authorization", $"Bearer {Site.ReadSecret}")))

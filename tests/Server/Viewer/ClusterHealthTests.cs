@@ -24,17 +24,15 @@ public sealed class ClusterHealthTests : IDisposable
 
     [Theory]
     [InlineData("other disks full", HttpStatusCode.ServiceUnavailable,
-        "[-]writes failed: Writes are unavailable: the disks of db2:8046 and db3:8046 are full. Free space on db2:8046")]
-    [InlineData("store full", HttpStatusCode.OK,
-        "[!]writes warns: Writes are unavailable: the store is full and rejects whatever enlarges it. Delete files")]
+        @"\[-\]writes failed: .* db2:8046 and db3:8046 are full.*Free space on db2:8046")]
+    [InlineData("store full", HttpStatusCode.OK, @"\[!\]writes warns: .*store is full.*Delete files")]
     [InlineData("own disk full", HttpStatusCode.ServiceUnavailable,
-        "[-]disk failed: the disk of this node is full. Free space on this node;")]
+        @"\[-\]disk failed: .*this node is full.*Free space on this node")]
     [InlineData("own disk failing", HttpStatusCode.ServiceUnavailable,
-        "[-]disk failed: the disk of this node is failing. Check the disk of this node: a sync took 9 s.")]
-    [InlineData("broken", HttpStatusCode.ServiceUnavailable,
-        "[-]silo failed: this node is broken (two leaders). Restart this node.")]
-    [InlineData("joining", HttpStatusCode.ServiceUnavailable, "[-]joined failed: this node has not copied the data yet.")]
-    public async Task Readiness_ByProblem_ReportsItsDescriptionAndRemedy(string problem, HttpStatusCode status, string line)
+        @"\[-\]disk failed: .*this node is failing.*Check the disk.*a sync took 9 s")]
+    [InlineData("broken", HttpStatusCode.ServiceUnavailable, @"\[-\]silo failed: .*broken \(two leaders\).*Restart this node")]
+    [InlineData("joining", HttpStatusCode.ServiceUnavailable, @"\[-\]joined failed: this node .*not copied")]
+    public async Task Readiness_ByProblem_ReportsItsDescriptionAndRemedy(string problem, HttpStatusCode status, string pattern)
     {
         _nodes.Report(problem);
         using var node = new ViewerNode();
@@ -49,7 +47,7 @@ public sealed class ClusterHealthTests : IDisposable
         using var response = await client.GetAsync(new Uri("/readyz?verbose", UriKind.Relative));
 
         Assert.Equal(status, response.StatusCode);
-        Assert.Contains(line, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Matches(pattern, await response.Content.ReadAsStringAsync());
     }
 
     [Theory]

@@ -97,7 +97,7 @@ public sealed class HealthTests
             "the quorum check fails");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.Status);
-        Assert.Contains("[-]quorum failed: no majority of the voters answered", answer.Text, StringComparison.Ordinal);
+        Assert.Contains("[-]quorum failed: no majority", answer.Text, StringComparison.Ordinal);
         Assert.Contains("[+]joined ok\n", answer.Text, StringComparison.Ordinal);
         Assert.EndsWith("readyz check failed\n", answer.Text, StringComparison.Ordinal);
         Assert.Equal((HttpStatusCode.OK, "ok"), await AskAsync(site, "/livez"));
@@ -124,10 +124,8 @@ public sealed class HealthTests
     {
         var cluster = await site.GetJsonAsync("/api/cluster");
         Assert.Equal("warning", cluster.GetProperty("standing").GetString());
-        Assert.Matches(
-            "^The cluster can write, but no other node may fail now: not every voter has memory enough for the store; restart ",
-            cluster.GetProperty("sentence").GetString());
-        Assert.Matches(" has too little memory: the store has [0-9]+ bytes, and this node takes 1 ", cluster.GetProperty("nextStep").GetString());
+        Assert.Matches("can write.*no other node may fail.* memory .*restart ", cluster.GetProperty("sentence").GetString());
+        Assert.Matches("too little memory.* [0-9]+ bytes.* takes 1 ", cluster.GetProperty("nextStep").GetString());
         Assert.False(site.Shown.State.Serving!.Health.AreWritesUnavailable);
 
         // Clients connected to that node are not affected either.

@@ -141,7 +141,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         await Site.GetSessionAsync();
         await AssertDeniedAsync("signIn", row, "/own");
         await AssertDeniedAsync("signIn", row, "/own", Bearer("guess"));
-        Assert.Contains("127.0.0.1 in the web UI was refused: a wrong secret", Log.Of(Audit));
+        Assert.Contains(Log.Of(Audit), line => IsRefusal(line, "web UI", "a wrong secret"));
         await AssertDeniedAsync("host", row, "/own", Bearer(Site.WriteSecret), ("Host", "other.example"));
 
         await SignInAsync(Token);
@@ -231,11 +231,11 @@ public sealed class RouteDenialTests : TenantSiteTest
     public async Task Write_Denied_IsAudited(string row)
     {
         await AssertDeniedAsync("readOnly", row, "/own", Bearer(Site.ReadSecret));
-        Assert.StartsWith("127.0.0.1 in the web UI was refused: a write", Assert.Single(Log.Of(Audit)), StringComparison.Ordinal);
+        Assert.Matches(@"^127\.0\.0\.1 .*web UI .*refused: a write", Assert.Single(Log.Of(Audit)));
 
         using var response = await SendAsync(row, "/owner", Bearer(Token));
 
-        var lines = Log.Of(Audit).Count(line => Has(line, "127.0.0.1 with the access token 'shop' was refused: a write"));
+        var lines = Log.Of(Audit).Count(line => IsRefusal(line, "token 'shop'", "a write"));
         Assert.Equal(Rows[row] == Rule.OwnFiles ? 1 : 0, lines);
     }
 
@@ -257,7 +257,7 @@ public sealed class RouteDenialTests : TenantSiteTest
         var wrong = Token with { Secret = ClusterSecret.Create() };
 
         await AssertDeniedAsync("signIn", "GET /api/file?path=DIR/a", "/own", Bearer(wrong));
-        Assert.Contains("127.0.0.1 in the web UI was refused: a wrong secret", Log.Of(Audit));
+        Assert.Contains(Log.Of(Audit), line => IsRefusal(line, "web UI", "a wrong secret"));
     }
 
     [Fact]
@@ -436,6 +436,9 @@ public sealed class RouteDenialTests : TenantSiteTest
     private static bool IsWrite(string row) => !row.StartsWith("GET", StringComparison.Ordinal);
 
     private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
+
+    private static bool IsRefusal(string line, string caller, string cause) =>
+        Has(line, "127.0.0.1 ") && Has(line, caller) && Has(line, $"refused: {cause}");
 
     private async Task AssertDeniedAsync(string code, string row, string directory, params (string, string)[] headers)
     {

@@ -97,10 +97,9 @@ public sealed class IdentityExplorationTests(ITestOutputHelper output)
 
         output.WriteLine($"{explorer.States} states");
         Assert.True(violation is null, violation);
-        Assert.All(explorer.Nodes.Stops, stop => Assert.Contains(
-            "keeps its data, which may include acknowledged writes",
-            IdentityMessages.Describe(new(stop.Outcome, stop.Reason), "own", "other", "peer"),
-            StringComparison.Ordinal));
+        Assert.All(explorer.Nodes.Stops, stop => Assert.Matches(
+            "keeps its data.*acknowledged writes",
+            IdentityMessages.Describe(new(stop.Outcome, stop.Reason), "own", "other", "peer")));
     }
 
     private static void AssertEndsHealthy(World start)

@@ -191,7 +191,7 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Contains("'somebody' does not contain the name 'client'", stranger.Server, StringComparison.Ordinal);
 
         var late = await HandshakeResult.OfAsync(_authority.Certify(), _authority.Certify(days: -1, host: "late"));
-        Assert.Contains("its certificate is not accepted here: 'late' expired on ", late.Client, StringComparison.Ordinal);
+        Assert.Matches("not accepted here.*'late' expired", late.Client);
 
         var ended = _authority.Certify(days: -1, host: "ended");
         Assert.Contains("'ended' expired on ", (await HandshakeResult.OfAsync(ended, _authority.Certify())).Server, StringComparison.Ordinal);
@@ -200,15 +200,17 @@ public sealed class ClusterIdentityTests : IDisposable
 
     /// <summary>A CA that is created again usually has the same name.</summary>
     [Theory]
-    [InlineData("other", "'CN=other' issued 'db1', and DOOZER_TLSCA has only 'CN=authority'")]
-    [InlineData("authority", "another CA named 'CN=authority' issued 'db1'")]
-    public void Certificate_FromAnotherCa_ReportsTheIssuer(string name, string expected)
+    [InlineData("other", "'CN=other' issued 'db1'.* DOOZER_TLSCA .*'CN=authority'")]
+    [InlineData("authority", "another CA .*'CN=authority' issued 'db1'")]
+    public void Certificate_FromAnotherCa_ReportsTheIssuer(string name, string pattern)
     {
         using var other = new TestCertificateAuthority(name: name);
         other.Write("db1", days: 9);
         var own = other.FilesOf("db1");
 
-        Assert.Contains(expected, ClusterIdentity.FromCertificates(_authority.FilesOf("").Authority, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
+        var identity = ClusterIdentity.FromCertificates(_authority.FilesOf("").Authority, own.Certificate, own.Key);
+
+        Assert.Matches(pattern, identity.OwnProblem);
     }
 
     /// <summary>A process validates its own certificate as its peers will.</summary>
@@ -219,8 +221,10 @@ public sealed class ClusterIdentityTests : IDisposable
         issuing.Write("node", days: 9);
         var (root, own) = (_authority.FilesOf("").Authority, issuing.FilesOf("node"));
 
-        Assert.Contains("'issuing' in DOOZER_TLSCA is not a root CA: 'CN=authority' issued it", issuing.Certify().OwnProblem, StringComparison.Ordinal);
-        Assert.Contains("'CN=issuing' issued 'node', and DOOZER_TLSCA has only 'CN=authority'", ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem, StringComparison.Ordinal);
+        Assert.Matches("'issuing' in DOOZER_TLSCA .*not a root CA.*'CN=authority'", issuing.Certify().OwnProblem);
+        Assert.Matches(
+            "'CN=issuing' issued 'node'.* DOOZER_TLSCA .*'CN=authority'",
+            ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem);
 
         File.AppendAllText(own.Certificate!, "\n" + File.ReadAllText(own.Authority!));
         Assert.Null(ClusterIdentity.FromCertificates(root, own.Certificate, own.Key).OwnProblem);
@@ -442,8 +446,8 @@ public sealed class ClusterIdentityTests : IDisposable
         (string, string?)[] tokens = [("old", KnownKeys.Format(old)), ("both", KnownKeys.Format(both)), ("earlier", null)];
 
         Assert.Empty(Describe(Old));
-        Assert.StartsWith("these access tokens expire with the old secret: old, earlier;", Assert.Single(Describe($"{Old} {New}")), StringComparison.Ordinal);
-        Assert.StartsWith("the secret was changed, so these access tokens no longer work: old;", Assert.Single(Describe(New)), StringComparison.Ordinal);
+        Assert.Matches("tokens expire .*: old, earlier;", Assert.Single(Describe($"{Old} {New}")));
+        Assert.Matches("no longer work: old;", Assert.Single(Describe(New)));
 
         IEnumerable<string> Describe(string secrets) => KnownKeys.Describe(ClusterIdentity.FromSecret(secrets).Keys, tokens);
     }

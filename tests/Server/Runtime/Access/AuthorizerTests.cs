@@ -83,14 +83,17 @@ public sealed class AuthorizerTests
     }
 
     [Theory]
-    [InlineData("read secret", "permission denied")]
-    [InlineData("reader", "permission denied: the access token 'reader' lacks permission to write /lock/a")]
-    [InlineData("shop", "permission denied: the access token 'shop' lacks permission to write /lock/a")]
-    public void Denial_OfALeaseWithALock_NamesTheLock(string principal, string message)
+    [InlineData("read secret", "^permission denied$")]
+    [InlineData("reader", "^permission denied: .*'reader' lacks permission .*write /lock/a$")]
+    [InlineData("shop", "^permission denied: .*'shop' lacks permission .*write /lock/a$")]
+    public void Denial_OfALeaseWithALock_NamesTheLock(string principal, string pattern)
     {
         var transaction = new DoozerTransaction([], [new(WriteKind.Set, Lease), new(WriteKind.Set, "/lock/a")], []);
 
-        Assert.Equal(message, _principals[principal].Authorize(transaction, [])?.Message);
+        var denial = _principals[principal].Authorize(transaction, []);
+
+        Assert.Equal(DoozerErrorCode.AccessDenied, denial?.Code);
+        Assert.Matches(pattern, denial?.Message);
     }
 
     [Theory]

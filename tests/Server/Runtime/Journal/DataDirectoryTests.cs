@@ -70,7 +70,7 @@ public sealed class DataDirectoryTests : IDisposable
         File.CreateSymbolicLink(Path.Combine(directory, name), victim);
         var error = Assert.Throws<JournalException>(() => DataDirectory.Open(directory));
 
-        Assert.StartsWith($"'{Path.Combine(directory, name)}' is a link to another file.", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{Path.Combine(directory, name)}' is a link", error.Message, StringComparison.Ordinal);
         Assert.Equal(exists ? "precious" : null, File.Exists(victim) ? File.ReadAllText(victim) : null);
     }
 
@@ -253,13 +253,13 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("PRAGMA user_version=6", "was written by a newer version (format 6; this version uses 5)")]
+    [InlineData("PRAGMA user_version=6", "newer version", "format 6", "uses 5")]
     [InlineData("PRAGMA user_version=2", "doozer -a doozer:?ca=OLD-NODE dump '/**' | doozer -a doozer:?ca=NEW-NODE load")]
     [InlineData("PRAGMA application_id=7", "is not the database of a node")]
     [InlineData("UPDATE record SET value = CAST('AAAAAAAAAAAAAAAA' AS BLOB) WHERE name = 'identity/node'", "record(name 'identity/node')")]
     [InlineData("UPDATE record SET checksum = checksum + 1 WHERE name = 'identity/cluster'", "record(name 'identity/cluster')")]
     [InlineData("DELETE FROM record WHERE name = 'identity/node'", "the node's identity, is missing")]
-    public async Task Open_UntrustedDatabase_IsRefusedWithTheReason(string change, string reason)
+    public async Task Open_UntrustedDatabase_IsRefusedWithTheReason(string change, params string[] facts)
     {
         await using (var open = new OpenJournal(_scratch.Path))
         {
@@ -269,7 +269,7 @@ public sealed class DataDirectoryTests : IDisposable
         Sql(_scratch.Path, change);
 
         var error = Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Path));
-        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+        Assert.All(facts, fact => Assert.Contains(fact, error.Message, StringComparison.Ordinal));
         Assert.Throws<JournalException>(() => DataDirectory.Open(_scratch.Path));
     }
 

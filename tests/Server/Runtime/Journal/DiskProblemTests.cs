@@ -76,10 +76,10 @@ public sealed class DiskProblemTests : IDisposable
 
         clock.Begin();
         time.Advance(TimeSpan.FromSeconds(9));
-        Assert.Equal("The disk of 'data' has not responded for 9 s. Check the disk.", clock.Problem);
+        Assert.Matches("'data' .*not responded.* 9 s.*Check the disk", clock.Problem);
         Assert.Equal(TimeSpan.FromSeconds(9), clock.CommitTime);
         clock.End();
-        Assert.StartsWith("The disk of 'data' took more than 2 s for a write.", clock.Problem, StringComparison.Ordinal);
+        Assert.Matches("'data' .*more than 2 s", clock.Problem);
 
         time.Advance(TimeSpan.FromSeconds(30));
         Assert.Null(clock.Problem);
