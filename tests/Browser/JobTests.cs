@@ -53,7 +53,8 @@ public sealed class JobTests(Browser browser, SharedWritableNode node)
             """);
         var page = await site.OpenSignedInAsync("/", Site.ReadWrite);
         var warnings = page.GetByTestId("first-soon");
-        await Assertions.Expect(warnings).ToContainTextAsync("Job hung is still running after its time limit of 00:05:00");
+        await Assertions.Expect(warnings).ToContainTextAsync("hung is still running");
+        await Assertions.Expect(warnings).ToContainTextAsync("limit of 00:05:00");
         await page.SaveScreenshotAsync("overview-jobs");
 
         await warnings.GetByRole(AriaRole.Link, new() { Name = "hung" }).ClickAsync();

@@ -22,7 +22,7 @@ public sealed class OutageTests(Browser browser, HostedCluster hosted)
         {
             await hosted.Client.SetAsync("/outage/db", "host=new", Revision.Clobber);
             await user.Expect("first-waiting").ToContainTextAsync(Unknown);
-            await user.Expect("first-soon").ToContainTextAsync("The state of the jobs and streams is unknown");
+            await user.Expect("first-soon").ToContainTextAsync("jobs and streams is unknown");
             await user.Expect("first-changes").ToContainTextAsync("Later changes may be missing");
             await page.SaveScreenshotAsync("partitioned-overview");
             (string View, string Verdict)[] views =

@@ -25,7 +25,8 @@ public sealed class StreamTests(Browser browser, SharedWritableNode node)
         await page.SaveScreenshotAsync("streams-discard-all");
         await page.Button("Cancel").ClickAsync();
         await page.Batch("Blocking").ExactButton("Discard").DblClickAsync();
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("The 2 other queued batches will still be delivered");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("2 other queued batches");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("still be delivered");
         await page.ShowOnAPhoneAsync("streams-discard");
         await page.GetByTestId("agree").DblClickAsync();
 

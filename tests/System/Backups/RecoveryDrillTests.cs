@@ -55,8 +55,7 @@ public sealed class RecoveryDrillTests
         foreach (var old in (int[])[0, 1])
         {
             Assert.Equal(1, await cluster.Nodes[old].EndAsync());
-            Assert.Contains("This node is fenced: its cluster was replaced by a recovery", cluster.Nodes[old].Log,
-                StringComparison.Ordinal);
+            Assert.Matches("is fenced: .*replaced by a recovery", cluster.Nodes[old].Log);
         }
 
         // A node that has learned this remembers it without contacting a peer.

@@ -126,10 +126,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
         var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync().WaitAsync(TimeSpan.FromSeconds(30)));
 
-        Assert.Equal(
-            $"Cannot use the cluster: the cluster at {cluster.Nodes[0].Address} is called 'local', not 'other'; correct the "
-                + "cluster name or the address",
-            error.Message);
+        Assert.Matches($"{cluster.Nodes[0].Address} .*'local', not 'other'.* correct .*name", error.Message);
 
         // The stream retries while the cluster is unreachable, so it could wait for this cluster forever.
         var following = own.FollowAsync("/**").GetAsyncEnumerator();

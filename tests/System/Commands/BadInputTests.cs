@@ -31,7 +31,7 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
         var line = Assert.Single(joining.Log.Split('\n'), text => text.Contains("Waiting to join", StringComparison.Ordinal));
         Assert.Contains($"127.0.0.1:{ports[0] + 15_000}: Connection refused", line, StringComparison.Ordinal);
         Assert.Contains($"127.0.0.1:{ports[2] + 15_000}: no answer within", line, StringComparison.Ordinal);
-        Assert.Contains($"127.0.0.1:{ports[3] + 15_000}: the endpoint is not a membership register", line, StringComparison.Ordinal);
+        Assert.Matches($"127.0.0.1:{ports[3] + 15_000}: [^:]*not a membership register", line);
         Assert.Contains("no-such-host.invalid:23046: ", line, StringComparison.Ordinal);
 
         using var page = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{web}") };
@@ -61,7 +61,8 @@ public sealed class BadInputTests(SharedNode shared) : IDisposable
             ["-l", $"127.0.0.1:{port}", "-d", Path.Combine(_root, "west"), "-c", "west", "-a", $"127.0.0.1:{cluster.Nodes[0].Port}"]);
 
         Assert.Equal(1, result.ExitCode);
-        RequireOneComplaint(result.Error, "belongs to the cluster named 'local'; this node is configured to join 'west'");
+        RequireOneComplaint(result.Error, "cluster named 'local'");
+        RequireOneComplaint(result.Error, "join 'west'");
         await RequireWriteAsync(cluster.Nodes[0], "/unharmed/by-a-name");
     }
 

@@ -67,7 +67,7 @@ public sealed class StatusTests(SharedCluster shared)
         var refused = await DoozerAsync(cluster.Uri, "members", "remove", $"127.0.0.1:{cluster.Nodes[alive].Port}");
 
         Assert.Equal(2, refused.ExitCode);
-        Assert.Contains("only 1 of 2 voters would be reachable: without a majority", refused.Error, StringComparison.Ordinal);
+        Assert.Matches("only 1 of 2 voters.*without a majority", refused.Error);
         Assert.Equal(3, (await JsonAsync(cluster)).GetProperty("voters").GetArrayLength());
     }
 

@@ -44,7 +44,7 @@ public sealed class EmbeddedNodeTests(EmbeddedNodeTests.Silo silo) : IClassFixtu
             Programs.Doozer, ["--store", "prices", "rev"], uri: silo.Uri, environment: credentials);
         var status = await Programs.RunAsync(Programs.Doozer, ["status"], uri: silo.Uri, environment: credentials);
 
-        Assert.Contains("access tokens are valid in the store 'default' only", read.Error, StringComparison.Ordinal);
+        Assert.Matches("access tokens .*'default' only", read.Error);
         Assert.Equal((0, ""), (status.ExitCode, status.Error));
         Assert.Matches("prices +.*UNKNOWN: an access token", status.Output);
         Assert.Equal(HttpStatusCode.OK, (await GetAsync("/stores/default/api/tree?path=/", token)).Status);

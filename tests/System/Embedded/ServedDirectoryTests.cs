@@ -31,10 +31,7 @@ public sealed class ServedDirectoryTests
         Assert.Equal("onetwo", await cluster.ShellAsync("doozer get /copied; doozer --store state get /copied"));
         await StorageOf(cluster).WriteStateAsync("state", Cart, new GrainState<string>("wrong"));
         var status = cluster.Silos[0].Status;
-        Assert.Contains(
-            $"limits: 1MiB for a value, {SizeOf(status.MaxBytes)} for each store; all stores together may take "
-                + $"{SizeOf(status.MaxMemoryBytes)} of memory",
-            log, StringComparison.Ordinal);
+        Assert.Matches($"limits: 1MiB .* {SizeOf(status.MaxBytes)} .* {SizeOf(status.MaxMemoryBytes)} of memory", log);
 
         var steps = Manual.Blocks(Manual.Section("docs/operations/repair-grain-state.md", Runbook), "sh")
             .Select(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).ToList();

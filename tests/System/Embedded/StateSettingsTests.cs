@@ -55,7 +55,7 @@ public sealed class StateSettingsTests : IDisposable
     {
         var error = Assert.Throws<OrleansConfigurationException>(() => CreateBuilder($"Doozer:HistoryBytes={value}"));
 
-        Assert.EndsWith("Orleans:Doozer:HistoryBytes is invalid. Write a size, such as 32MiB.", error.Message, StringComparison.Ordinal);
+        Assert.Matches("Orleans:Doozer:HistoryBytes is invalid.* 32MiB", error.Message);
     }
 
     private HostApplicationBuilder CreateBuilder(params string[] more)

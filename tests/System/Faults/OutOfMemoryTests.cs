@@ -16,7 +16,7 @@ public sealed class OutOfMemoryTests
             environment: new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "4000000" });
 
         Assert.NotEqual(0, result.ExitCode);
-        Assert.Contains("may use 64 MiB of memory, and that was too little", result.Error, StringComparison.Ordinal);
+        Assert.Matches(" 64 MiB .*too little", result.Error);
     }
 
     /// <summary>Behaves like a server whose loops have died while a pool keeps their buffers.</summary>

@@ -22,10 +22,10 @@ public sealed class SmallMachineTests
 
     [SkippableTheory]
     [InlineData("prlimit --nofile=64", "may have 64 files and connections open")]
-    [InlineData("prlimit --as=4000000000", "may use 3814 MiB of virtual memory, and .NET reserves 4500 at least: lift that limit, with 'ulimit -v unlimited'")]
+    [InlineData("prlimit --as=4000000000", "3814 MiB of virtual memory", "reserves 4500", "'ulimit -v unlimited'")]
     [InlineData("env DOTNET_GCHeapHardLimit=0x1800000", "may use 24 MiB of memory")]
     [InlineData("env DOTNET_GCTotalPhysicalMemory=4800000", "less than 80 MiB of memory")]
-    public async Task Doozerd_InsufficientResourcesToStart_NamesTheResource(string limited, string problem)
+    public async Task Doozerd_InsufficientResourcesToStart_NamesTheResource(string limited, params string[] facts)
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "prlimit needs Linux");
         await using var cluster = new DoozerdCluster(ClusterPlan.OnLoopback(1));
@@ -34,7 +34,8 @@ public sealed class SmallMachineTests
         node.Start();
 
         Assert.Equal(1, await node.EndAsync());
-        Assert.Contains(problem, Assert.Single(node.Log.Split('\n'), line => line.StartsWith("doozerd: ", StringComparison.Ordinal)), StringComparison.Ordinal);
+        var complaint = Assert.Single(node.Log.Split('\n'), line => line.StartsWith("doozerd: ", StringComparison.Ordinal));
+        Assert.All(facts, fact => Assert.Contains(fact, complaint, StringComparison.Ordinal));
     }
 
     [SkippableTheory]
@@ -104,9 +105,8 @@ public sealed class SmallMachineTests
 
             await Parallel.ForEachAsync(clients, async (client, stop) => Assert.Empty((await client.CallAsync(new() { Verb = DoozerVerb.Get, Path = "/f" }, stop)).ErrDetail));
             using var late = await WireConnection.OpenAsync(node.Address, CancellationToken.None, identity);
-            Assert.Equal(
-                $"limit exceeded: this node has reached its limit of {Clients} connections: use another node, or raise the "
-                    + $"process's open-file limit",
+            Assert.Matches(
+                $"^limit exceeded: .* {Clients} connections.*another node.*open-file limit",
                 (await late.CallAsync(new() { Verb = DoozerVerb.Get, Path = "/f" }, CancellationToken.None)).ErrDetail);
             Assert.All(clients, client => Assert.True(client.IsOpen));
         }

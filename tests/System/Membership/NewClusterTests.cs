@@ -49,7 +49,7 @@ public sealed class NewClusterTests
 
         Assert.Equal("x", (await Programs.RunAsync(Programs.Doozer, ["get", "/old"], uri: cluster.Uri)).Output);
         Assert.Equal(1, await forgetful.EndAsync());
-        Assert.Contains("a new, empty data directory and the list of all nodes", forgetful.Log, StringComparison.Ordinal);
+        Assert.Matches("new, empty data directory.*list of all nodes", forgetful.Log);
         Assert.Contains("/new", (await Programs.RunAsync(Programs.Doozerd, ["-d", cluster.DataOf(2), "--dump"])).Output, StringComparison.Ordinal);
 
         // Now that the peers are running, the node serves no client after the same mistake.

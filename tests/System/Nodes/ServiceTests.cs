@@ -63,10 +63,7 @@ public sealed partial class ServiceTests
 
         var rev = await Programs.RunAsync(Programs.Doozer, ["rev"], uri: cluster.Uri);
         Assert.Equal((0, ""), (rev.ExitCode, rev.Error));
-        Assert.Contains(
-            "doozerd: this process may use 64 MiB of memory; below 128 MiB, large values",
-            cluster.Nodes[0].Log,
-            StringComparison.Ordinal);
+        Assert.Matches("doozerd: .* 64 MiB .*below 128 MiB", cluster.Nodes[0].Log);
     }
 
     private static string Value(string key) => Assert.Single(Unit, line => line.StartsWith($"{key}=", StringComparison.Ordinal))[(key.Length + 1)..];

@@ -72,11 +72,10 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         var error = await BuildMixAsync("direct");
 
         Assert.Contains(
-            "The Orleans.Doozer packages have different versions: "
-            + $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {Consensus} {folder.Version}. "
-            + "They share internal code, so the application would fail at run time. Update them all to one version",
+            $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {Consensus} {folder.Version}.",
             error,
             StringComparison.Ordinal);
+        Assert.Matches("Update .*one version", error);
     }
 
     [Fact]

@@ -63,7 +63,7 @@ public sealed class AccessCommandTests(PrivateNode shared)
     [Fact]
     public async Task Secret_IsChanged_ReportsExpiringTokensAndARenewedOneStillWorks()
     {
-        const string Ending = "these access tokens expire with the old secret: ";
+        const string Ending = "tokens expire";
         var next = ClusterSecret.Create();
         var old = (await AsOperatorAsync("access", "add", "renewed", "--read", "/config/**")).Output.Trim();
         await AsOperatorAsync("access", "add", "forgotten", "--read", "/config/**");

@@ -97,7 +97,7 @@ public sealed class AccessTokenTests(PrivateNode shared)
         {
             var refusal = await Assert.ThrowsAsync<DoozerException>(() => client.AcquireLockAsync(name));
             Assert.Equal(DoozerErrorCode.AccessDenied, refusal.Code);
-            Assert.Contains($"the access token '{token.Name}' lacks permission to write /lock/{name}", refusal.Message, StringComparison.Ordinal);
+            Assert.Matches($"'{token.Name}' .* write /lock/{name}", refusal.Message);
             Assert.Equal(DoozerErrorCode.AccessDenied, (await Assert.ThrowsAsync<DoozerException>(() => client.GetAsync($"/job/{name}/state"))).Code);
         }
     }

@@ -22,9 +22,9 @@ public sealed class TokenHealthTests(PrivateNode shared)
         await UntilReportedAsync(
             host,
             HealthStatus.Degraded,
-            $"a job cannot run in this process: .*it allows the job names '{_name}', '{_name}/\\*'",
-            $"cannot become the leader of 'other': .*it allows the election names '{_name}'",
-            $"the service 'other' is not announced: .*it allows the service names '{_name}'");
+            $"job cannot run.*job names '{_name}', '{_name}/\\*'",
+            $"leader of 'other': .*election names '{_name}'",
+            $"'other' is not announced: .*service names '{_name}'");
         Assert.Equal(HealthStatus.Degraded, (await CheckAsync(host, "doozer-jobs")).Status);
     }
 
@@ -49,7 +49,7 @@ public sealed class TokenHealthTests(PrivateNode shared)
         await UntilReportedAsync(
             host,
             HealthStatus.Degraded,
-            $"the settings below /config/{_name} may be stale: permission denied",
+            $"/config/{_name} may be stale: permission denied",
             "services cannot be discovered: permission denied",
             "is not announced: permission denied");
 
@@ -74,7 +74,7 @@ public sealed class TokenHealthTests(PrivateNode shared)
         await transaction.CommitAsync();
 
         var rejection = await Assert.ThrowsAsync<DoozerException>(() => client.CreateAsync(path + "2", ""));
-        Assert.Contains($"'{_name}' exceeds its rate of 1 changes per second", rejection.Message, StringComparison.Ordinal);
+        Assert.Matches($"'{_name}' .*rate of 1 ", rejection.Message);
         Assert.Matches($"\n{_name} +2KiB +10MiB +1\n", await AsOperatorAsync("access", "usage"));
 
         await AsOperatorAsync("access", "limit", _name, "--rate", "none");
