@@ -154,6 +154,7 @@ public static class DoozerProviderExtensions
                 Rejections = new(storage, logger, DoozerClock.Of(provider)),
                 Codec = ValueCodec.Create(options.EncryptionKeys),
                 Compress = options.Compress ?? !options.Encrypt,
+                SkipsDenseStates = options.Compress is null,
                 Encrypt = options.Encrypt,
             };
         });

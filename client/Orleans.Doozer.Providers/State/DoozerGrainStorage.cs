@@ -26,6 +26,9 @@ internal sealed class DoozerGrainStorage(
 
     public bool Compress { get; init; }
 
+    /// <summary>Gets whether a state stays plain if compression would probably take much time and save little.</summary>
+    public bool SkipsDenseStates { get; init; }
+
     public bool Encrypt { get; init; }
 
     public IDoozer Doozer => doozer;
@@ -70,8 +73,11 @@ internal sealed class DoozerGrainStorage(
     }
 
     /// <summary>Decides whether to compress a serialized state. A large one may fit only in that form, however dense it is.</summary>
-    public bool ShouldCompress(ReadOnlySpan<byte> plain) =>
-        Compress && (plain.Length > StateSize.LimitOf(doozer) / 2 || !Gzip.SeemsDense(plain));
+    public bool ShouldCompress(ReadOnlySpan<byte> plain)
+    {
+        var maySkip = SkipsDenseStates && plain.Length <= StateSize.LimitOf(doozer) / 2;
+        return Compress && !(maySkip && Gzip.SeemsDense(plain));
+    }
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 

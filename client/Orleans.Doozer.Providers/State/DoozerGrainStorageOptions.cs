@@ -22,7 +22,8 @@ public sealed class DoozerGrainStorageOptions : IStorageProviderSerializerOption
 
     /// <summary>Gets or sets whether states are compressed when they are written. Plain and compressed states are always
     /// readable. The default, null, compresses unless <see cref="Encrypt"/> is set, because a compressed size can reveal a
-    /// secret.</summary>
+    /// secret. It also skips a state that fits easily and has few repetitions, such as an image; true compresses those too.
+    /// </summary>
     public bool? Compress { get; set; }
 
     /// <summary>Gets or sets the keys that encrypt and decrypt states. The default, null, uses <c>DOOZER_ENCRYPTION_KEY</c> or

@@ -22,31 +22,26 @@ internal static class Gzip
 
     /// <summary>
     /// Estimates whether a value has too few repetitions to be worth compressing, as random IDs and an image in Base64 do. It
-    /// counts the repeated sequences of four bytes in a sample, because even starting gzip is slow for a small value.
+    /// examines samples from all parts of the value, because even starting gzip is slow for a small one.
     /// </summary>
     public static bool SeemsDense(ReadOnlySpan<byte> value)
     {
         const int SampleBytes = 1024;
-        const int HashBits = 10;
-        const uint GoldenRatio = 2654435761;
+        const int MaxSamples = 8;
 
-        var length = Math.Min(value.Length, SampleBytes);
-        var sample = value.Slice((value.Length - length) / 2, length);
-        Span<uint> seen = stackalloc uint[1 << HashBits];
-        var repeats = 0;
-        for (; sample.Length >= sizeof(uint); sample = sample[1..])
+        var samples = Math.Clamp(value.Length / SampleBytes, 1, MaxSamples);
+        var partBytes = value.Length / samples;
+        var length = Math.Min(partBytes, SampleBytes);
+        for (var part = 0; part < samples; part++)
         {
-            var sequence = BinaryPrimitives.ReadUInt32LittleEndian(sample);
-            ref var slot = ref seen[(int)(unchecked(sequence * GoldenRatio) >> (32 - HashBits))];
-            if (slot == sequence)
+            var start = (part * partBytes) + ((partBytes - length) / 2);
+            if (HasRepetitions(value.Slice(start, length)))
             {
-                repeats++;
+                return false;
             }
-
-            slot = sequence;
         }
 
-        return repeats < length / 16;
+        return true;
     }
 
     /// <summary>Compresses a value, unless it is tiny or does not shrink.</summary>
@@ -99,6 +94,30 @@ internal static class Gzip
         }
 
         return plain;
+    }
+
+    /// <summary>Determines whether many sequences of four bytes occur more than once.</summary>
+    private static bool HasRepetitions(ReadOnlySpan<byte> sample)
+    {
+        const int HashBits = 10;
+        const uint GoldenRatio = 2654435761;
+
+        var minRepeats = sample.Length / 16;
+        Span<uint> seen = stackalloc uint[1 << HashBits];
+        var repeats = 0;
+        for (; sample.Length >= sizeof(uint); sample = sample[1..])
+        {
+            var sequence = BinaryPrimitives.ReadUInt32LittleEndian(sample);
+            ref var slot = ref seen[(int)(unchecked(sequence * GoldenRatio) >> (32 - HashBits))];
+            if (slot == sequence)
+            {
+                repeats++;
+            }
+
+            slot = sequence;
+        }
+
+        return repeats >= minRepeats;
     }
 
     private static bool TryInflateExactly(ReadOnlySpan<byte> member, Span<byte> plain)

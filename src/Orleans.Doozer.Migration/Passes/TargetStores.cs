@@ -104,8 +104,9 @@ internal sealed class TargetStores(CopyScope scope, PassLog log)
                 log.Problem(
                     CopyProblemKind.StoreFull,
                     $"The store '{client.Store}' had no room for {store.RejectedRecords} records: {store.Reason}. With them, its "
-                        + $"size would be {Describe(limits.Bytes + store.RejectedBytes, limits.MaxBytes)}. Turn on compression, "
-                        + "enlarge the nodes, or keep a storage in its database. Then repeat the pass.");
+                        + $"size would be {Describe(limits.Bytes + store.RejectedBytes, limits.MaxBytes)}. Turn on compression "
+                        + "for all states with Compress=true, enlarge the nodes, or keep a storage in its database. Then "
+                        + "repeat the pass.");
             }
         }
     }

@@ -47,20 +47,23 @@ public sealed class DefaultEncodingTests
 
     [Theory]
     [Trait(Tier.Name, Tier.Ci)]
-    [InlineData(20_000, false)]
-    [InlineData(900_000, true)]
-    public async Task State_HasRandomBytes_IsCompressedOnlyIfItMayNotFit(int length, bool isCompressed)
+    [InlineData(20_000, null, false)]
+    [InlineData(20_000, true, true)]
+    [InlineData(900_000, null, true)]
+    public async Task State_HasRandomBytes_IsCompressedOnRequestOrIfItMayNotFit(int length, bool? compress, bool isCompressed)
     {
         var photo = new byte[length];
         new Random(length).NextBytes(photo);
         await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorage("photos"));
+            nodes: 1, options => options.ConfigureSilo = silo => silo.AddDoozerGrainStorage("photos", Configure));
 
         await cluster.Node(0).Silo.ServiceProvider.GetRequiredKeyedService<IGrainStorage>("photos")
             .WriteStateAsync("state", GrainId.Parse("photo/1"), new GrainState<byte[]>(photo));
 
         var file = await cluster.Client.WalkAsync("/grain/*/photos/**").SingleAsync();
         Assert.Equal(isCompressed, ValueCodec.IsCompressed(file.Value.Span));
+
+        void Configure(DoozerGrainStorageOptions storage) => storage.Compress = compress;
     }
 
     [Fact]

@@ -37,6 +37,18 @@ public sealed class ValueCodecTests
         Assert.False(Gzip.SeemsDense(new byte[length]));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(49_000)]
+    [InlineData(98_000)]
+    public void SeemsDense_ImageAmongRecords_IsFalseWhereverItLies(int position)
+    {
+        var value = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("""{"id":12},""", 10_000)));
+        new Random(position).NextBytes(value.AsSpan(position, 2_000));
+
+        Assert.False(Gzip.SeemsDense(value));
+    }
+
     [Fact]
     public void Cipher_VectorOfRfc7518AppendixB3_Matches()
     {
