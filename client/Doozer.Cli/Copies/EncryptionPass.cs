@@ -10,7 +10,8 @@ namespace Doozer.Cli.Copies;
 /// <param name="bytesMax">The cluster's limit for a value.</param>
 internal sealed class EncryptionPass(ValueCodec codec, string? targetKey, int bytesMax)
 {
-    internal const string CompressionRemedy = "set CompressState to true in the silos and add --keep-compression";
+    internal const string CompressionRemedy =
+        "set the storage's Compress (CompressState for embedded silos) to true and add --keep-compression";
 
     private const int ProblemsMax = 1000;
 

@@ -69,8 +69,8 @@ internal sealed partial class RejectedStates(string storage, ILogger logger, Tim
         }
 
         return "If the state itself is too large even with compression, use a database or blob storage provider for it; "
-            + "encryption adds a third, and needs CompressState to compress. Doozer is designed for small state, and not for data that keeps growing, "
-            + "such as an event log.";
+            + "encryption adds a third, and compresses only if the storage's Compress (CompressState for embedded silos) is "
+            + "true. Doozer is designed for small state, and not for data that keeps growing, such as an event log.";
     }
 
     [LoggerMessage(1, LogLevel.Error, "{Rejection}")]

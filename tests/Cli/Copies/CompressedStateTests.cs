@@ -116,7 +116,7 @@ public sealed class CompressedStateTests : EncryptionTest
         CommandResult result = await WithKeysAsync("encrypt", "/grain/**", "--dry-run");
 
         Assert.Equal(2, result.ExitCode);
-        Assert.Matches($"^{State} would have .*CompressState.*--keep-compression", result.Error);
+        Assert.Matches($"^{State} would have .* Compress .*CompressState.*--keep-compression", result.Error);
     }
 
     [Fact]
