@@ -8,7 +8,7 @@ namespace Orleans.Doozer;
 internal sealed class ValueCodec(Func<EncryptionKeys?> findKeys)
 {
     /// <summary>The maximum size of a decoded value.</summary>
-    public const int MaxBytes = 16 << 20;
+    public const int MaxBytes = Gzip.MaxPlainBytes;
 
     private readonly Lazy<EncryptionKeys?> _keys = new(findKeys, LazyThreadSafetyMode.PublicationOnly);
 

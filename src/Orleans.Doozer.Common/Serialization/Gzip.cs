@@ -7,6 +7,9 @@ namespace Orleans.Doozer;
 /// <summary>Reads and writes compressed values, which consist of a prefix and one gzip member.</summary>
 internal static class Gzip
 {
+    /// <summary>The maximum size of a value before its compression.</summary>
+    public const int MaxPlainBytes = 16 << 20;
+
     // Compressing a smaller value of Orleans' JSON saves next to nothing; see tests/Benchmarks/README.md.
     private const int MinBytes = 256;
     private const int HeaderBytes = 10;

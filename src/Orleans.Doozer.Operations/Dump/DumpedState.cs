@@ -8,9 +8,6 @@ namespace Orleans.Doozer.Operations.Dump;
 /// </summary>
 internal static class DumpedState
 {
-    // This bounds the length of a line. A larger state is dumped with its stored bytes.
-    private const int MaxBytes = 1 << 20;
-
     // No escaped value starts with this, so a value cannot be mistaken for a marked one.
     private static ReadOnlySpan<byte> Mark => @"\z"u8;
 
@@ -61,7 +58,7 @@ internal static class DumpedState
 
         try
         {
-            return Gzip.Decompress(stored, MaxBytes);
+            return Gzip.Decompress(stored, Gzip.MaxPlainBytes);
         }
         catch (FormatException)
         {

@@ -27,6 +27,18 @@ public sealed class CompressedStateTests : EncryptionTest
         Assert.Equal(isCompressed, ValueCodec.IsCompressed(Store.Current.GetEntry(State)!.Value.Span));
     }
 
+    [Fact]
+    public async Task Dump_StateFitsOnlyCompressed_CanBeEdited()
+    {
+        string text = new('x', 2 << 20);
+        await PipeAsync($"old{text}", "put", "--compress", State);
+        string dump = (await RunAsync("dump", "/grain/**")).Output;
+
+        await PipeAsync(dump.Replace("old", "new", StringComparison.Ordinal), "load", "--overwrite");
+
+        Assert.StartsWith("new", await DecodeAsync(State), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("", 1000)]
     [InlineData("", 2 << 20)]
