@@ -20,7 +20,8 @@ public sealed class Backlog(IDoozer doozer, string directory)
 
     /// <summary>Dequeues the first item, and waits while the queue is empty.</summary>
     /// <remarks>
-    /// Concurrent calls through one client are served in order, until one of them fails. Different clients compete for each item.
+    /// Concurrent calls through one client are served in order, and fail together if one finds the store unavailable. Different
+    /// clients compete for each item.
     /// </remarks>
     /// <param name="cancellationToken">
     /// Cancels the wait. If the call is already deleting an item, it awaits the outcome for up to the request timeout, and

@@ -15,12 +15,17 @@ internal sealed class Turns
             await queue.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
+                if (queue.Outage is { } outage)
+                {
+                    throw new DoozerUnavailableException(outage);
+                }
+
                 return await call().ConfigureAwait(false);
             }
-            catch (DoozerException)
+            catch (DoozerUnavailableException exception)
             {
-                // In an outage, each call would otherwise add its timeout to the wait of the next.
-                ReleaseAll(key, queue);
+                // Each call would otherwise add its timeout to the wait of the next.
+                Close(key, queue, exception.Message);
                 throw;
             }
             finally
@@ -49,15 +54,13 @@ internal sealed class Turns
         }
     }
 
-    /// <summary>Lets the waiting calls run concurrently. Later calls form a new queue.</summary>
-    private void ReleaseAll(string key, CallQueue queue)
+    /// <summary>Makes the waiting calls fail in their turn. Later calls form a new queue.</summary>
+    private void Close(string key, CallQueue queue, string outage)
     {
         lock (_lock)
         {
-            if (TryRemove(key, queue))
-            {
-                queue.Release(queue.Calls);
-            }
+            queue.Outage = outage;
+            Remove(key, queue);
         }
     }
 
@@ -68,16 +71,25 @@ internal sealed class Turns
             queue.Calls--;
             if (queue.Calls == 0)
             {
-                TryRemove(key, queue);
+                Remove(key, queue);
                 queue.Dispose();
             }
         }
     }
 
-    private bool TryRemove(string key, CallQueue queue) => _queues.GetValueOrDefault(key) == queue && _queues.Remove(key);
+    private void Remove(string key, CallQueue queue)
+    {
+        if (_queues.GetValueOrDefault(key) == queue)
+        {
+            _queues.Remove(key);
+        }
+    }
 
     private sealed class CallQueue() : SemaphoreSlim(1)
     {
         public int Calls { get; set; }
+
+        /// <summary>Gets or sets the error of the call that found the store unavailable.</summary>
+        public string? Outage { get; set; }
     }
 }

@@ -80,31 +80,39 @@ public sealed class BacklogTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_BehindOneThatFails_ProceedConcurrently()
+    public async Task Takes_BehindOneThatMeetsAnOutage_FailWithoutARequestAndLaterOnesRun()
     {
-        const int Waiting = 5;
         var first = new TaskCompletionSource<int>();
-        var allStarted = new TaskCompletionSource<int>();
-        var started = 0;
         var turns = new Turns();
         var failing = turns.RunAsync("/mail", () => first.Task, default);
-        var others = Enumerable.Range(0, Waiting).Select(_ => turns.RunAsync("/mail", WaitForAllAsync, default)).ToList();
-        Assert.Equal(0, started);
+        var waiting = turns.RunAsync("/mail", () => Task.FromResult(2), default);
 
         first.SetException(new DoozerUnavailableException("no majority"));
 
-        await Assert.ThrowsAsync<DoozerUnavailableException>(() => failing);
-        await Task.WhenAll(others).WaitAsync(TestTimes.Hang);
+        var outage = await Assert.ThrowsAsync<DoozerUnavailableException>(() => failing);
+        var shared = await Assert.ThrowsAsync<DoozerUnavailableException>(() => waiting.WaitAsync(TestTimes.Hang));
+        Assert.Equal(outage.Message, shared.Message);
+        Assert.Equal(3, await turns.RunAsync("/mail", () => Task.FromResult(3), default));
+    }
 
-        Task<int> WaitForAllAsync()
-        {
-            if (Interlocked.Increment(ref started) == Waiting)
-            {
-                allStarted.SetResult(Waiting);
-            }
+    [Theory]
+    [InlineData(DoozerErrorCode.LimitExceeded)]
+    [InlineData(DoozerErrorCode.OutcomeUnknown)]
+    public async Task Takes_BehindOneThatFailsAlone_StillTakeTurns(DoozerErrorCode code)
+    {
+        var first = new TaskCompletionSource<int>();
+        var second = new TaskCompletionSource<int>();
+        var turns = new Turns();
+        var failing = turns.RunAsync("/mail", () => first.Task, default);
+        var running = turns.RunAsync("/mail", () => second.Task, default);
+        first.SetException(DoozerException.From(code, "the deletion failed"));
+        await Assert.ThrowsAnyAsync<DoozerException>(() => failing);
 
-            return allStarted.Task;
-        }
+        var last = turns.RunAsync("/mail", () => Task.FromResult(3), default);
+
+        Assert.False(last.IsCompleted);
+        second.SetResult(2);
+        Assert.Equal([2, 3], await Task.WhenAll(running, last).WaitAsync(TestTimes.Hang));
     }
 
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()
