@@ -2,6 +2,7 @@
 
 run=$(openssl rand -hex 4)
 job_count=0
+status_advice="see its output above, and after an unknown option, use the runbook of the image's version"
 
 json_list() { printf '%s\n' "$@" | sed 's/["\\]/\\&/g; s/.*/"&"/' | paste -s -d , -; }
 
@@ -118,7 +119,7 @@ run_status() {
 
 command_status() {
   run_status "$@"
-  [ "$job_phase" = Succeeded ] || fail "'doozer status' has failed; see its output above"
+  [ "$job_phase" = Succeeded ] || fail "'doozer status' has failed; $status_advice"
 }
 
 command_copy() {

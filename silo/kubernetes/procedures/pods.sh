@@ -82,7 +82,8 @@ wait_until_healthy() {
   run_status --all-voters --timeout "${limit}s"
   if [ "$job_phase" != Succeeded ]; then
     wait_for check_ready
-    command_status --wait --timeout "${timeout}s"
+    # A usage error has the exit code of a timeout. An image that lacks --all-voters lacks --allow-full too, and fails here.
+    command_status --wait --allow-full --timeout "${timeout}s"
     say "WARNING: a voter may still be unreachable, although all pods are ready; continuing, because the others tolerate a failure"
   fi
   # No volume of a healthy cluster is lost, although an interrupted 'discard' may have marked it.

@@ -41,7 +41,7 @@ require_quorum() {
   # A new volume can be the remedy for a full store.
   run_status --allow-full
   [ "$job_phase" = Succeeded ] ||
-    fail "nothing has changed, because 'doozer status' has not confirmed a quorum; see its output above"
+    fail "nothing has changed, because 'doozer status' has not confirmed a quorum; $status_advice"
 }
 
 require_no_quorum() {
