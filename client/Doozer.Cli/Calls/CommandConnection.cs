@@ -27,7 +27,7 @@ internal sealed class CommandConnection : IDisposable
     {
         time = console.Time;
         Notice = new(console);
-        OtherAddresses = uri.Addresses.Distinct().Count() - 1;
+        CanFailOver = uri.Addresses.Distinct().Count() > 1;
 
         // Every attempt opens a connection, so the pauses are longer than those of an application.
         var retry = new RetrySchedule(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2))
@@ -44,8 +44,7 @@ internal sealed class CommandConnection : IDisposable
 
     internal ClusterConnection State => transport.Connection;
 
-    /// <summary>Gets the number of addresses to which a command can move from its first node.</summary>
-    internal int OtherAddresses { get; }
+    internal bool CanFailOver { get; }
 
     /// <summary>Gets the highest revision that a node has reported.</summary>
     internal long NewestRevision => Volatile.Read(ref newestRevision);

@@ -29,7 +29,7 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
     /// </summary>
     /// <exception cref="CommandException">No node could be used, or the outcome of a write is unknown.</exception>
     internal Task<Response> CallAsync(Request request, CancellationToken cancellationToken) =>
-        new Call(this, connection, request, time, cancellationToken) { MovesLeft = connection.OtherAddresses }.RunAsync();
+        new Call(this, connection, request, time, cancellationToken) { MayMove = connection.CanFailOver }.RunAsync();
 
     /// <summary>Sends a request like <see cref="CallAsync"/>, but returns the first node's report of a missing quorum.</summary>
     internal Task<Response> ProbeAsync(Request request, CancellationToken cancellationToken) =>
@@ -48,7 +48,7 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
 
     private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State.Progress))).Tried = tried;
 
-    private async Task<CompatibleConnection> ConnectAsync(List<string> readOnly, CancellationToken cancellationToken)
+    private async Task<CompatibleConnection> ConnectAsync(List<string> excluded, CancellationToken cancellationToken)
     {
         await reconnecting.WaitAsync(cancellationToken);
         try
@@ -58,9 +58,9 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                 await BackOffAsync(cancellationToken);
                 try
                 {
-                    return await connection.ConnectAsync(readOnly).WaitAsync(cancellationToken);
+                    return await connection.ConnectAsync(excluded).WaitAsync(cancellationToken);
                 }
-                catch (CannotConnectException exception) when (connection.HasReachedNode && readOnly.Count == 0)
+                catch (CannotConnectException exception) when (connection.HasReachedNode && excluded.Count == 0)
                 {
                     Fail(string.Join(", ", exception.Failures));
                 }
@@ -105,15 +105,28 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
         : RetriedCall<Response>(IsWrite(request))
     {
         private readonly List<string> readOnly = [];
+        private readonly List<string> _withoutQuorum = [];
         private CompatibleConnection node = null!;
         private long sentAt;
+        private Response? _refusal;
+        private bool _hasTriedAll;
 
-        /// <summary>Gets or sets how many more nodes without a quorum the request may leave.</summary>
-        public int MovesLeft { get; set; }
+        /// <summary>Gets whether the request leaves a node that has no quorum.</summary>
+        public bool MayMove { get; init; }
 
         protected override async ValueTask PrepareAsync(int attempt)
         {
-            node = await caller.ConnectAsync(readOnly, cancellationToken);
+            try
+            {
+                node = await caller.ConnectAsync([.. readOnly, .. _withoutQuorum], cancellationToken);
+            }
+            catch (CannotConnectException) when (_refusal is not null)
+            {
+                // No other node can be reached, so the last refusal is the answer.
+                _hasTriedAll = true;
+                return;
+            }
+
             connection.RequireCurrentRevision(request);
             cancellationToken.ThrowIfCancellationRequested();
             sentAt = time.GetTimestamp();
@@ -121,6 +134,11 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
 
         protected override Task<Response> SendAsync(int attempt)
         {
+            if (_hasTriedAll)
+            {
+                return Task.FromResult(_refusal!);
+            }
+
             bool isUnbounded = request.HasRev || request.Verb == DoozerVerb.Snapshot || IsUnsafeToRepeat(request);
             TimeSpan timeout = isUnbounded ? Timeout.InfiniteTimeSpan : AnswerTimeout;
             return ReferenceEquals(request, RecentStatus)
@@ -140,10 +158,11 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                 return false;
             }
 
-            if (ErrorOf(reply) == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow && MovesLeft > 0)
+            if (MayMove && !_hasTriedAll && ErrorOf(reply) == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow)
             {
-                // The connection has already left that node.
-                MovesLeft--;
+                _refusal = reply;
+                _withoutQuorum.Add($"{node.Wire.Address}");
+                node.Wire.Dispose();
                 return false;
             }
 

@@ -22,7 +22,7 @@ internal sealed class SelfCommand : Verb
         using Session session = await context.OpenSessionAsync(cancellationToken);
 
         // A node knows its id before it joins. With several addresses, a node that serves is preferred.
-        session.Connection.AllowsUnjoinedNode = session.Connection.OtherAddresses == 0;
+        session.Connection.AllowsUnjoinedNode = !session.Connection.CanFailOver;
         Response response = await session.ReadAsync(new Request { Verb = DoozerVerb.Self }, cancellationToken);
         context.Output.Write(response.Value.Span);
         return ExitCode.Success;

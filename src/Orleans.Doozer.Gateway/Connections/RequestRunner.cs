@@ -20,6 +20,7 @@ internal sealed class RequestRunner(
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _running = 1;   // The reading loop counts as one, so the count reaches 0 only once.
     private int _waiting;
+    private volatile bool _knowsExtensions;
 
     /// <summary>
     /// Starts a request once a slot is free. Until then nothing more is read, so TCP applies backpressure. The verb's own checks
@@ -40,6 +41,11 @@ internal sealed class RequestRunner(
         }
 
         metrics.Requests.Add(1);
+        if (request.Verb >= DoozerVerb.Status)
+        {
+            _knowsExtensions = true;
+        }
+
         if (request.HasTag && !_tags.TryTake(request.Tag))
         {
             memory?.Dispose();
@@ -257,14 +263,16 @@ internal sealed class RequestRunner(
         }
     }
 
-    private static Response Address(IncomingRequest request, Response response)
+    private Response Address(IncomingRequest request, Response response)
     {
         if (request.HasTag)
         {
             response.Tag = request.Tag;
         }
 
-        if (request.Verb < DoozerVerb.Status)
+        // The original verbs have no code for a missing quorum, which a client must recognize in order to try another node.
+        var isOutage = _knowsExtensions && response.Reason == (int)DoozerErrorCode.Unavailable;
+        if (request.Verb < DoozerVerb.Status && !isOutage)
         {
             response.ClearReason();
         }

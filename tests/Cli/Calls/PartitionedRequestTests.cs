@@ -1,62 +1,73 @@
+using System.Collections.Concurrent;
 using Doozer.Cli.Tests.Support;
-using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
-using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer.Grains;
 
 namespace Doozer.Cli.Tests;
 
-/// <summary>Tests commands whose first node answers that it cannot reach a majority.</summary>
+/// <summary>Tests commands whose first nodes answer that they cannot reach a majority.</summary>
 public sealed class PartitionedRequestTests
 {
-    private int _refusals;
+    private const string Outage = "no majority answers";
+
+    private readonly ConcurrentQueue<GatewayHost> _refusals = [];
 
     [Theory]
     [InlineData("get /app/x", "old")]
     [InlineData("stat /app/x", "old")]
     [InlineData("ls /app", "old")]
+    [InlineData("rev", "old")]
     [InlineData("put /app/x new", "new")]
     [InlineData("set --force /app/x -1 new", "new")]
     [InlineData("nop", "old")]
-    public async Task Command_AnotherNodeHasAQuorum_SucceedsThere(string line, string value)
+    public async Task Command_OnlyTheLastNodeHasAQuorum_SucceedsThere(string line, string value)
     {
-        await using ScriptedPeer partitioned = CreatePartitionedNode();
+        await using GatewayHost first = await StartPartitionedAsync();
+        await using GatewayHost second = await StartPartitionedAsync();
         await using GatewayHost healthy = await GatewayHost.StartAsync();
         healthy.Store.Set("/app/x", "old");
 
-        CommandResult result = await CommandRun.OfAsync(["-a", $"{partitioned.Uri}&ca={healthy.Address}", .. line.Split(' ')]);
+        CommandResult result = await RunAsync(line, $"{first.Address}", $"{second.Address}", $"{healthy.Address}");
 
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
-        Assert.Equal(1, _refusals);
-        Assert.Equal(value, (await CommandRun.OfAsync("-a", $"doozer:?ca={healthy.Address}", "get", "/app/x")).Output);
+        Assert.Equal([first, second], _refusals);
+        Assert.Equal(value, healthy.Store.Current.GetEntry("/app/x")!.Text);
     }
 
     [Theory]
     [InlineData("get /app/x")]
     [InlineData("nop")]
-    public async Task Command_NoNodeHasAQuorum_FailsAfterAskingEachOnce(string line)
+    [InlineData("set --force /app/x -1 new")]
+    public async Task Command_NoNodeHasAQuorum_FailsDefinitelyAfterAskingEachOnce(string line)
     {
-        await using ScriptedPeer first = CreatePartitionedNode();
-        await using ScriptedPeer second = CreatePartitionedNode();
+        await using GatewayHost first = await StartPartitionedAsync();
+        await using GatewayHost second = await StartPartitionedAsync();
 
-        CommandResult result = await CommandRun.OfAsync(["-a", $"{first.Uri}&ca={second.Address}", .. line.Split(' ')]);
+        CommandResult result = await RunAsync(line, $"{first.Address}", $"{second.Address}", ScriptedPeer.DeadAddress());
 
-        Assert.Equal((2, 2), (result.ExitCode, _refusals));
-        Assert.Equal((1, 1), (first.Connections, second.Connections));
+        Assert.Equal(2, result.ExitCode);
+        Assert.Equal([first, second], _refusals);
+        Assert.Contains(Outage, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("outcome unknown", result.Error, StringComparison.Ordinal);
     }
 
-    private ScriptedPeer CreatePartitionedNode() => new(connection => connection.AnswerAllAsync(Answer)) { IsOld = false };
+    private static Task<CommandResult> RunAsync(string line, params string[] addresses) =>
+        CommandRun.OfAsync(["-a", $"doozer:?ca={string.Join("&ca=", addresses)}", .. line.Split(' ')]);
 
-    private Response Answer(Request request)
+    private async Task<GatewayHost> StartPartitionedAsync()
     {
-        if (request.Verb == DoozerVerb.Status)
+        GatewayHost host = await GatewayHost.StartAsync();
+        host.Store.OnRead = (_, _) =>
         {
-            return new() { Value = new StatusReport { Joined = true }.ToByteString() };
-        }
-
-        Interlocked.Increment(ref _refusals);
-        return new() { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable };
+            _refusals.Enqueue(host);
+            throw new DoozerUnavailableException(Outage);
+        };
+        host.Store.OnWrite = _ =>
+        {
+            _refusals.Enqueue(host);
+            return Task.FromResult<WriteReply?>(new(DoozerErrorCode.Unavailable, Outage, default, 0));
+        };
+        return host;
     }
 }
