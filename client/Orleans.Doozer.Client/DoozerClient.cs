@@ -288,8 +288,12 @@ public sealed partial class DoozerClient : IDoozer, ILockStore, IAsyncDisposable
         WriteAsync(WriteKind.Nop, DoozerPath.Root, default, Revision.Clobber, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
-        StoreTime.QueryAsync(this, cancellationToken);
+    public async Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default)
+    {
+        // An empty transaction gets a timestamp like any other.
+        var result = await CommitAsync(new DoozerTransaction([], [], []), null, cancellationToken).ConfigureAwait(false);
+        return result.Time ?? throw new DoozerException(DoozerErrorCode.UnknownVerb, "the store reported no time");
+    }
 
     /// <inheritdoc/>
     public async Task<TransactionResult> CommitAsync(

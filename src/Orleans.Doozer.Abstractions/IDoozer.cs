@@ -116,8 +116,7 @@ public interface IDoozer
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is not positive.</exception>
     Task<DoozerPage> ReadPageAsync(
-        string glob, string? after, int limit, DoozerRead read = default, CancellationToken cancellationToken = default) =>
-        WalkedPage.ReadAsync(this, glob, after, limit, read, cancellationToken);
+        string glob, string? after, int limit, DoozerRead read = default, CancellationToken cancellationToken = default);
 
     /// <summary>Waits for the first change to a matching file at or after <paramref name="from"/>.</summary>
     /// <exception cref="DoozerTooLateException">
@@ -156,6 +155,5 @@ public interface IDoozer
     /// If a new leader's clock is up to a minute behind, the store's time pauses until that clock catches up. With a larger
     /// difference, the time moves back.
     /// </remarks>
-    Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) =>
-        StoreTime.QueryAsync(this, cancellationToken);
+    Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default);
 }

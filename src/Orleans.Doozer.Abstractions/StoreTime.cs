@@ -9,11 +9,4 @@ internal static class StoreTime
     public static DateTimeOffset? FromMs(long ms) => ms is > 0 and <= MaxMs ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 
     public static long ToMs(DateTimeOffset? time) => time?.ToUnixTimeMilliseconds() ?? 0;
-
-    /// <summary>Reads a store's time by committing an empty transaction, which gets a timestamp like any other.</summary>
-    public static async Task<DateTimeOffset> QueryAsync(IDoozer doozer, CancellationToken cancellationToken)
-    {
-        var result = await doozer.CommitAsync(new DoozerTransaction([], [], []), null, cancellationToken).ConfigureAwait(false);
-        return result.Time ?? throw new DoozerException(DoozerErrorCode.UnknownVerb, "the store reported no time");
-    }
 }

@@ -78,7 +78,7 @@ internal static class FileList
     /// <summary>Requires that a walk has advanced from the previous path.</summary>
     internal static void RequireProgress(string glob, string path, string previous)
     {
-        if (!WalkedPage.Follows(path, previous))
+        if (!WalkOrder.Follows(path, previous))
         {
             throw new CommandException($"cannot list {glob}: the node repeats files that it has sent; try another node");
         }

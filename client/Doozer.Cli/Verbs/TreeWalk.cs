@@ -61,7 +61,7 @@ internal sealed class TreeWalk(Session session, long revision)
     internal async Task VisitAsync(TreeEntry entry, Func<string, Task> visitAsync, CancellationToken cancellationToken)
     {
         string prefix = DoozerPath.Combine(entry.Path, "");
-        if (WalkedPage.Follows(entry.Path, _visited))
+        if (WalkOrder.Follows(entry.Path, _visited))
         {
             await VisitOneAsync(entry.Path);
         }

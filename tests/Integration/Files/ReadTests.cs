@@ -68,10 +68,8 @@ public abstract class ReadTests(SharedCluster shared)
         Assert.Equal(names, seen);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Page_AfterAPath_ContinuesInWalkingOrderAtTheCurrentRevision(bool usesDefaultBody)
+    [Fact]
+    public async Task Page_AfterAPath_ContinuesInWalkingOrderAtTheCurrentRevision()
     {
         string[] paths = [.. "a/z a-b b c".Split(' ').Select(name => $"{_directory}/{name}")];
         var glob = $"{_directory}/**";
@@ -87,9 +85,7 @@ public abstract class ReadTests(SharedCluster shared)
         Assert.Equal((last, false), (second.Revision, second.HasMore));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => ReadAsync(null, 0));
 
-        Task<DoozerPage> ReadAsync(string? after, int limit) => usesDefaultBody
-            ? WalkedPage.ReadAsync(Client, glob, after, limit, default, default)
-            : Client.ReadPageAsync(glob, after, limit);
+        Task<DoozerPage> ReadAsync(string? after, int limit) => Client.ReadPageAsync(glob, after, limit);
     }
 
     [Fact]

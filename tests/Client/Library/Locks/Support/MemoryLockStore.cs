@@ -129,6 +129,12 @@ internal sealed class MemoryLockStore(TimeProvider time) : ILockStore
     public Task<IReadOnlyList<string>> ListAsync(string path, DoozerRead read, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    public Task<DoozerPage> ReadPageAsync(
+        string glob, string? after, int limit, DoozerRead read, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
+    public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
+
     public Task<Revision> NopAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 
     private ListReply ListBefore(string directory, string before, int limit)
