@@ -112,7 +112,8 @@ public sealed class BacklogTests : IDisposable
 
         Assert.False(last.IsCompleted);
         second.SetResult(2);
-        Assert.Equal([2, 3], await Task.WhenAll(running, last).WaitAsync(TestTimes.Hang));
+        Assert.Equal(2, await running.WaitAsync(TestTimes.Hang));
+        Assert.Equal(3, await last.WaitAsync(TestTimes.Hang));
     }
 
     private async Task<Task<ReadOnlyMemory<byte>>> TakeAndCancelAsync()
