@@ -158,9 +158,13 @@ start_pods() {
     resume "$workload"
   done
   wait_for_routing
-  wait_until_healthy
   read_progress
-  [ "$last_phase" != exchanged ] || confirm_cluster
+  # The ID is checked first, so that no other failure leaves a wrong cluster running.
+  if [ "$last_phase" = exchanged ]; then
+    wait_for check_ready
+    confirm_cluster
+  fi
+  wait_until_healthy
 }
 
 wait_for_routing() {
