@@ -22,14 +22,19 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
     // Pipelined requests share one outage, so that they do not multiply the attempts to connect.
     private readonly SemaphoreSlim reconnecting = new(1, 1);
     private volatile Outage? outage;
+    private volatile QuorumRefusals _refusals = new();
 
     /// <summary>
     /// Sends a request until a node answers. It tries the other addresses if that node lacks a quorum, and a write also moves on
     /// from nodes that are read-only.
     /// </summary>
     /// <exception cref="CommandException">No node could be used, or the outcome of a write is unknown.</exception>
-    internal Task<Response> CallAsync(Request request, CancellationToken cancellationToken) =>
-        new Call(this, connection, request, time, cancellationToken) { MayMove = connection.CanFailOver }.RunAsync();
+    internal Task<Response> CallAsync(Request request, CancellationToken cancellationToken)
+    {
+        // FOLLOW has the code of a missing quorum for an unknown stream too.
+        bool mayMove = connection.CanFailOver && request.Verb != DoozerVerb.Follow;
+        return new Call(this, connection, request, time, cancellationToken) { Refusals = mayMove ? _refusals : null }.RunAsync();
+    }
 
     /// <summary>Sends a request like <see cref="CallAsync"/>, but returns the first node's report of a missing quorum.</summary>
     internal Task<Response> ProbeAsync(Request request, CancellationToken cancellationToken) =>
@@ -48,7 +53,9 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
 
     private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State.Progress))).Tried = tried;
 
-    private async Task<CompatibleConnection> ConnectAsync(List<string> excluded, CancellationToken cancellationToken)
+    /// <summary>Connects. After nodes have refused a request, the others get one attempt, unless the call must persist.</summary>
+    private async Task<CompatibleConnection> ConnectAsync(
+        IEnumerable<string> refusers, bool mustPersist, CancellationToken cancellationToken)
     {
         await reconnecting.WaitAsync(cancellationToken);
         try
@@ -56,11 +63,13 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
             while (true)
             {
                 await BackOffAsync(cancellationToken);
+                string[] excluded = [.. refusers];
                 try
                 {
                     return await connection.ConnectAsync(excluded).WaitAsync(cancellationToken);
                 }
-                catch (CannotConnectException exception) when (connection.HasReachedNode && excluded.Count == 0)
+                catch (CannotConnectException exception)
+                    when (connection.HasReachedNode && (excluded.Length == 0 || (mustPersist && exception.Failures is [_, ..])))
                 {
                     Fail(string.Join(", ", exception.Failures));
                 }
@@ -105,25 +114,18 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
         : RetriedCall<Response>(IsWrite(request))
     {
         private readonly List<string> readOnly = [];
-        private readonly List<string> _withoutQuorum = [];
         private CompatibleConnection node = null!;
         private long sentAt;
-        private Response? _refusal;
-        private bool _hasTriedAll;
+        private Response? _finalRefusal;
 
-        /// <summary>Gets whether the request leaves a node that has no quorum.</summary>
-        public bool MayMove { get; init; }
+        /// <summary>Gets the nodes to avoid, or null if the request stays on a node that has no quorum.</summary>
+        public QuorumRefusals? Refusals { get; init; }
 
         protected override async ValueTask PrepareAsync(int attempt)
         {
-            try
+            if (!await TryConnectAsync())
             {
-                node = await caller.ConnectAsync([.. readOnly, .. _withoutQuorum], cancellationToken);
-            }
-            catch (CannotConnectException) when (_refusal is not null)
-            {
-                // No other node can be reached, so the last refusal is the answer.
-                _hasTriedAll = true;
+                _finalRefusal = Refusals!.Last;
                 return;
             }
 
@@ -134,9 +136,9 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
 
         protected override Task<Response> SendAsync(int attempt)
         {
-            if (_hasTriedAll)
+            if (_finalRefusal is not null)
             {
-                return Task.FromResult(_refusal!);
+                return Task.FromResult(_finalRefusal);
             }
 
             bool isUnbounded = request.HasRev || request.Verb == DoozerVerb.Snapshot || IsUnsafeToRepeat(request);
@@ -158,16 +160,28 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                 return false;
             }
 
-            if (MayMove && !_hasTriedAll && ErrorOf(reply) == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow)
+            bool lacksQuorum = ErrorOf(reply) == DoozerErrorCode.Unavailable;
+            if (lacksQuorum && Refusals is not null && _finalRefusal is null)
             {
-                _refusal = reply;
-                _withoutQuorum.Add($"{node.Wire.Address}");
+                Refusals.Add($"{node.Wire.Address}", reply);
                 node.Wire.Dispose();
                 return false;
             }
 
+            if (caller._refusals.Last is not null && !ReferenceEquals(request, RecentStatus))
+            {
+                // A later request may ask those nodes again.
+                caller._refusals = new();
+            }
+
             // A command reports a node's error instead of retrying, unless that would hide an unknown outcome.
-            return settles || !MayHaveHappened ? true : throw ServerError.From(request, reply);
+            if (settles || !MayHaveHappened)
+            {
+                return true;
+            }
+
+            // The node's text says that nothing was changed, which is true only of the last attempt.
+            throw lacksQuorum ? new CommandException("no node that was tried reaches a quorum") : ServerError.From(request, reply);
         }
 
         protected override bool OnLost(int attempt, Exception loss)
@@ -205,6 +219,34 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                     $"{refusal}; tried {tried}, and could not connect to {string.Join(", ", rest.Failures)}"),
                 _ => null,
             };
+        }
+
+        /// <summary>Connects to a node that has not refused, and returns false if some have refused and none is left.</summary>
+        private async Task<bool> TryConnectAsync()
+        {
+            IEnumerable<string> withoutQuorum = Refusals?.Addresses ?? [];
+            while (Refusals is not { IsFinal: true })
+            {
+                try
+                {
+                    node = await caller.ConnectAsync(readOnly.Concat(withoutQuorum), MayHaveHappened, cancellationToken);
+                }
+                catch (CannotConnectException) when (Refusals is { Last: not null })
+                {
+                    Refusals.Finish();
+                    break;
+                }
+
+                if (!withoutQuorum.Contains($"{node.Wire.Address}"))
+                {
+                    return true;
+                }
+
+                // Another request has opened this connection before the node's refusal was recorded.
+                node.Wire.Dispose();
+            }
+
+            return false;
         }
     }
 }

@@ -1,8 +1,12 @@
 using System.Collections.Concurrent;
+using Doozer.Cli.Calls;
 using Doozer.Cli.Tests.Support;
+using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Gateway.Tests.Support;
 using Orleans.Doozer.Grains;
+using Orleans.Doozer.Protocol;
+using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Tests;
 
@@ -12,6 +16,7 @@ public sealed class PartitionedRequestTests
     private const string Outage = "no majority answers";
 
     private readonly ConcurrentQueue<GatewayHost> _refusals = [];
+    private int _scriptedRefusals;
 
     [Theory]
     [InlineData("get /app/x", "old")]
@@ -51,6 +56,65 @@ public sealed class PartitionedRequestTests
         Assert.Contains(Outage, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("outcome unknown", result.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task PipelinedRequests_EachNodeRefusesOnlyTheFirst_FailAfterAskingEachNodeOnce()
+    {
+        await using ScriptedPeer first = CreateNodeThatRefusesOnce();
+        await using ScriptedPeer second = CreateNodeThatRefusesOnce();
+        var console = new CliConsole(Stream.Null, Stream.Null, Stream.Null);
+        using var session = new Session(DoozerUri.Parse($"{first.Uri}&ca={second.Address}"), console);
+
+        Response[] replies = await Task.WhenAll(Enumerable.Range(0, 20).Select(
+            number => session.SendAsync(new() { Verb = DoozerVerb.Get, Path = $"/{number}" }, CancellationToken.None)))
+            .WaitAsync(TestTimes.Hang);
+
+        Assert.All(replies, reply => Assert.Equal(Outage, reply.ErrDetail));
+        Assert.Equal(2, _scriptedRefusals);
+    }
+
+    [Fact]
+    public async Task Write_NextNodeRestartsAfterReceivingIt_IsSentAgainUntilItsOutcomeIsKnown()
+    {
+        var answer = new TransactionAnswer { Succeeded = true, Revision = 8 };
+        await using ScriptedPeer partitioned = CreateNodeThatRefusesOnce();
+        await using var restarting = new ScriptedPeer(
+            connection => ReceiveRequestAsync(connection),
+            _ => Task.CompletedTask,
+            _ => Task.CompletedTask,
+            async connection => await connection.AnswerAsync(
+                await ReceiveRequestAsync(connection), new() { Value = answer.ToByteString() }))
+        {
+            IsOld = false,
+        };
+
+        CommandResult result = await RunAsync("set --force /app/x -1 new", partitioned.Address, restarting.Address);
+
+        Assert.Equal((0, "8\n", ""), (result.ExitCode, result.Output, result.Error));
+        Assert.Equal(1, _scriptedRefusals);
+    }
+
+    private static async Task<Request> ReceiveRequestAsync(PeerConnection connection)
+    {
+        Request request = await connection.ReceiveAsync();
+        while (request.Verb == DoozerVerb.Status)
+        {
+            await connection.AnswerAsync(request, new() { Value = new StatusReport { Joined = true }.ToByteString() });
+            request = await connection.ReceiveAsync();
+        }
+
+        return request;
+    }
+
+    private ScriptedPeer CreateNodeThatRefusesOnce() => new(async connection =>
+    {
+        Request request = await ReceiveRequestAsync(connection);
+        Interlocked.Increment(ref _scriptedRefusals);
+        await connection.AnswerAsync(
+            request, new() { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable, ErrDetail = Outage });
+        await connection.WaitForClientToLeaveAsync();
+    })
+    { IsOld = false };
 
     private static Task<CommandResult> RunAsync(string line, params string[] addresses) =>
         CommandRun.OfAsync(["-a", $"doozer:?ca={string.Join("&ca=", addresses)}", .. line.Split(' ')]);
