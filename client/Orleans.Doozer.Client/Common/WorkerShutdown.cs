@@ -19,6 +19,9 @@ internal sealed partial class WorkerShutdown
         _services = services;
         _clock = new(services);
 
+        // A slow StoppingAsync of the application would start a hosted clock late, and leave the grains too little time.
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_clock.Start);
+
         // This hook is at the stage Active. The application's cancellation callbacks must not run on Orleans' scheduler.
         services.GetService<IServiceLifecycle>()?.Stopping.Register(
             (_, deadline) => Task.Run(() => StopAsync(deadline), CancellationToken.None), terminateOnError: false);

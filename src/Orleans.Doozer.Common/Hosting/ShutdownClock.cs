@@ -6,22 +6,18 @@ using Microsoft.Extensions.Options;
 namespace Orleans.Doozer;
 
 /// <summary>
-/// Measures how much of the host's shutdown timeout has passed, in real time like that timeout. It starts at
-/// <c>ApplicationStopping</c> or at its own <c>StoppingAsync</c>, whichever is first. Either can come late: the host awaits the
-/// <c>StoppingAsync</c> of later services before this one, and after a direct <c>StopAsync</c>, it raises the event after all.
+/// Measures how much of the host's shutdown timeout has passed, in real time like that timeout. As a hosted service, it starts
+/// with the host's own timer, which can be long before or after a callback of <c>ApplicationStopping</c>.
 /// </summary>
-internal sealed class ShutdownClock : IHostedLifecycleService
+/// <remarks>
+/// It misses the time that later services spend in <c>StoppingAsync</c>, so the host's token may end a voter's wait. A start at
+/// <c>ApplicationStopping</c> would be worse: if the program stops its host late, voters would leave before their peers' grains.
+/// </remarks>
+internal sealed class ShutdownClock(IServiceProvider services) : IHostedLifecycleService
 {
     private readonly Stopwatch _sinceStopBegan = new();
-    private readonly IServiceProvider _services;
 
-    public ShutdownClock(IServiceProvider services)
-    {
-        _services = services;
-        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(_sinceStopBegan.Start);
-    }
-
-    public TimeSpan Timeout => ReadTimeout(_services);
+    public TimeSpan Timeout => ReadTimeout(services);
 
     public TimeSpan Elapsed => _sinceStopBegan.Elapsed;
 
@@ -48,9 +44,11 @@ internal sealed class ShutdownClock : IHostedLifecycleService
         return TimeSpan.FromTicks(Math.Max((timeout - elapsed).Ticks / 2, 0));
     }
 
+    public void Start() => _sinceStopBegan.Start();
+
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
-        _sinceStopBegan.Start();
+        Start();
         return Task.CompletedTask;
     }
 

@@ -9,13 +9,14 @@ namespace Orleans.Doozer.Runtime.Tests;
 public sealed class ShutdownRulesTests
 {
     [Fact]
-    public async Task Clock_ApplicationStopsBeforeItsOwnStoppingAsync_IsAlreadyRunning()
+    public async Task Clock_ProgramStopsItsHostLongAfterTheSignal_StartsWithTheHostsTimer()
     {
         using var host = new HostBuilder().Build();
         var clock = new ShutdownClock(host.Services);
-        Assert.Equal(TimeSpan.Zero, clock.Elapsed);
 
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        Assert.Equal(TimeSpan.Zero, clock.Elapsed);
+        await clock.StoppingAsync(CancellationToken.None);
 
         await Wait.UntilAsync(() => clock.Elapsed > TimeSpan.Zero, "the clock runs");
     }
