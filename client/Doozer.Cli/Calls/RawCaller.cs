@@ -180,8 +180,13 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                 return true;
             }
 
-            // The node's text says that nothing was changed, which is true only of the last attempt.
-            throw lacksQuorum ? new CommandException("no node that was tried reaches a quorum") : ServerError.From(request, reply);
+            if (lacksQuorum)
+            {
+                // The node's text says that nothing was changed, which is true only of the last attempt.
+                throw new CommandException("no node that was tried reaches a quorum");
+            }
+
+            throw ServerError.From(request, reply);
         }
 
         protected override bool OnLost(int attempt, Exception loss)

@@ -85,7 +85,10 @@ public abstract class RecipeTests(SharedCluster shared) : IAsyncLifetime
         await using var lease = await _first.TakeLeaseAsync(TestCluster.LongLease);
         await using var other = await _second.TakeLeaseAsync(TestCluster.LongLease);
         var barrier = new DoubleBarrier(_first, _name, 2);
-        await EnterAndCancelAsync(lease, Task.CompletedTask);
+
+        // Only an entering process opens the barrier, so the canceled entry must not be the last to arrive.
+        var written = _second.WaitAsync(_name + "/member/*", (await _second.RevisionAsync()).Next);
+        await EnterAndCancelAsync(lease, written);
         var passed = await barrier.EnterAsync(other).WaitAsync(TestTimes.Hang);
 
         var resumed = await barrier.EnterAsync(lease).WaitAsync(TestTimes.Hang);

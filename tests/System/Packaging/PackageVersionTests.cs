@@ -11,6 +11,7 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
     private const string Abstractions = "Orleans.Doozer.Abstractions";
     private const string Aspire = "Orleans.Doozer.Aspire.Hosting";
     private const string Client = "Orleans.Doozer.Client";
+    private const string Common = "Orleans.Doozer.Common";
     private const string Consensus = "Orleans.Doozer.Consensus";
 
     /// <summary>Gets the IDs of the packages that must have one version.</summary>
@@ -72,7 +73,8 @@ public sealed class PackageVersionTests(SharedNode shared, PackageFolder folder)
         var error = await BuildMixAsync("direct");
 
         Assert.Contains(
-            $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {Consensus} {folder.Version}.",
+            $"{Abstractions} {folder.Version}, {Client} {folder.OlderVersion}, {Common} {folder.Version}, "
+                + $"{Consensus} {folder.Version}.",
             error,
             StringComparison.Ordinal);
         Assert.Matches("Update .*one version", error);
