@@ -14,7 +14,7 @@ namespace Orleans.Doozer;
 /// <param name="openConnection">Opens another connection to the same node and store; null for none.</param>
 internal sealed class TcpChannel(
     WireConnection wire, RouteAnswer route, Func<CancellationToken, Task<WireConnection>>? openConnection)
-    : INodeChannel
+    : ProtocolChannel(route), INodeChannel
 {
     // The delay before a request that a lock depends on is hedged on a second connection.
     private static readonly TimeSpan HedgeDelay = TimeSpan.FromMilliseconds(100);
@@ -24,6 +24,7 @@ internal sealed class TcpChannel(
 
     // The number of pages that a node may push for one request.
     private const int WatchCredit = 32;
+    private readonly int _frameBytes = route.FrameBytes;
     private readonly SideConnection? _side =
         openConnection is null ? null : new(openConnection, wire.Closed, TimeProvider.System);
 
@@ -62,133 +63,6 @@ internal sealed class TcpChannel(
 
     public void Dispose() => wire.Dispose();
 
-    public async Task<WriteReply> Write(WriteRequest request, CancellationToken cancellationToken)
-    {
-        var call = TcpMessages.ToCall(request);
-        var size = call.CalculateSize() + FrameOverheadBytes;
-        if (size > route.FrameBytes)
-        {
-            return new(DoozerErrorCode.LimitExceeded,
-                $"the transaction takes {size} bytes with its paths and conditions; at most {route.FrameBytes} are allowed on "
-                + "this port; nothing was changed", default, 0);
-        }
-
-        var (status, response) = await CallAsync(DoozerVerb.Transaction, call, cancellationToken, request.Author)
-            .ConfigureAwait(false);
-        if (status.Error != DoozerErrorCode.None)
-        {
-            return new(status.Error, status.Detail, default, 0) { RetryAfterMs = response.RetryAfterMs };
-        }
-
-        var answer = TransactionAnswer.Parser.ParseFrom(response.Value);
-        return new(
-            answer.Succeeded ? DoozerErrorCode.None : DoozerErrorCode.RevisionMismatch,
-            null,
-            new(answer.Revision),
-            answer.Position,
-            answer.AtLeader,
-            request.Read is { } paths ? await GetReadResultsAsync(paths, answer).ConfigureAwait(false) : null)
-        {
-            TimeMs = answer.TimeMs,
-        };
-    }
-
-    public async Task<WriteReply[]> WriteAll(WriteRequest[] requests)
-    {
-        var calls = Array.ConvertAll(requests, request => Write(request, CancellationToken.None));
-        await ((Task)Task.WhenAll(calls)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        var lost = calls.Select(call => call.Exception?.InnerException).OfType<Exception>().ToList();
-        if (lost.Count == 0)
-        {
-            return Array.ConvertAll(calls, call => call.Result);
-        }
-
-        // The batch fails as a whole. If any request was sent, all must be treated as possibly applied.
-        var isUnsent = lost.Count == calls.Length && !lost.Exists(RetriedCall<WriteReply>.WasSent);
-        throw isUnsent ? lost[0] : new IOException(lost[0].Message, lost[0]);
-    }
-
-    public async Task<LeaseReply> Leases(LeaseRequest request)
-    {
-        var call = new LeaseCall { Prolong = request.Prolong };
-        call.Leases.AddRange(request.Leases.Select(lease => lease.Value));
-        var (status, response) = await CallHedgedAsync(DoozerVerb.Lease, call, CancellationToken.None).ConfigureAwait(false);
-        return new(
-            status, status.Error == DoozerErrorCode.None ? [.. LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs] : []);
-    }
-
-    public async Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken)
-    {
-        var call = TcpMessages.ToCall(ReadKind.File, request);
-        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, answer.Files.Count == 0 ? null : TcpMessages.ToEntry(answer.Files[0]));
-    }
-
-    public async Task<GetReply?[]> GetAll(PathRequest[] requests) =>
-        await Task.WhenAll(Array.ConvertAll(requests, request => Get(request, CancellationToken.None))).ConfigureAwait(false);
-
-    public async Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken)
-    {
-        var call = TcpMessages.ToCall(ReadKind.Stat, request);
-        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        var author = answer.HasAuthor ? answer.Author : null;
-        return new(status, new(new(answer.Rev), answer.Len) { TimeMs = answer.TimeMs, Author = author });
-    }
-
-    public async Task<ListReply> List(PathRequest request, CancellationToken cancellationToken)
-    {
-        // The route of a CompatibleConnection reports no features. Without the wait, the caller uses a watch.
-        var call = TcpMessages.ToCall(ReadKind.Names, route.SupportsAdd ? request : request with { WaitMs = 0 });
-        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, [.. answer.Names], answer.More) { BeforeExists = answer.BeforeExists };
-    }
-
-    public async Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken)
-    {
-        var call = TcpMessages.ToCall(ReadKind.Files, new(request.Glob, request.Read, request.After, request.Limit));
-        var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, [.. answer.Files.Select(TcpMessages.ToEntry)], answer.More);
-    }
-
-    public async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken)
-    {
-        var call = TcpMessages.ToCall(ReadKind.Position, new("", read));
-        var (status, _) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
-        return status with { Cluster = route.ClusterId };
-    }
-
-    public async Task<RouteReply> Route()
-    {
-        var (status, response) = await CallAsync(DoozerVerb.Route, new RouteCall(), CancellationToken.None).ConfigureAwait(false);
-        if (status.Error != DoozerErrorCode.None)
-        {
-            return new(route.Node, [], status);
-        }
-
-        var answer = RouteAnswer.Parser.ParseFrom(response.Value);
-        return new(
-            answer.Node,
-            [.. answer.Nodes.Select(node => node.Node)],
-            new(DoozerErrorCode.None, null, new(answer.Revision), answer.Position, answer.ClusterId))
-        {
-            SupportsAdd = answer.SupportsAdd,
-            MaxValueBytes = answer.MaxValueBytes,
-        };
-    }
-
-    public async Task<WatchReply> Wait(WatchRequest request, CancellationToken cancellationToken)
-    {
-        var call = new FollowCall
-        {
-            Alone = new() { Glob = request.Glob, From = request.From.Value },
-            WaitMs = (int)request.MaxWait.TotalMilliseconds,
-            Limit = request.Limit,
-        };
-        var (status, answer) = await FollowAsync(call, cancellationToken).ConfigureAwait(false);
-        return new(status, TcpMessages.ToEvents(answer), new(answer.Next)) { CompleteThrough = new(answer.CompleteThrough) };
-    }
-
     public async Task<WatchStreamChanged> Change(WatchStreamChange change)
     {
         var call = TcpMessages.ToCall(change);
@@ -218,6 +92,18 @@ internal sealed class TcpChannel(
         return ToPage(status, response);
     }
 
+    protected override Task<(ReadStatus Status, Response Response)> CallAsync(
+        int verb, IMessage call, CancellationToken cancellationToken, string? author = null) => IsForLock(call)
+        ? CallHedgedAsync(verb, call, cancellationToken)
+        : CallOnAsync(wire, verb, call, cancellationToken, author);
+
+    private static bool IsForLock(IMessage call) => call switch
+    {
+        ReadCall { Consistency: (int)ReadConsistency.Linearizable } read =>
+            read.Kind == ReadKind.Position || (read.Kind == ReadKind.File && UrgentRequests.IsLockFile(read.Path)),
+        _ => call is LeaseCall,
+    };
+
     private static WatchStreamReply ToPage(ReadStatus status, Response response)
     {
         var answer = FollowAnswer.Parser.ParseFrom(response.Value);
@@ -225,65 +111,6 @@ internal sealed class TcpChannel(
         {
             CompleteThrough = new(answer.CompleteThrough),
         };
-    }
-
-    /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
-    private async Task<DoozerFound[]?> GetReadResultsAsync(string[] paths, TransactionAnswer answer)
-    {
-        var found = new DoozerFound[paths.Length];
-        for (var i = 0; i < found.Length; i++)
-        {
-            var read = answer.Found[i];
-            var value = read.Value.Memory;
-            if (!read.HasValue && read.Rev > 0)
-            {
-                var file = await GetAfterCommitAsync(paths[i], new(answer.Revision)).ConfigureAwait(false);
-                if (file.Status.Error == DoozerErrorCode.TooLate)
-                {
-                    return null;
-                }
-
-                value = file.Entry?.Value
-                    ?? throw new IOException($"'{paths[i]}' could not be read after the transaction: {file.Status.Detail}");
-            }
-
-            var author = read.HasAuthor ? read.Author : null;
-            found[i] = new(paths[i], new(new(read.Rev), read.Len) { TimeMs = read.TimeMs, Author = author }, value);
-        }
-
-        return found;
-    }
-
-    private async Task<GetReply> GetAfterCommitAsync(string path, Revision revision)
-    {
-        try
-        {
-            return await Get(new(path, DoozerRead.At(revision)), CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (!RetriedCall<WriteReply>.WasSent(exception))
-        {
-            // Only the read was not sent. The caller must not conclude that the transaction had no effect.
-            throw new IOException($"'{path}' could not be read after the transaction: {exception.Message}", exception);
-        }
-    }
-
-    private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
-    {
-        var isLockRead = call.Consistency == (int)ReadConsistency.Linearizable
-            && (call.Kind == ReadKind.Position || (call.Kind == ReadKind.File && UrgentRequests.IsLockFile(call.Path)));
-        var sending = isLockRead
-            ? CallHedgedAsync(DoozerVerb.Read, call, cancellationToken)
-            : CallAsync(DoozerVerb.Read, call, cancellationToken);
-        var (status, response) = await sending.ConfigureAwait(false);
-        var answer = ReadAnswer.Parser.ParseFrom(response.Value);
-        return (status with { Revision = new(answer.Revision), Position = answer.Position }, answer);
-    }
-
-    private async Task<(ReadStatus Status, FollowAnswer Answer)> FollowAsync(FollowCall call, CancellationToken cancellationToken)
-    {
-        var (status, response) = await CallAsync(DoozerVerb.Follow, call, cancellationToken).ConfigureAwait(false);
-        var answer = FollowAnswer.Parser.ParseFrom(response.Value);
-        return (status with { Revision = new(answer.Revision) }, answer);
     }
 
     /// <summary>
@@ -294,7 +121,7 @@ internal sealed class TcpChannel(
         int verb, IMessage call, CancellationToken cancellationToken)
     {
         var sent = Stopwatch.GetTimestamp();
-        var first = CallAsync(verb, call, cancellationToken);
+        var first = CallOnAsync(wire, verb, call, cancellationToken);
         var isBehind = await Task.WhenAny(first, Task.Delay(HedgeDelay, cancellationToken)).ConfigureAwait(false) != first
             && (wire.HasLargeTransfer || wire.LastReceivedAt > sent);
         if (!isBehind || _side is null)
@@ -307,7 +134,7 @@ internal sealed class TcpChannel(
         try
         {
             var extraConnection = await _side.GetAsync().ConfigureAwait(false);
-            var second = CallAsync(verb, call, timeout.Token, connection: extraConnection);
+            var second = CallOnAsync(extraConnection, verb, call, timeout.Token);
             var answered = await Task.WhenAny(first, second).ConfigureAwait(false);
             (answered == first ? second : first).Abandon();
             return await answered.ConfigureAwait(false);
@@ -320,8 +147,8 @@ internal sealed class TcpChannel(
         }
     }
 
-    private Task<(ReadStatus Status, Response Response)> CallAsync(
-        int verb, IMessage call, CancellationToken cancellationToken, string? author = null, WireConnection? connection = null)
+    private Task<(ReadStatus Status, Response Response)> CallOnAsync(
+        WireConnection connection, int verb, IMessage call, CancellationToken cancellationToken, string? author = null)
     {
         var request = new Request { Verb = verb, Value = call.ToByteString() };
         if (author is not null)
@@ -329,16 +156,15 @@ internal sealed class TcpChannel(
             request.Author = author;
         }
 
-        return SendAsync(request, connection ?? wire, cancellationToken);
+        return SendAsync(request, connection, cancellationToken);
     }
 
     private async Task<(ReadStatus Status, Response Response)> SendAsync(
         Request request, WireConnection connection, CancellationToken cancellationToken)
     {
-        if (request.Value.Length + FrameOverheadBytes > route.FrameBytes)
+        if (request.Value.Length + FrameOverheadBytes > _frameBytes)
         {
-            return (new(DoozerErrorCode.LimitExceeded, $"the request takes {request.Value.Length} bytes; at most "
-                + $"{route.FrameBytes} are allowed on this port", default, 0), new());
+            return (new(DoozerErrorCode.LimitExceeded, DescribeExcess(request), default, 0), new());
         }
 
         try
@@ -353,4 +179,9 @@ internal sealed class TcpChannel(
             throw new NotSentException(exception.Message, exception);
         }
     }
+
+    private string DescribeExcess(Request request) => request.Verb == DoozerVerb.Transaction
+        ? $"the transaction takes {request.Value.Length + FrameOverheadBytes} bytes with its paths and conditions; at most "
+            + $"{_frameBytes} are allowed on this port; nothing was changed"
+        : $"the request takes {request.Value.Length} bytes; at most {_frameBytes} are allowed on this port";
 }
