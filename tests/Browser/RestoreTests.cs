@@ -118,7 +118,9 @@ public sealed class RestoreTests(Browser browser, SharedWritableNode node)
         await page.Locator(".version").Nth(1).ClickAsync();
         await Expect(difference).ToHaveTextAsync(["ten", "twenty"]);
         await page.ShowOnAPhoneAsync("history");
-        Assert.True(await page.Locator(".version .preview").First.EvaluateAsync<bool>("value => value.clientWidth > 200"));
+
+        // A reload replaces the rows, so the page must find and measure one in a single step.
+        await page.UntilAsync("() => document.querySelector('.version .preview').clientWidth > 200");
 
         await page.RouteAsync("**/api/history?*", route => route.AbortAsync(), new() { Times = 1 });
         await page.NavigateAsync("/history/compared/b");
