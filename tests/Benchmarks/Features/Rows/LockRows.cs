@@ -37,6 +37,9 @@ internal static class LockRows
         Row.Of("locks: set of locks", Library, 10, async t =>
         {
             var held = await t.Doozer.TryAcquireLocksAsync(t.Keys.Select((_, i) => NameOf(t, i)), TestTimes.Hang);
+
+            // A lock is monitored after 0.1 s. Without this time of work, only the larger set would pay for that.
+            await Task.Delay(TimeSpan.FromSeconds(0.3));
             await t.EachAsync(i => held![i].DisposeAsync().AsTask());
         }),
         Row.Of("locks: DistributedLock provider", Client, Locks, t => t.EachAsync(async i =>
