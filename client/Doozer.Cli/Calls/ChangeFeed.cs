@@ -1,10 +1,13 @@
-using Google.Protobuf;
-using Orleans.Doozer.Protocol;
+using Orleans.Doozer;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Calls;
 
-/// <summary>Follows the changes of a glob with long polls. It leaves a partitioned node, and fails if no other serves.</summary>
+/// <summary>
+/// Follows the changes of a glob with the client's long poll. The client's own watch would outlast any outage, whereas a command
+/// leaves a partitioned node, and fails if no other serves.
+/// </summary>
 /// <param name="session">The session.</param>
 /// <param name="glob">The files to follow.</param>
 /// <param name="next">The first revision to report.</param>
@@ -17,7 +20,7 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
     /// <summary>Waits for the next changes, and returns at least one.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <param name="limit">The number of changes to ask for.</param>
-    internal async Task<IReadOnlyList<FileChange>> ReadAsync(CancellationToken cancellationToken, int limit = MaxChangesPerPoll)
+    internal async Task<DoozerEvent[]> ReadAsync(CancellationToken cancellationToken, int limit = MaxChangesPerPoll)
     {
         while (true)
         {
@@ -35,7 +38,7 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
     /// Returns the changes that a wait has missed when its timeout expires. Only a quorum can confirm that there are none.
     /// </summary>
     /// <exception cref="CommandException">No quorum answers promptly.</exception>
-    internal async Task<IReadOnlyList<FileChange>> CatchUpAsync(TimeProvider time, int limit = MaxChangesPerPoll)
+    internal async Task<DoozerEvent[]> CatchUpAsync(TimeProvider time, int limit = MaxChangesPerPoll)
     {
         using var deadline = new CancellationTokenSource(CatchUpTimeout, time);
         try
@@ -56,17 +59,10 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
         }
     }
 
-    private async Task<IReadOnlyList<FileChange>> PollAsync(TimeSpan wait, int limit, CancellationToken cancellationToken)
+    private async Task<DoozerEvent[]> PollAsync(TimeSpan wait, int limit, CancellationToken cancellationToken)
     {
-        var call = new FollowCall
-        {
-            Alone = new() { Glob = glob, From = next },
-            WaitMs = (int)wait.TotalMilliseconds,
-            Limit = limit,
-        };
-        var request = new Request { Verb = DoozerVerb.Follow, Rev = next, Value = call.ToByteString() };
-        FollowAnswer answer = FollowAnswer.Parser.ParseFrom((await session.ReadAsync(request, cancellationToken)).Value);
-        next = answer.Next;
-        return answer.Changes;
+        WatchReply page = await session.Channel.Wait(new(glob, new(next), wait, limit), cancellationToken);
+        next = page.Next.Value;
+        return page.Events;
     }
 }

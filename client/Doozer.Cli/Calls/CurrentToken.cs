@@ -1,5 +1,4 @@
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
@@ -17,8 +16,8 @@ internal sealed class CurrentToken(Session session, CliConsole console)
     {
         foreach (string path in token is null ? [] : AccessEntry.PathsOf(token.Name))
         {
-            Response file = await session.GetAsync(path, cancellationToken);
-            if (AccessEntry.Parse(file.Value.ToStringUtf8()) is { } entry && entry.Key == token!.Key)
+            DoozerEntry? file = await session.Client.GetAsync(path, default, cancellationToken);
+            if (file is not null && AccessEntry.Parse(file.Text) is { } entry && entry.Key == token!.Key)
             {
                 return (token.Name, entry);
             }

@@ -5,8 +5,8 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Calls;
 
 /// <summary>
-/// Sends protocol requests that <see cref="IDoozer"/> cannot express, such as STATUS, SNAPSHOT and HISTORY. A node's error is
-/// returned as a response. Because a raw request may wait indefinitely, the timeout limits an outage and not the call.
+/// Sends a session's requests, including those of its client, and handles outages as a command must. A node's error is returned
+/// as a response. Because a request may wait indefinitely, the timeout limits an outage and not the call.
 /// </summary>
 internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTimeout, TimeProvider time) : IDisposable
 {
@@ -43,13 +43,13 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
     /// <summary>Connects, and returns the node's response to a recent STATUS.</summary>
     internal Task<Response> GetStatusAsync(CancellationToken cancellationToken) => CallAsync(RecentStatus, cancellationToken);
 
+    internal static bool IsWrite(Request request) => request.Verb == DoozerVerb.Transaction || IsUnsafeToRepeat(request);
+
     /// <inheritdoc/>
     public void Dispose() => reconnecting.Dispose();
 
     /// <summary>Only a transaction has an id with which the store detects a repetition.</summary>
     private static bool IsUnsafeToRepeat(Request sent) => sent.Verb is DoozerVerb.Set or DoozerVerb.Delete or DoozerVerb.Nop;
-
-    private static bool IsWrite(Request request) => request.Verb == DoozerVerb.Transaction || IsUnsafeToRepeat(request);
 
     private void Fail(string tried) => (outage ??= new(new(time, outageTimeout, connection.State.Progress))).Tried = tried;
 

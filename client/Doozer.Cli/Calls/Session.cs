@@ -1,5 +1,4 @@
 using System.Globalization;
-using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -7,22 +6,17 @@ using Orleans.Doozer.Protocol.Wire;
 namespace Doozer.Cli.Calls;
 
 /// <summary>
-/// The requests of one command. Listings use the .NET client. A single request is sent as it is, because the client would retry
-/// for its whole timeout what a command reports at once, such as a missing quorum.
+/// The requests of one command. Files are read and written with <see cref="Client"/>. The other members send the verbs that the
+/// client lacks.
 /// </summary>
 internal sealed class Session : IDisposable
 {
     /// <summary>The nodes' default limit for the size of a value, in bytes.</summary>
     internal const int DefaultMaxValueBytes = 1 << 20;
 
-    private const int MaxRatePauseMs = 5000;
-
-    // At the lowest rate, a full transaction delays the next one by 128 s.
-    private static readonly TimeSpan MaxRateWait = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
     private readonly RawCaller caller;
-    private ClientReads? _reads;
 
     /// <summary>Creates a session. It connects with its first request.</summary>
     /// <param name="uri">The cluster.</param>
@@ -36,14 +30,17 @@ internal sealed class Session : IDisposable
         Connection = new(uri, console);
         caller = new RawCaller(Connection, OutageTimeout, console.Time);
         Quorum = new(caller, OutageTimeout, console.Time);
+        Channel = new(this, console);
     }
 
     internal CommandConnection Connection { get; }
 
     internal QuorumCheck Quorum { get; }
 
-    /// <summary>Gets the reads of the .NET client. A request of the session must have opened the connection.</summary>
-    internal ClientReads Reads => _reads ??= new(Connection, OutageTimeout);
+    internal SessionChannel Channel { get; }
+
+    /// <summary>Gets the .NET client, which throws a <see cref="CommandException"/> for every failure.</summary>
+    internal IDoozer Client => Channel.Client;
 
     /// <summary>Gets or sets the name that the store records with this session's writes.</summary>
     internal string Author { get; set; } = StampText.CurrentAuthor;
@@ -83,6 +80,11 @@ internal sealed class Session : IDisposable
     /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>
     internal async Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
     {
+        if (RawCaller.IsWrite(request))
+        {
+            request.Author = Author;
+        }
+
         Task<Response> call = caller.CallAsync(request, cancellationToken);
         while (WaitsForRevision(request) && !call.IsCompleted)
         {
@@ -97,125 +99,36 @@ internal sealed class Session : IDisposable
         return await call;
     }
 
-    /// <summary>Reads a file. A missing one is empty, and has the revision 0.</summary>
-    internal Task<Response> GetAsync(string path, CancellationToken cancellationToken, long revision = DoozerRevision.Current) =>
-        ReadAsync(CreateRead(DoozerVerb.Get, path, revision), cancellationToken);
+    /// <summary>Sends a write of the original protocol. It is not repeated after a lost connection.</summary>
+    internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken) =>
+        ReadAsync(request, cancellationToken, expected: -1);
 
-    /// <summary>Reads the metadata of a path.</summary>
-    internal Task<Response> StatAsync(string path, CancellationToken cancellationToken, long revision = DoozerRevision.Current) =>
-        ReadAsync(CreateRead(DoozerVerb.Stat, path, revision), cancellationToken);
+    /// <summary>Returns the read at a revision. As in the original Doozer, a revision of 0 or less means 1.</summary>
+    internal static DoozerRead At(long revision) => DoozerRead.At(new(Math.Max(revision, 1)));
 
-    /// <summary>Lists the files that match a glob at the current revision.</summary>
-    internal async Task<List<DoozerEntry>> ListAsync(string glob, CancellationToken cancellationToken)
-    {
-        long revision = await GetRevisionAsync(cancellationToken);
-        return await Reads.WalkAsync(glob, revision, cancellationToken).ToListAsync(cancellationToken);
-    }
+    /// <summary>Returns the store's current revision.</summary>
+    internal async Task<long> GetRevisionAsync(CancellationToken cancellationToken) =>
+        (await Client.RevisionAsync(default, cancellationToken)).Value;
 
-    /// <summary>Sends a write under the author's name. Only a transaction is repeated after a lost connection.</summary>
-    internal Task<Response> WriteAsync(Request request, CancellationToken cancellationToken)
-    {
-        request.Author = Author;
-        return ReadAsync(request, cancellationToken, expected: -1);
-    }
-
-    /// <summary>Commits a transaction, and fetches the values that its response omitted.</summary>
-    /// <remarks>
-    /// See <see cref="TryCommitAsync"/>. <paramref name="feature"/> is the feature to name if the node is too old.
-    /// </remarks>
-    internal async Task<TransactionAnswer> CommitAsync(
-        TransactionCall call, string? path, CancellationToken cancellationToken, string feature = "transactions")
-    {
-        TransactionAnswer answer = await TryCommitAsync(call, path, cancellationToken) ?? throw TooOld(feature);
-        var omitted = call.Reads.Zip(answer.Found).Where(read => read.Second is { Rev: > 0, HasValue: false });
-        foreach ((string read, TransactionFound found) in omitted)
-        {
-            // The node omits values that would make the response too large, so they are read separately.
-            found.Value = (await GetAsync(read, cancellationToken, answer.Revision)).Value;
-        }
-
-        return answer;
-    }
-
-    /// <summary>Commits a transaction exactly once, even if it is resent after a lost connection.</summary>
-    /// <remarks>
-    /// <paramref name="path"/> is the file to name in errors, or null if there are several. After a cancellation, the outcome
-    /// is unknown.
-    /// </remarks>
-    /// <returns>The result, or null if the node is too old to support transactions.</returns>
-    internal async Task<TransactionAnswer?> TryCommitAsync(
-        TransactionCall call, string? path, CancellationToken cancellationToken)
-    {
-        long started = console.Time.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await TryCommitOnceAsync(call, path, cancellationToken);
-            }
-            catch (ServerErrorException rejection)
-                when (rejection.RetryAfterMs > 0 && console.Time.GetElapsedTime(started) < MaxRateWait)
-            {
-                // An operator may raise the rate meanwhile, so a long wait is split.
-                TimeSpan pause = RetrySchedule.Default.Spread(Math.Min(rejection.RetryAfterMs, MaxRatePauseMs));
-                await Task.Delay(pause, console.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (cancellationToken.IsCancellationRequested)
-                {
-                    // The rejection explains the wait, and a timeout would not.
-                    throw;
-                }
-            }
-        }
-    }
-
-    private async Task<TransactionAnswer?> TryCommitOnceAsync(
-        TransactionCall call, string? path, CancellationToken cancellationToken)
+    /// <summary>Returns the metadata of a path, or null if the node refuses, for example because a token is limited.</summary>
+    internal async Task<DoozerStat?> TryStatAsync(string path, CancellationToken cancellationToken)
     {
         try
         {
-            if (await TryGetReportAsync(cancellationToken) is not { } report)
-            {
-                return null;
-            }
-
-            long bytes = call.Then.Concat(call.Otherwise).Sum(write => (long)write.Value.Length);
-            if (bytes > BytesMaxOf(report))
-            {
-                // The node would close the connection without reading the request.
-                throw new CommandException($"{DescribeLimit(bytes, BytesMaxOf(report))}; nothing was changed");
-            }
-
-            call.Id = new TransactionId
-            {
-                Client = ByteString.CopyFrom(Guid.NewGuid().ToByteArray()),
-                Since = report.AppliedSlot,
-            };
-            var request = new Request { Verb = DoozerVerb.Transaction, Value = call.ToByteString() };
-            if (path is not null)
-            {
-                request.Path = path;
-            }
-
-            TransactionAnswer answer = TransactionAnswer.Parser.ParseFrom((await WriteAsync(request, cancellationToken)).Value);
-            foreach (string unbound in answer.Unbound)
-            {
-                console.WriteWarning($"{ServerError.Printable(unbound)} was ephemeral, and this write took it from its lease; "
-                    + "it now remains until it is deleted, for example with 'doozer rm'");
-            }
-
-            return answer;
+            return await Client.StatAsync(path, default, cancellationToken);
         }
-        catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
+        catch (ServerErrorException)
         {
             return null;
         }
     }
 
-    /// <summary>Returns the store's current revision.</summary>
-    internal async Task<long> GetRevisionAsync(CancellationToken cancellationToken)
+    /// <summary>Lists the files that match a glob at the current revision.</summary>
+    internal async Task<List<DoozerEntry>> ListAsync(string glob, CancellationToken cancellationToken)
     {
-        Response response = await ReadAsync(new Request { Verb = DoozerVerb.Revision }, cancellationToken);
-        return response.HasRev ? response.Rev : throw new CommandException("the node's answer has no revision");
+        // The original doozerd answers a walk without a revision from several revisions.
+        long revision = await GetRevisionAsync(cancellationToken);
+        return await Client.WalkAsync(glob, At(revision), cancellationToken).ToListAsync(cancellationToken);
     }
 
     /// <summary>Returns a recent report of the connected node, or null if the node lacks STATUS and thus transactions.</summary>
@@ -241,6 +154,9 @@ internal sealed class Session : IDisposable
     internal async Task<int> GetBytesMaxAsync(CancellationToken cancellationToken) =>
         BytesMaxOf(await TryGetReportAsync(cancellationToken) ?? new());
 
+    /// <summary>Returns the size limit that a report states, or the default.</summary>
+    internal static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
+
     /// <summary>Formats the error message for values that exceed the size limit.</summary>
     internal static string DescribeLimit(long bytes, int bytesMax) => string.Create(
         CultureInfo.InvariantCulture,
@@ -249,7 +165,6 @@ internal sealed class Session : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _reads?.Dispose();
         Connection.Dispose();
         caller.Dispose();
     }
@@ -261,17 +176,4 @@ internal sealed class Session : IDisposable
     /// <summary>Determines whether the node holds a read until it has a later revision. A long poll ends on its own.</summary>
     private bool WaitsForRevision(Request request) =>
         request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete) && request.Rev > Connection.NewestRevision;
-
-    private static Request CreateRead(int verb, string path, long revision)
-    {
-        var request = new Request { Verb = verb, Path = path };
-        if (revision != DoozerRevision.Current)
-        {
-            request.Rev = revision;
-        }
-
-        return request;
-    }
-
-    private static int BytesMaxOf(StatusReport report) => report.HasMaxValueBytes ? report.MaxValueBytes : DefaultMaxValueBytes;
 }

@@ -1,6 +1,4 @@
-using System.Text;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
@@ -78,7 +76,7 @@ internal sealed class SessionFactory(CliConsole console)
         var addresses = new List<ServerAddress>();
         try
         {
-            foreach (string entry in await session.Reads.ListAsync(directory, revision, cancellationToken))
+            foreach (string entry in await session.Client.ListAsync(directory, Session.At(revision), cancellationToken))
             {
                 addresses.Add(await ReadAddressAsync(session, $"{directory}/{entry}", revision, cancellationToken));
             }
@@ -96,9 +94,8 @@ internal sealed class SessionFactory(CliConsole console)
     private static async Task<ServerAddress> ReadAddressAsync(
         Session session, string path, long revision, CancellationToken cancellationToken)
     {
-        Response response = await session.GetAsync(path, cancellationToken, revision);
-        string text = Encoding.UTF8.GetString(response.Value.Span);
-        return ServerAddress.TryParse(text, out ServerAddress address)
+        DoozerEntry? file = await session.Client.GetAsync(path, Session.At(revision), cancellationToken);
+        return ServerAddress.TryParse(file?.Text ?? "", out ServerAddress address)
             ? address
             : throw new CommandException($"the file {path} of the boot cluster contains no valid address");
     }

@@ -21,7 +21,7 @@ internal static class StampText
         ? Unknown
         : DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    internal static string Author(string author) => author.Length == 0 ? Unknown : author;
+    internal static string Author(string? author) => string.IsNullOrEmpty(author) ? Unknown : author;
 
     private static string ReadUserName()
     {

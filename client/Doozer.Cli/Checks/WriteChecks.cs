@@ -142,7 +142,8 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
     {
         try
         {
-            return (await session.GetAsync(path, cancellationToken)).Value;
+            DoozerEntry? file = await session.Client.GetAsync(path, default, cancellationToken);
+            return UnsafeByteOperations.UnsafeWrap(file?.Value ?? default);
         }
         catch (ServerErrorException exception) when (exception.IsFinal || exception.Code
             is ServerError.IsDirectory or ServerError.NotDirectory or ServerError.NoEntry or ServerError.BadPath)
@@ -189,9 +190,24 @@ internal sealed class WriteChecks(Session session, ValueCodec codec, Mistakes mi
     private async Task SearchAsync(
         string glob, SpellingSearch search, int pageFiles, Action<string, ByteString> visit, CancellationToken cancellationToken)
     {
-        List<DoozerEntry> files = await FileList.ReadAsync(
-            session.SendAsync, glob, revision: null, pageFiles, search.ContinueAfter, cancellationToken);
-        files.ForEach(file => visit(file.Path, UnsafeByteOperations.UnsafeWrap(file.Value)));
+        DoozerRead read = DoozerRead.Linearizable;
+        string? after = null;
+        while (true)
+        {
+            DoozerPage page = await session.Client.ReadPageAsync(glob, after, pageFiles, read, cancellationToken);
+            foreach (DoozerEntry file in page.Entries)
+            {
+                visit(file.Path, UnsafeByteOperations.UnsafeWrap(file.Value));
+            }
+
+            if (!page.HasMore)
+            {
+                return;
+            }
+
+            read = DoozerRead.At(page.Revision);
+            after = search.ContinueAfter(page.Entries[^1].Path);
+        }
     }
 
     private async Task VisitAsync(string glob, Action<string, ByteString> visit, CancellationToken cancellationToken)

@@ -1,26 +1,24 @@
 using Doozer.Cli.Calls;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;
 
 /// <summary>Reads the membership files. A read at a revision that the node has needs no quorum.</summary>
-/// <param name="sendAsync">Sends a request, and returns a server error as a response.</param>
-internal sealed class ControlReader(Func<Request, CancellationToken, Task<Response>> sendAsync)
+internal sealed class ControlReader(IDoozer doozer)
 {
     internal async Task<MemberFiles> ReadAsync(long revision, CancellationToken cancellationToken)
     {
-        List<DoozerEntry> nodes = await FileList.ReadAsync(sendAsync, MemberFiles.NodesGlob, revision, cancellationToken);
-        IReadOnlyList<VoteSlot> slots = await ReadSlotsAsync(revision, cancellationToken);
-        return new MemberFiles(revision, slots, MemberFiles.ReadNodes(nodes.Select(Describe)));
+        List<ControlFile> nodes = await ListAsync(MemberFiles.NodesGlob, Session.At(revision), cancellationToken);
+        IReadOnlyList<VoteSlot> slots = await ReadSlotsAsync(Session.At(revision), cancellationToken);
+        return new MemberFiles(revision, slots, MemberFiles.ReadNodes(nodes));
     }
 
-    /// <summary>Reads only the voter slots. If the revision is null, the read is linearizable.</summary>
-    internal async Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(long? revision, CancellationToken cancellationToken)
-    {
-        List<DoozerEntry> slots = await FileList.ReadAsync(sendAsync, MemberFiles.SlotsGlob, revision, cancellationToken);
-        return MemberFiles.ReadSlots(slots.Select(Describe));
-    }
+    /// <summary>Reads only the voter slots.</summary>
+    internal async Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(DoozerRead read, CancellationToken cancellationToken) =>
+        MemberFiles.ReadSlots(await ListAsync(MemberFiles.SlotsGlob, read, cancellationToken));
 
-    private static ControlFile Describe(DoozerEntry file) => new(file.Path, file.Text, file.Revision.Value);
+    private ValueTask<List<ControlFile>> ListAsync(string glob, DoozerRead read, CancellationToken cancellationToken) =>
+        doozer.WalkAsync(glob, read, cancellationToken)
+            .Select(file => new ControlFile(file.Path, file.Text, file.Revision.Value))
+            .ToListAsync(cancellationToken);
 }

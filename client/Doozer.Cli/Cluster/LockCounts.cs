@@ -1,7 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Cluster;
 
@@ -9,15 +8,14 @@ namespace Doozer.Cli.Cluster;
 internal sealed record LockCounts(int Leases, int Locks, int Waiting)
 {
     /// <summary>Counts them at a revision that the node has, which needs no quorum.</summary>
-    /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
-    internal static async Task<LockCounts> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> sendAsync, long revision, CancellationToken cancellationToken)
+    internal static async Task<LockCounts> ReadAsync(IDoozer doozer, long revision, CancellationToken cancellationToken)
     {
         List<DoozerEntry> leases = await ListAsync($"{LeaseId.Directory}/*");
         IReadOnlyList<LockEntry> entries = await LockList.ReadAsync(ListAsync);
         int locks = entries.Select(entry => string.Join('/', entry.Path.Split('/').Take(3))).Distinct().Count();
         return new LockCounts(leases.Count, locks, entries.Count(entry => entry.State == LockList.Waits));
 
-        Task<List<DoozerEntry>> ListAsync(string glob) => FileList.ReadAsync(sendAsync, glob, revision, cancellationToken);
+        Task<List<DoozerEntry>> ListAsync(string glob) =>
+            doozer.WalkAsync(glob, Session.At(revision), cancellationToken).ToListAsync(cancellationToken).AsTask();
     }
 }

@@ -63,7 +63,7 @@ internal sealed class MemberWriter(Session session)
 
     /// <summary>Reads the slots with a linearizable read.</summary>
     private Task<IReadOnlyList<VoteSlot>> ReadSlotsAsync(CancellationToken cancellationToken) =>
-        new ControlReader(session.SendAsync).ReadSlotsAsync(revision: null, cancellationToken);
+        new ControlReader(session.Client).ReadSlotsAsync(read: default, cancellationToken);
 
     private static VoteSlot? HeldBy(MemberChange change, IReadOnlyList<VoteSlot> slots) =>
         slots.FirstOrDefault(slot => slot.Holder == change.Node.Id);

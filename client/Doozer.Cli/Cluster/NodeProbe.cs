@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net.Sockets;
+using Doozer.Cli.Calls;
 using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
@@ -28,6 +30,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
 
     /// <summary>The outcome of the last query, as plain data.</summary>
     internal NodeAnswer Answer => new(address, Report, Reason) { IsRefusal = Rejection is not null };
+
+    private IDoozer Client => field ??= new CommandChannel(SendAsync).Client;
 
     /// <summary>
     /// Queries the node's status, reusing the previous connection if it is open. A failure of the node is recorded in
@@ -66,15 +70,15 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
 
     /// <summary>Reads the membership files. The node must have just responded, and must have the revision.</summary>
     internal Task<MemberFiles> ReadControlFilesAsync(long revision, CancellationToken cancellationToken) =>
-        new ControlReader(SendAsync).ReadAsync(revision, cancellationToken);
+        new ControlReader(Client).ReadAsync(revision, cancellationToken);
 
     /// <summary>Counts leases and locks. The node must have just responded, and must have the revision.</summary>
     internal Task<LockCounts> CountLocksAsync(long revision, CancellationToken cancellationToken) =>
-        LockCounts.ReadAsync(SendAsync, revision, cancellationToken);
+        LockCounts.ReadAsync(Client, revision, cancellationToken);
 
     /// <summary>Reads the totals of the stream providers. The node must have just responded.</summary>
     internal Task<List<StreamBacklog>> ReadStreamsAsync(string store, CancellationToken cancellationToken) =>
-        StreamBacklog.ReadAsync(SendAsync, store, Report!.Revision, time.GetUtcNow(), cancellationToken);
+        StreamBacklog.ReadAsync(Client, store, Report!.Revision, time.GetUtcNow(), cancellationToken);
 
     /// <inheritdoc/>
     public async Task<bool> ReachesQuorumAsync(CancellationToken cancellationToken)
@@ -103,7 +107,8 @@ internal sealed class NodeProbe(DoozerUri uri, ServerAddress address, TimeSpan t
     private Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
     {
         WireConnection asked = connection ?? throw new InvalidOperationException("the node has not answered");
-        return WithTimeoutAsync(deadline => asked.CallAsync(request, deadline), cancellationToken);
+        var node = new CompatibleConnection(asked, time, static (_, _) => { });
+        return WithTimeoutAsync(deadline => node.CallAsync(request, Timeout.InfiniteTimeSpan, deadline), cancellationToken);
     }
 
     private async Task<Response> ConnectAndQueryAsync(CancellationToken cancellationToken)

@@ -1,6 +1,5 @@
-using Google.Protobuf;
+using Doozer.Cli.Calls;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Cluster;
@@ -27,12 +26,10 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
         totals.Problem is { } problem ? $"provider {files.Root[(OrleansFiles.Streams.Length + 1)..]}: {problem}" : null;
 
     /// <summary>Reads the providers that the caller may see at a revision that the node has, which needs no quorum.</summary>
-    /// <remarks><paramref name="sendAsync"/> sends a request, and returns a server error as a response.</remarks>
     internal static async Task<List<StreamBacklog>> ReadAsync(
-        Func<Request, CancellationToken, Task<Response>> sendAsync, string store, long revision, DateTimeOffset now,
-        CancellationToken cancellationToken)
+        IDoozer doozer, string store, long revision, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var directories = new Directories(sendAsync, revision);
+        var directories = new Directories(doozer, Session.At(revision));
         List<StreamBacklog> providers = [];
         foreach (string service in await directories.ListAsync(OrleansFiles.Streams, cancellationToken))
         {
@@ -47,54 +44,38 @@ internal sealed class StreamBacklog(string store, StreamFiles files, StreamTotal
         return providers;
     }
 
-    private sealed class Directories(Func<Request, CancellationToken, Task<Response>> sendAsync, long revision)
-        : IStreamDirectories
+    private sealed class Directories(IDoozer doozer, DoozerRead read) : IStreamDirectories
     {
         public async Task<int> CountAsync(string directory, CancellationToken cancellationToken)
         {
-            ReadAnswer stat = await ReadAsync(new() { Kind = ReadKind.Stat, Path = directory }, cancellationToken);
-            return stat.Rev == DoozerRevision.Directory ? stat.Len : 0;
+            DoozerStat stat = await OrDefaultAsync(doozer.StatAsync(directory, read, cancellationToken));
+            return stat.IsDirectory ? stat.Length : 0;
         }
 
         public async Task<DateTimeOffset?> FindFirstTimeAsync(string directory, CancellationToken cancellationToken)
         {
-            var call = new ReadCall { Kind = ReadKind.Files, Path = $"{directory}/*", Limit = 1 };
-            ReadAnswer page = await ReadAsync(call, cancellationToken);
-            return page.Files.Count > 0 ? StoreTime.FromMs(page.Files[0].TimeMs) : null;
+            DoozerPage? page = await OrDefaultAsync(doozer.ReadPageAsync($"{directory}/*", null, 1, read, cancellationToken));
+            return page?.Entries is [var first, ..] ? first.Time : null;
         }
 
-        internal async Task<List<string>> ListAsync(string directory, CancellationToken cancellationToken)
+        internal async Task<IEnumerable<string>> ListAsync(string directory, CancellationToken cancellationToken)
         {
-            List<string> paths = [];
-            var call = new ReadCall { Kind = ReadKind.Names, Path = directory };
-            while (true)
-            {
-                ReadAnswer page = await ReadAsync(call, cancellationToken);
-                paths.AddRange(page.Names.Select(name => $"{directory}/{name}"));
-                if (!page.More || page.Names.Count == 0)
-                {
-                    return paths;
-                }
+            IReadOnlyList<string> names = await OrDefaultAsync(doozer.ListAsync(directory, read, cancellationToken)) ?? [];
+            return names.Select(name => $"{directory}/{name}");
+        }
 
-                call.After = page.Names[^1];
+        private static async Task<T?> OrDefaultAsync<T>(Task<T> reading)
+        {
+            try
+            {
+                return await reading;
             }
-        }
-
-        private async Task<ReadAnswer> ReadAsync(ReadCall call, CancellationToken cancellationToken)
-        {
-            call.Consistency = (int)ReadConsistency.At;
-            call.Revision = revision;
-            var request = new Request { Verb = DoozerVerb.Read, Rev = revision, Value = call.ToByteString() };
-            Response response = await sendAsync(request, cancellationToken);
-
-            // A token that may only operate the cluster sees no streams, and a node without READ has none.
-            return TcpMessages.ToStatus(response).Error switch
+            catch (ServerErrorException error)
+                when (error.IsFinal || error.Code is ServerError.NoEntry or ServerError.NotDirectory or ServerError.UnknownVerb)
             {
-                DoozerErrorCode.None => ReadAnswer.Parser.ParseFrom(response.Value),
-                DoozerErrorCode.NoEntry or DoozerErrorCode.NotDirectory or DoozerErrorCode.AccessDenied
-                    or DoozerErrorCode.UnknownVerb => new(),
-                _ => throw ServerError.From(request, response),
-            };
+                // A token that may only operate the cluster sees no streams.
+                return default;
+            }
         }
     }
 }

@@ -1,7 +1,6 @@
 using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.CommandLine;
@@ -73,6 +72,10 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
         return uri with { Store = Options.Store };
     }
 
+    /// <summary>Gets the consistency of a single read: at the revision given with -r, or linearizable.</summary>
+    internal DoozerRead Read =>
+        Options.Revision == DoozerRevision.Current ? DoozerRead.Linearizable : DoozerRead.At(new(Options.Revision));
+
     /// <summary>Returns the revision to read at: the one given with -r, or the store's current one.</summary>
     internal async Task<long> GetRevisionAsync(Session session, CancellationToken cancellationToken) =>
         Options.Revision == DoozerRevision.Current ? await session.GetRevisionAsync(cancellationToken) : Options.Revision;
@@ -87,18 +90,11 @@ internal sealed record VerbContext(IReadOnlyList<string> Arguments, OptionValues
             return null;
         }
 
-        try
-        {
-            Response found = await session.StatAsync(Path, cancellationToken);
-            return found.Rev == DoozerRevision.Directory
-                ? $"{Path} is a directory; for the files in it write '{Path.TrimEnd('/')}/**'"
-                : null;
-        }
-        catch (ServerErrorException)
-        {
-            // The command's own request gets the same error, or a more specific one.
-            return null;
-        }
+        // If the node refuses, the command's own request gets the same error, or a more specific one.
+        DoozerStat? found = await session.TryStatAsync(Path, cancellationToken);
+        return found is { IsDirectory: true }
+            ? $"{Path} is a directory; for the files in it write '{Path.TrimEnd('/')}/**'"
+            : null;
     }
 
     /// <summary>Validates the argument of a command that takes a directory, and drops a trailing slash.</summary>

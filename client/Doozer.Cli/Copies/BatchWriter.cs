@@ -2,7 +2,6 @@ using System.Text;
 using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
@@ -47,10 +46,10 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
                 console.WriteError($"wrote {written} of {files.Count} files");
             }
 
-            TransactionCall call = NextBatch(files, written);
+            DoozerTransaction transaction = NextBatch(files, written);
             try
             {
-                if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+                if (!(await session.Client.CommitAsync(transaction, null, cancellationToken)).Succeeded)
                 {
                     throw new ExitException(
                         "one of the files was created or modified concurrently; run the command again, "
@@ -58,7 +57,7 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
                         ExitCode.RevisionMismatch);
                 }
 
-                written += call.Then.Count;
+                written += transaction.Then.Length;
             }
             catch (CommandException exception) when (exception is not OutcomeUnknownException)
             {
@@ -94,10 +93,10 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
     {
         for (int next = 0; next < files.Count;)
         {
-            TransactionCall call = NextBatch(files, next);
-            List<TreeEdit> batch = files.GetRange(next, call.Then.Count);
+            DoozerTransaction transaction = NextBatch(files, next);
+            List<TreeEdit> batch = files.GetRange(next, transaction.Then.Length);
             next += batch.Count;
-            if (await TryRewriteAsync(call, cancellationToken))
+            if (await TryRewriteAsync(transaction, cancellationToken))
             {
                 Rewritten += batch.Count;
             }
@@ -111,11 +110,11 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
     }
 
     /// <summary>Returns false if a file has changed or expired since it was read.</summary>
-    private async Task<bool> TryRewriteAsync(TransactionCall call, CancellationToken cancellationToken)
+    private async Task<bool> TryRewriteAsync(DoozerTransaction transaction, CancellationToken cancellationToken)
     {
         try
         {
-            return (await session.CommitAsync(call, null, cancellationToken)).Succeeded;
+            return (await session.Client.CommitAsync(transaction, null, cancellationToken)).Succeeded;
         }
         catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.LeaseEnded)
         {
@@ -123,34 +122,30 @@ internal sealed class BatchWriter(Session session, int bytesMax, CliConsole cons
         }
     }
 
-    private TransactionCall NextBatch(IReadOnlyList<TreeEdit> files, int first)
+    private DoozerTransaction NextBatch(IReadOnlyList<TreeEdit> files, int first)
     {
-        var call = new TransactionCall();
+        List<DoozerCompare> conditions = [];
+        List<DoozerWrite> writes = [];
         long bytes = 0;
         foreach (TreeEdit file in files.Skip(first))
         {
             // Long paths exceed the room that a frame has beyond the value limit. A compare repeats the path.
             int parts = file.Revision is null ? 1 : 2;
             bytes += (file.Value?.Length ?? 0) + (Encoding.UTF8.GetByteCount(file.Path) * parts);
-            bool isFull = bytes > bytesMax || call.Compares.Count + call.Then.Count + parts > DoozerTransaction.MaxParts;
-            if (isFull && call.Then.Count > 0)
+            bool isFull = bytes > bytesMax || conditions.Count + writes.Count + parts > DoozerTransaction.MaxParts;
+            if (isFull && writes.Count > 0)
             {
                 break;
             }
 
             WriteKind kind = file.Value is null ? WriteKind.Delete : WriteKind.Set;
-            call.Then.Add(new TransactionWrite { Kind = (int)kind, Path = file.Path, Value = file.Value ?? ByteString.Empty });
-            if (file.Deadline != 0)
-            {
-                call.Then[^1].Lease = file.Deadline;
-            }
-
+            writes.Add(new(kind, file.Path, file.Value?.Memory ?? default, new(file.Deadline)));
             if (file.Revision is { } revision)
             {
-                call.Compares.Add(new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = revision });
+                conditions.Add(new(file.Path, CompareKind.At, new(revision)));
             }
         }
 
-        return call;
+        return new([.. conditions], [.. writes], []);
     }
 }

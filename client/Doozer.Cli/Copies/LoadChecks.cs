@@ -1,6 +1,5 @@
 using Doozer.Cli.Calls;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Copies;
@@ -19,7 +18,7 @@ internal static class LoadChecks
         try
         {
             // Unlike a plain read, a transaction's read is subject to the limit.
-            await session.CommitAsync(new TransactionCall { Reads = { longest.Path } }, null, cancellationToken);
+            await session.Client.CommitAsync(new([], [], []), [longest.Path], cancellationToken);
         }
         catch (ServerErrorException error) when (error.Code == ServerError.BadPath)
         {
@@ -46,13 +45,12 @@ internal static class LoadChecks
     private static async Task<bool> IsMissingAsync(Session session, TreeFile directory, CancellationToken cancellationToken)
     {
         // An access token may not cover the directory. If that is a file, the write fails instead.
-        var stat = new Request { Verb = DoozerVerb.Stat, Path = directory.Path };
-        Response found = await session.SendAsync(stat, cancellationToken);
-        if (found is { HasErrCode: false, Rev: > 0 })
+        DoozerStat? found = await session.TryStatAsync(directory.Path, cancellationToken);
+        if (found is { IsFile: true })
         {
             throw TreeText.Reject(directory.Line, $"it needs the directory {directory.Path}, which is a file in the cluster");
         }
 
-        return !found.HasErrCode && found.Rev == DoozerRevision.Missing;
+        return found is { Exists: false };
     }
 }

@@ -52,7 +52,7 @@ internal sealed class PermittedSearch(Session session, long revision)
 
         try
         {
-            IReadOnlyList<string> names = await session.Reads.ListAsync(directory, revision, cancellationToken);
+            IReadOnlyList<string> names = await session.Client.ListAsync(directory, Session.At(revision), cancellationToken);
             return names.Count <= NamesMax
                 ? [.. names.Select(name => $"{directory}/{name}/{rest}")]
                 : throw new CommandException($"{directory} has more than {NamesMax} entries to search; use 'doozer dump'");

@@ -1,9 +1,8 @@
+using System.Text;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
-using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 using Orleans.Doozer.Security;
 
@@ -165,7 +164,7 @@ internal sealed class AccessCommand : Verb
         AccessToken token = Create(name, cluster);
         await CheckAsync(session, rights, cancellationToken);
         var creation = new Change(AccessEntry.PathOf(name), DoozerRevision.Missing, rights with { Key = token.Key });
-        TransactionWrite[] limitWrites = limits is null ? [] : [AccessLimits.WriteOf(name, limits.Values)];
+        DoozerWrite[] limitWrites = limits is null ? [] : [AccessLimits.WriteOf(name, limits.Values)];
         if (!await TryCommitAsync(session, [creation], [.. KnownKeyWrites(token), .. limitWrites], cancellationToken))
         {
             throw new ExitException(
@@ -190,7 +189,8 @@ internal sealed class AccessCommand : Verb
         List<Change> changes = newest.Path != path
             ? [new(path, DoozerRevision.Missing, renewed)]
             : [newest with { Entry = renewed }, new(AccessEntry.PathOf(name), olderRevision, entry)];
-        return await TryCommitAsync(session, changes, KnownKeyWrites(token), cancellationToken) ? token : throw ConcurrentChange();
+        bool isRenewed = await TryCommitAsync(session, changes, KnownKeyWrites(token), cancellationToken);
+        return isRenewed ? token : throw ConcurrentChange();
     }
 
     private static AccessToken Create(string name, ClusterIdentity? cluster)
@@ -221,8 +221,8 @@ internal sealed class AccessCommand : Verb
             throw InvalidEntry(name);
         }
 
-        IEnumerable<TransactionWrite> forgotten = change is not null ? [] : files.Select(file => file.Entry?.Key).OfType<string>()
-            .Select(key => new TransactionWrite { Kind = (int)WriteKind.Delete, Path = KnownKeys.PathOf(key) })
+        IEnumerable<DoozerWrite> forgotten = change is not null ? [] : files.Select(file => file.Entry?.Key).OfType<string>()
+            .Select(key => new DoozerWrite(WriteKind.Delete, KnownKeys.PathOf(key)))
             .Append(AccessLimits.WriteOf(name, TokenLimits.None));
         List<Change> changes = files.ConvertAll(file => file with { Entry = change?.Invoke(file.Entry!) });
         if (!await TryCommitAsync(session, changes, forgotten, cancellationToken))
@@ -272,10 +272,9 @@ internal sealed class AccessCommand : Verb
         var found = new List<Change>();
         foreach (string path in AccessEntry.PathsOf(name))
         {
-            Response file = await session.GetAsync(path, cancellationToken);
-            if (file.Rev != DoozerRevision.Missing)
+            if (await session.Client.GetAsync(path, default, cancellationToken) is { } file)
             {
-                found.Add(new Change(path, file.Rev, AccessEntry.Parse(file.Value.ToStringUtf8())));
+                found.Add(new Change(path, file.Revision.Value, AccessEntry.Parse(file.Text)));
             }
         }
 
@@ -286,29 +285,27 @@ internal sealed class AccessCommand : Verb
 
     /// <summary>Writes the entries atomically; returns false if one does not have its expected revision.</summary>
     private static async Task<bool> TryCommitAsync(
-        Session session, IEnumerable<Change> changes, IEnumerable<TransactionWrite> others, CancellationToken cancellationToken)
+        Session session, IEnumerable<Change> changes, IEnumerable<DoozerWrite> others, CancellationToken cancellationToken)
     {
-        var call = new TransactionCall { Then = { others } };
+        List<DoozerCompare> conditions = [];
+        List<DoozerWrite> writes = [.. others];
         foreach (Change change in changes)
         {
-            call.Compares.Add(
-                new TransactionCompare { Path = change.Path, Kind = (int)CompareKind.At, Revision = change.Expected });
-            call.Then.Add(change.Entry is null
-                ? new TransactionWrite { Kind = (int)WriteKind.Delete, Path = change.Path }
-                : SetText(change.Path, change.Entry.ToString()));
+            conditions.Add(new(change.Path, CompareKind.At, new(change.Expected)));
+            writes.Add(change.Entry is null ? new(WriteKind.Delete, change.Path) : SetText(change.Path, change.Entry.ToString()));
         }
 
-        return (await session.CommitAsync(call, null, cancellationToken, "access tokens")).Succeeded;
+        await session.RequireTransactionsAsync("access tokens", cancellationToken);
+        return (await session.Client.CommitAsync(new([.. conditions], [.. writes], []), null, cancellationToken)).Succeeded;
     }
 
     /// <summary>
     /// Returns the write that records which secrets the token uses to authenticate the cluster; none if it relies on a CA.
     /// </summary>
-    private static TransactionWrite[] KnownKeyWrites(AccessToken token) =>
+    private static DoozerWrite[] KnownKeyWrites(AccessToken token) =>
         token.Nodes.Count == 0 ? [] : [SetText(KnownKeys.PathOf(token.Key), KnownKeys.Format(token))];
 
-    private static TransactionWrite SetText(string path, string text) =>
-        new() { Kind = (int)WriteKind.Set, Path = path, Value = ByteString.CopyFromUtf8(text) };
+    private static DoozerWrite SetText(string path, string text) => new(WriteKind.Set, path, Encoding.UTF8.GetBytes(text));
 
     private static CommandException InvalidEntry(string name) => new(
         $"{AccessEntry.PathOf(name)} is not a valid token entry, or was written by a newer version; "

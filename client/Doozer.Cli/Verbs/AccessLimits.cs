@@ -2,7 +2,6 @@ using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.Cluster;
 using Doozer.Cli.CommandLine;
-using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
@@ -13,26 +12,21 @@ namespace Doozer.Cli.Verbs;
 internal static class AccessLimits
 {
     /// <summary>Returns the write that gives a token exactly these limits.</summary>
-    internal static TransactionWrite WriteOf(string name, TokenLimits limits) => limits == TokenLimits.None
-        ? new() { Kind = (int)WriteKind.Delete, Path = TokenLimits.PathOf(name) }
-        : new() { Kind = (int)WriteKind.Set, Path = TokenLimits.PathOf(name), Value = ByteString.CopyFrom(limits.Encode()) };
+    internal static DoozerWrite WriteOf(string name, TokenLimits limits) => limits == TokenLimits.None
+        ? new(WriteKind.Delete, TokenLimits.PathOf(name))
+        : new(WriteKind.Set, TokenLimits.PathOf(name), limits.Encode());
 
     /// <summary>Changes a token's limits. Returns false if they or the token's entry changed concurrently.</summary>
     internal static async Task<bool> TryChangeAsync(
         Session session, string name, string entryPath, LimitChange change, CancellationToken cancellationToken)
     {
         string path = TokenLimits.PathOf(name);
-        Response file = await session.ReadAsync(new Request { Verb = DoozerVerb.Get, Path = path }, cancellationToken);
-        var call = new TransactionCall
-        {
-            Compares =
-            {
-                new TransactionCompare { Path = path, Kind = (int)CompareKind.At, Revision = file.Rev },
-                new TransactionCompare { Path = entryPath, Kind = (int)CompareKind.Exists },
-            },
-            Then = { WriteOf(name, change.ApplyTo(TokenLimits.Parse(file.Value.Span) ?? TokenLimits.None)) },
-        };
-        return (await session.CommitAsync(call, path, cancellationToken, "access tokens")).Succeeded;
+        DoozerEntry file = await session.Client.GetAsync(path, default, cancellationToken)
+            ?? new(path, default, Revision.Missing);
+        DoozerCompare[] conditions = [new(path, CompareKind.At, file.Revision), new(entryPath, CompareKind.Exists)];
+        DoozerWrite write = WriteOf(name, change.ApplyTo(TokenLimits.Parse(file.Value.Span) ?? TokenLimits.None));
+        await session.RequireTransactionsAsync("access tokens", cancellationToken);
+        return (await session.Client.CommitAsync(new(conditions, [write], []), null, cancellationToken)).Succeeded;
     }
 
     /// <summary>Returns the table of the tokens' usage and limits.</summary>

@@ -1,13 +1,11 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
-using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Verbs;
 
-/// <summary>One change, as <c>wait</c> and <c>watch</c> print it.</summary>
-internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind Kind, ByteString Body, long TimeMs, string Author)
+/// <summary>The format in which <c>wait</c> and <c>watch</c> print a change.</summary>
+internal static class ChangeRecord
 {
     internal const string Help = """
         In <glob>, ? matches one character of a name, * any number of characters of a
@@ -26,16 +24,18 @@ internal sealed record ChangeRecord(string Path, long Revision, DoozerEventKind 
 
         """ + StampText.Help;
 
-    internal static ChangeRecord From(FileChange change) => new(
-        change.File.Path, change.File.Rev, (DoozerEventKind)change.Kind, change.File.Value,
-        change.File.TimeMs, change.File.Author);
-
-    internal void WriteTo(OutputWriter output, bool isLong)
+    internal static void Write(OutputWriter output, DoozerEvent change, bool isLong)
     {
-        string kind = Kind == DoozerEventKind.Set ? "set" : Kind == DoozerEventKind.Delete ? "del" : "";
-        string stamp = isLong ? $" {StampText.Time(TimeMs)} {StampText.Author(Author)}" : "";
-        output.Write(string.Create(CultureInfo.InvariantCulture, $"{Path} {Revision} {kind} {Body.Length}{stamp}\n"));
-        output.Write(Body.Span);
+        string kind = change.Kind switch
+        {
+            DoozerEventKind.Set => "set",
+            DoozerEventKind.Delete => "del",
+            _ => "",
+        };
+        string stamp = isLong ? $" {StampText.Time(change.TimeMs)} {StampText.Author(change.Author)}" : "";
+        output.Write(string.Create(
+            CultureInfo.InvariantCulture, $"{change.Path} {change.Revision.Value} {kind} {change.Value.Length}{stamp}\n"));
+        output.Write(change.Value.Span);
         output.Write("\n");
     }
 }

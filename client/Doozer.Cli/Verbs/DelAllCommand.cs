@@ -5,7 +5,6 @@ using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -224,25 +223,20 @@ internal sealed class DelAllCommand : Verb
         {
             SnapshotFile[] files = [.. batch.SelectMany(deletion => deletion.Files)];
             SnapshotFile[] compared = [.. batch.SelectMany(deletion => deletion.Compared)];
-            var call = new TransactionCall
-            {
-                Compares =
-                {
-                    compared.Select(file =>
-                        new TransactionCompare { Path = file.Path, Kind = (int)CompareKind.At, Revision = file.Revision }),
-                },
-                Then = { files.Select(file => new TransactionWrite { Path = file.Path, Kind = (int)WriteKind.Delete }) },
-            };
-            TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
+            var transaction = new DoozerTransaction(
+                Array.ConvertAll(compared, file => new DoozerCompare(file.Path, CompareKind.At, new(file.Revision))),
+                Array.ConvertAll(files, file => new DoozerWrite(WriteKind.Delete, file.Path)),
+                []);
+            TransactionResult answer = await session.Client.CommitAsync(transaction, null, cancellationToken);
             if (answer.Succeeded)
             {
                 return files.Length;
             }
 
-            Response[] found = await Task.WhenAll(
-                compared.Select(file => session.StatAsync(file.Path, cancellationToken, answer.Revision)));
-            var changed = compared.Zip(found).Where(pair => pair.Second.Rev != pair.First.Revision)
-                .ToDictionary(pair => pair.First.Path, pair => pair.Second.Rev);
+            DoozerStat[] found = await Task.WhenAll(
+                compared.Select(file => session.Client.StatAsync(file.Path, DoozerRead.At(answer.Revision), cancellationToken)));
+            var changed = compared.Zip(found).Where(pair => pair.Second.Revision.Value != pair.First.Revision)
+                .ToDictionary(pair => pair.First.Path, pair => pair.Second);
             if (changed.Count == 0 || (age is null && compared.Any(IsRewritten)))
             {
                 string path = compared.FirstOrDefault(IsRewritten, files[0]).Path;
@@ -253,7 +247,7 @@ internal sealed class DelAllCommand : Verb
             age?.Rewritten += revived.Sum(deletion => deletion.Files.Length);
             batch = [.. batch.Except(revived).Select(WithoutMissing).Where(deletion => deletion.Files.Length > 0)];
 
-            bool IsRewritten(SnapshotFile file) => changed.TryGetValue(file.Path, out long now) && now != DoozerRevision.Missing;
+            bool IsRewritten(SnapshotFile file) => changed.TryGetValue(file.Path, out DoozerStat now) && now.Exists;
 
             Deletion WithoutMissing(Deletion deletion) => new(
                 Array.FindAll(deletion.Files, file => !changed.ContainsKey(file.Path)),

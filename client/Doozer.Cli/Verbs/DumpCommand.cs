@@ -46,7 +46,8 @@ internal sealed class DumpCommand : Verb
         {
             // The earliest versions have no snapshots. Later versions cannot read their data, so a dump is the migration path.
             long revision = await context.GetRevisionAsync(session, cancellationToken);
-            IAsyncEnumerable<SnapshotFile> listed = session.Reads.WalkAsync(context.Path, revision, cancellationToken)
+            IAsyncEnumerable<SnapshotFile> listed = session.Client
+                .WalkAsync(context.Path, Session.At(revision), cancellationToken)
                 .Select(file => new SnapshotFile { Path = file.Path, Value = UnsafeByteOperations.UnsafeWrap(file.Value) });
             isEmpty = await PrintAsync(context, listed, cancellationToken);
         }

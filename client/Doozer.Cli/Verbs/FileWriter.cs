@@ -1,7 +1,6 @@
 using Doozer.Cli.Calls;
 using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -14,18 +13,16 @@ internal sealed class FileWriter(Session session)
     /// <paramref name="expected"/> is a revision, <see cref="DoozerRevision.Missing"/> or <see cref="DoozerRevision.Any"/>.
     /// </remarks>
     /// <returns>The new revision.</returns>
-    internal Task<long> SetAsync(string path, ByteString value, long expected, CancellationToken cancellationToken) =>
-        WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value }, expected, cancellationToken);
+    internal Task<long> SetAsync(string path, ReadOnlyMemory<byte> value, long expected, CancellationToken cancellationToken) =>
+        WriteAsync(new(WriteKind.Set, path, value), expected, cancellationToken);
 
     /// <summary>Writes a file like <see cref="SetAsync"/>. The store deletes it after a time.</summary>
     internal async Task<long> SetExpiringAsync(
-        string path, ByteString value, long expected, TimeSpan ttl, CancellationToken cancellationToken)
+        string path, ReadOnlyMemory<byte> value, long expected, TimeSpan ttl, CancellationToken cancellationToken)
     {
-        long lease = LeaseId.ExpiringAfter(ttl).Value;
-        var write = new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value, Lease = lease };
         try
         {
-            return await WriteAsync(write, expected, cancellationToken);
+            return await WriteAsync(new(WriteKind.Set, path, value, LeaseId.ExpiringAfter(ttl)), expected, cancellationToken);
         }
         catch (ServerErrorException exception) when (exception.Reason == (int)DoozerErrorCode.LeaseEnded)
         {
@@ -35,7 +32,7 @@ internal sealed class FileWriter(Session session)
 
     /// <summary>Deletes a file.</summary>
     internal Task DeleteAsync(string path, long expected, CancellationToken cancellationToken) =>
-        WriteAsync(new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }, expected, cancellationToken);
+        WriteAsync(new(WriteKind.Delete, path), expected, cancellationToken);
 
     /// <summary>Fails like <see cref="SetAsync"/> if a file does not have the expected revision, but writes nothing.</summary>
     internal async Task RequireRevisionAsync(string path, long expected, CancellationToken cancellationToken)
@@ -46,45 +43,46 @@ internal sealed class FileWriter(Session session)
         }
 
         long revision = await session.GetRevisionAsync(cancellationToken);
-        if ((await session.StatAsync(path, cancellationToken, revision)).Rev != expected)
+        if ((await session.Client.StatAsync(path, Session.At(revision), cancellationToken)).Revision.Value != expected)
         {
-            throw await ExplainAsync(new() { Kind = (int)WriteKind.Set, Path = path }, expected, revision, cancellationToken);
+            throw await ExplainAsync(new(WriteKind.Set, path), expected, revision, cancellationToken);
         }
     }
 
-    private async Task<long> WriteAsync(TransactionWrite write, long expected, CancellationToken cancellationToken)
+    private async Task<long> WriteAsync(DoozerWrite write, long expected, CancellationToken cancellationToken)
     {
-        var call = new TransactionCall { Then = { write } };
-        if (expected != DoozerRevision.Any)
+        TransactionResult result;
+        try
         {
-            call.Compares.Add(new TransactionCompare { Path = write.Path, Kind = (int)CompareKind.At, Revision = expected });
+            var transaction = DoozerTransaction.OfOne(write, new(expected), CompareKind.At);
+            result = await session.Client.CommitAsync(transaction, null, cancellationToken);
         }
-
-        if (await session.TryCommitAsync(call, write.Path, cancellationToken) is not { } answer)
+        catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {
             return await WriteToOldNodeAsync(write, expected, cancellationToken);
         }
 
-        return answer.Succeeded ? answer.Revision : throw await ExplainAsync(write, expected, answer.Revision, cancellationToken);
+        long revision = result.Revision.Value;
+        return result.Succeeded ? revision : throw await ExplainAsync(write, expected, revision, cancellationToken);
     }
 
     /// <summary>Writes without a transaction. doozerd 0.9 checks only that the file is not newer than expected.</summary>
-    private async Task<long> WriteToOldNodeAsync(TransactionWrite write, long expected, CancellationToken cancellationToken)
+    private async Task<long> WriteToOldNodeAsync(DoozerWrite write, long expected, CancellationToken cancellationToken)
     {
-        if (write.HasLease)
+        if (write.Lease != default)
         {
             throw Session.TooOld("expiring files");
         }
 
         var request = new Request
         {
-            Verb = write.Kind == (int)WriteKind.Set ? DoozerVerb.Set : DoozerVerb.Delete,
+            Verb = write.Kind == WriteKind.Set ? DoozerVerb.Set : DoozerVerb.Delete,
             Path = write.Path,
             Rev = expected,
         };
-        if (write.HasValue)
+        if (write.Kind == WriteKind.Set)
         {
-            request.Value = write.Value;
+            request.Value = UnsafeByteOperations.UnsafeWrap(write.Value);
         }
 
         try
@@ -100,14 +98,14 @@ internal sealed class FileWriter(Session session)
 
     /// <summary>Creates the error for a rejected write from the state of the path at that revision.</summary>
     private async Task<CommandException> ExplainAsync(
-        TransactionWrite write, long expected, long revision, CancellationToken cancellationToken)
+        DoozerWrite write, long expected, long revision, CancellationToken cancellationToken)
     {
-        var request = new Request { Verb = DoozerVerb.Stat, Path = write.Path, Rev = revision };
-        long found = (await session.ReadAsync(request, cancellationToken)).Rev;
-        string remedy = write.Kind == (int)WriteKind.Set ? "; to create it, give 0 as its revision" : "";
+        long found = (await session.Client.StatAsync(write.Path, Session.At(revision), cancellationToken)).Revision.Value;
+        string remedy = write.Kind == WriteKind.Set ? "; to create it, give 0 as its revision" : "";
         return found switch
         {
-            DoozerRevision.Directory => ServerError.From(request, new Response { ErrCode = ServerError.IsDirectory }),
+            DoozerRevision.Directory =>
+                ServerError.From(new() { Path = write.Path }, new() { ErrCode = ServerError.IsDirectory }),
             DoozerRevision.Missing => new ExitException($"{write.Path} does not exist{remedy}", ExitCode.RevisionMismatch),
             _ when expected == DoozerRevision.Missing =>
                 new ExitException($"{write.Path} already exists, at revision {found}", ExitCode.RevisionMismatch),

@@ -1,7 +1,5 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -35,14 +33,13 @@ internal sealed class GetCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        Response response = await session.GetAsync(context.Path, cancellationToken, context.Options.Revision);
-        if (response is { Rev: DoozerRevision.Missing, Value.IsEmpty: true })
+        if (await session.Client.GetAsync(context.Path, context.Read, cancellationToken) is not { } file)
         {
             context.Console.WriteError($"No such file: {context.Path}{PathErrors.GetHint(context.Path)}");
             return ExitCode.NoFile;
         }
 
-        ReadOnlyMemory<byte> value = response.Value.Memory;
+        ReadOnlyMemory<byte> value = file.Value;
         if (context.Get(Decode))
         {
             value = context.Codec.Decode(context.Path, value);

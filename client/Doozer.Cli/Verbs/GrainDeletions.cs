@@ -4,7 +4,6 @@ using Doozer.Cli.Copies;
 using Google.Protobuf;
 using Orleans.Doozer;
 using Orleans.Doozer.KeyStore.Protocol;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -21,10 +20,9 @@ internal sealed class GrainDeletions(VerbContext context, Session session)
         foreach (string path in wanted)
         {
             // An earlier release wrote no record, and an access token may not cover it.
-            var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
-            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 } found)
+            if (await session.TryStatAsync(path, cancellationToken) is { IsFile: true } found)
             {
-                records.Add(new() { Path = path, Revision = found.Rev, TimeMs = found.TimeMs });
+                records.Add(new() { Path = path, Revision = found.Revision.Value, TimeMs = found.TimeMs });
             }
         }
 

@@ -266,10 +266,9 @@ internal sealed class ImportCommand : Verb
         foreach (string path in files.Count > 0 ? [] : TreeFile.AncestorsOf(directory).Prepend(directory))
         {
             // An access token may not cover an ancestor. If that one is a file, the first transaction fails instead.
-            var stat = new Request { Verb = DoozerVerb.Stat, Path = path };
-            if (await session.SendAsync(stat, cancellationToken) is { HasErrCode: false, Rev: > 0 } found)
+            if (await session.TryStatAsync(path, cancellationToken) is { IsFile: true } found)
             {
-                files.Add(new(path, ByteString.Empty, found.Rev, IsDeletable: false));
+                files.Add(new(path, ByteString.Empty, found.Revision.Value, IsDeletable: false));
             }
         }
 

@@ -1,9 +1,7 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Google.Protobuf;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -50,8 +48,7 @@ internal sealed class LeaderCommand : Verb
             return await WatchAsync(context, session, path, cancellationToken);
         }
 
-        Response leader = await session.GetAsync(path, cancellationToken);
-        if (leader.Rev == DoozerRevision.Missing)
+        if (await session.Client.GetAsync(path, default, cancellationToken) is not { } leader)
         {
             context.Console.WriteError($"Nobody leads {context.Arguments[0]}");
             return ExitCode.NoFile;
@@ -65,18 +62,17 @@ internal sealed class LeaderCommand : Verb
     private static async Task<int> WatchAsync(
         VerbContext context, Session session, string path, CancellationToken cancellationToken)
     {
-        (long, ByteString) last = (-1, ByteString.Empty);
+        (long, string?) last = (-1, null);
         ChangeFeed? feed = null;
         try
         {
             while (true)
             {
                 long revision = await session.GetRevisionAsync(cancellationToken);
-                Response leader = await session.GetAsync(path, cancellationToken, revision);
-                if ((leader.Rev, leader.Value) != last)
+                DoozerEntry? leader = await session.Client.GetAsync(path, Session.At(revision), cancellationToken);
+                if ((leader?.Revision.Value ?? DoozerRevision.Missing, leader?.Text) != last)
                 {
-                    bool isVacant = leader.Rev == DoozerRevision.Missing;
-                    await PrintAsync(isVacant ? revision : leader.Rev, isVacant ? null : leader.Value);
+                    await PrintAsync(leader?.Revision.Value ?? revision, leader?.Text);
                 }
 
                 try
@@ -104,19 +100,18 @@ internal sealed class LeaderCommand : Verb
             return ExitCode.Success;
         }
 
-        async Task PrintChangesAsync(IReadOnlyList<FileChange> changes)
+        async Task PrintChangesAsync(DoozerEvent[] changes)
         {
-            foreach (FileChange change in changes)
+            foreach (DoozerEvent change in changes)
             {
-                bool leads = change.Kind != (int)DoozerEventKind.Delete;
-                await PrintAsync(change.File.Rev, leads ? change.File.Value : null);
+                await PrintAsync(change.Revision.Value, change.Kind == DoozerEventKind.Delete ? null : change.Text);
             }
         }
 
-        Task PrintAsync(long revision, ByteString? value)
+        Task PrintAsync(long revision, string? value)
         {
-            last = value is null ? (DoozerRevision.Missing, ByteString.Empty) : (revision, value);
-            string state = value is null ? "nobody" : $"leads {ServerError.Printable(value.ToStringUtf8())}";
+            last = (value is null ? DoozerRevision.Missing : revision, value);
+            string state = value is null ? "nobody" : $"leads {ServerError.Printable(value)}";
             context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{revision} {state}\n"));
             return context.Output.FlushAsync(context.HasTimedOut() ? CancellationToken.None : cancellationToken);
         }

@@ -5,7 +5,6 @@ using Doozer.Cli.CommandLine;
 using Doozer.Cli.Locks;
 using Orleans.Doozer;
 using Orleans.Doozer.Grains;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Verbs;
 
@@ -61,7 +60,7 @@ internal sealed class LeaseCommand : Verb
             string[] ids = Array.ConvertAll(page, file => file.Path[(LeaseId.Directory.Length + 1)..]);
             LeaseId[] leases = Array.ConvertAll(
                 ids, id => new LeaseId(long.Parse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)));
-            IReadOnlyList<TimeSpan?> remaining = await session.Reads.GetRemainingAsync(leases, cancellationToken);
+            IReadOnlyList<TimeSpan?> remaining = await session.Client.AskLeasesAsync(leases, prolong: false, cancellationToken);
             for (int index = 0; index < page.Length; index++)
             {
                 (string time, string owner) = LockList.Split(page[index]);
@@ -79,12 +78,9 @@ internal sealed class LeaseCommand : Verb
     private static async Task RevokeAsync(Session session, string id, CancellationToken cancellationToken)
     {
         string path = $"{LeaseId.Directory}/{id}";
-        var call = new TransactionCall
-        {
-            Compares = { new TransactionCompare { Path = path, Kind = (int)CompareKind.Exists } },
-            Then = { new TransactionWrite { Path = path, Kind = (int)WriteKind.Delete } },
-        };
-        if (await session.TryCommitAsync(call, path, cancellationToken) is not { Succeeded: true })
+        var revocation = new DoozerTransaction([new(path, CompareKind.Exists)], [new(WriteKind.Delete, path)], []);
+        bool hasLeases = await session.TryGetReportAsync(cancellationToken) is not null;
+        if (!hasLeases || !(await session.Client.CommitAsync(revocation, null, cancellationToken)).Succeeded)
         {
             throw new ExitException($"there is no lease {id}; 'doozer lease' lists them", ExitCode.RevisionMismatch);
         }

@@ -3,8 +3,9 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
+using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Operations.Dump;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -86,11 +87,11 @@ internal sealed class LoadCommand : Verb
     private static bool LooksLikeUnescapedWindowsPath(TreeFile file) =>
         file.Value.Span is [>= (byte)'A' and <= (byte)'Z', (byte)':', (byte)'\t' or (byte)'\n' or (byte)'\r', ..];
 
-    private static async Task<Response> ReadAsync(Session session, TreeFile file, CancellationToken cancellationToken)
+    private static async Task<DoozerEntry?> ReadAsync(Session session, TreeFile file, CancellationToken cancellationToken)
     {
         try
         {
-            return await session.GetAsync(file.Path, cancellationToken);
+            return await session.Client.GetAsync(file.Path, default, cancellationToken);
         }
         catch (ServerErrorException error) when (error.Code == ServerError.IsDirectory)
         {
@@ -106,10 +107,10 @@ internal sealed class LoadCommand : Verb
         var others = new List<string>();
         foreach (TreeFile[] page in files.Chunk(BatchWriter.FilesMax))
         {
-            Response[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
-            foreach ((TreeFile file, Response there) in page.Zip(found))
+            DoozerEntry?[] found = await Task.WhenAll(page.Select(file => ReadAsync(session, file, cancellationToken)));
+            foreach ((TreeFile file, DoozerEntry? there) in page.Zip(found))
             {
-                if (there.Rev == DoozerRevision.Missing)
+                if (there is null)
                 {
                     missing.Add(file);
                 }
@@ -117,7 +118,7 @@ internal sealed class LoadCommand : Verb
                 {
                     missing.Add(file);
                     others.Add(file.Path);
-                    checks.CheckReplacement(new(file.Path, file.Value), there.Value);
+                    checks.CheckReplacement(new(file.Path, file.Value), UnsafeByteOperations.UnsafeWrap(there.Value));
                 }
             }
         }

@@ -42,7 +42,7 @@ internal sealed class RmCommand : Verb
         }
 
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        switch ((await session.StatAsync(path, cancellationToken)).Rev)
+        switch ((await session.Client.StatAsync(path, default, cancellationToken)).Revision.Value)
         {
             case DoozerRevision.Missing when context.Get(Force):
                 return ExitCode.Success;

@@ -3,9 +3,7 @@ using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Orleans.Doozer;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Operations.Rollback;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -191,11 +189,9 @@ internal sealed class RollbackCommand : Verb
 
     private static async Task CommitAsync(Session session, DoozerTransaction transaction, CancellationToken cancellationToken)
     {
-        // The session assigns the request id.
-        TransactionCall call = TcpMessages.ToCall(new WriteRequest(default, transaction));
         try
         {
-            if (!(await session.CommitAsync(call, null, cancellationToken)).Succeeded)
+            if (!(await session.Client.CommitAsync(transaction, null, cancellationToken)).Succeeded)
             {
                 throw new ExitException("a file was modified concurrently", ExitCode.RevisionMismatch);
             }

@@ -88,8 +88,8 @@ internal sealed class SetCommand : Verb
         }
 
         long written = context.Get(Ttl) is { } ttl
-            ? await writer.SetExpiringAsync(context.Path, body, revision, ttl, cancellationToken)
-            : await writer.SetAsync(context.Path, body, revision, cancellationToken);
+            ? await writer.SetExpiringAsync(context.Path, body.Memory, revision, ttl, cancellationToken)
+            : await writer.SetAsync(context.Path, body.Memory, revision, cancellationToken);
         context.Output.Write(written.ToString(CultureInfo.InvariantCulture) + "\n");
         if (checks.ReplacesPlaintext)
         {

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
+using Orleans.Doozer;
 
 namespace Doozer.Cli.Verbs;
 
@@ -34,16 +33,16 @@ internal sealed class StatCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        Response response = await session.StatAsync(context.Path, cancellationToken, context.Options.Revision);
-        if (response.Rev == DoozerRevision.Missing)
+        DoozerStat stat = await session.Client.StatAsync(context.Path, context.Read, cancellationToken);
+        if (!stat.Exists)
         {
             context.Console.WriteError($"No such file or directory: {context.Path}{PathErrors.GetHint(context.Path)}");
             return ExitCode.Failure;
         }
 
-        string first = response.Rev == DoozerRevision.Directory ? "d" : response.Rev.ToString(CultureInfo.InvariantCulture);
-        string stamp = context.Get(Long) ? $" {StampText.Time(response.TimeMs)} {StampText.Author(response.Author)}" : "";
-        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{first} {response.Len}{stamp}\n"));
+        string first = stat.IsDirectory ? "d" : stat.Revision.Value.ToString(CultureInfo.InvariantCulture);
+        string stamp = context.Get(Long) ? $" {StampText.Time(stat.TimeMs)} {StampText.Author(stat.Author)}" : "";
+        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{first} {stat.Length}{stamp}\n"));
         return ExitCode.Success;
     }
 }

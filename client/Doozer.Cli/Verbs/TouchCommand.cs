@@ -1,7 +1,8 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol;
+using Google.Protobuf;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -29,16 +30,17 @@ internal sealed class TouchCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        Response seen = await session.GetAsync(context.Path, cancellationToken);
-        if (seen.Rev == DoozerRevision.Missing && !context.Get(Mistakes.Force))
+        DoozerEntry? seen = await session.Client.GetAsync(context.Path, default, cancellationToken);
+        if (seen is null && !context.Get(Mistakes.Force))
         {
             var mistakes = new Mistakes();
             var checks = new WriteChecks(session, context.Codec, mistakes);
-            await checks.CheckSettingsAsync([new(context.Path, seen.Value)], isDeleted: _ => false, cancellationToken);
+            await checks.CheckSettingsAsync([new(context.Path, ByteString.Empty)], isDeleted: _ => false, cancellationToken);
             mistakes.Enforce(context);
         }
 
-        await new FileWriter(session).SetAsync(context.Path, seen.Value, seen.Rev, cancellationToken);
+        long expected = seen?.Revision.Value ?? DoozerRevision.Missing;
+        await new FileWriter(session).SetAsync(context.Path, seen?.Value ?? default, expected, cancellationToken);
         return ExitCode.Success;
     }
 }

@@ -4,9 +4,7 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Doozer.Cli.Copies;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -14,10 +12,14 @@ namespace Doozer.Cli.Verbs;
 /// <summary>Parses the input of <c>txn</c>, which has one line for each condition, change and read.</summary>
 internal static class TransactionText
 {
-    internal static TransactionCall Parse(ByteString text)
+    /// <summary>Returns the transaction, and the paths that it reads.</summary>
+    internal static (DoozerTransaction Transaction, List<string> Reads) Parse(ByteString text)
     {
-        var call = new TransactionCall();
-        RepeatedField<TransactionWrite> writes = call.Then;
+        List<DoozerCompare> conditions = [];
+        List<DoozerWrite> then = [];
+        List<DoozerWrite> otherwise = [];
+        List<string> reads = [];
+        List<DoozerWrite> writes = then;
         ReadOnlySpan<byte> lines = InputText.Read(text.Memory).Span;
         InputText.RequireLineFeeds(lines);
         int remainingBytes = FrameReader.FrameBytesMax - text.Length;
@@ -34,21 +36,21 @@ internal static class TransactionText
                 continue;
             }
 
-            if (word == "else" && rest.Length == 0 && writes == call.Then)
+            if (word == "else" && rest.Length == 0 && writes == then)
             {
-                writes = call.Otherwise;
+                writes = otherwise;
                 continue;
             }
 
             (string path, string value) = SplitFirstWord(rest);
             bool isKnown = path.Length > 0 && word switch
             {
-                "if" => TryAdd(call.Compares, path, value),
-                "read" => value.Length == 0 && Add(call.Reads, path),
-                "del" => value.Length == 0 && Add(writes, new TransactionWrite { Kind = (int)WriteKind.Delete, Path = path }),
-                "set" => Add(writes, Write(WriteKind.Set, path, ByteString.CopyFromUtf8(value))),
-                "set-file" => Add(writes, Write(WriteKind.Set, path, ReadFile(value, ref remainingBytes))),
-                "append" => Add(writes, Write(WriteKind.Append, path, ByteString.CopyFromUtf8(value))),
+                "if" => TryAdd(conditions, path, value),
+                "read" => value.Length == 0 && Add(reads, path),
+                "del" => value.Length == 0 && Add(writes, new(WriteKind.Delete, path)),
+                "set" => Add(writes, new(WriteKind.Set, path, Encoding.UTF8.GetBytes(value))),
+                "set-file" => Add(writes, new(WriteKind.Set, path, ReadFile(value, ref remainingBytes).Memory)),
+                "append" => Add(writes, new(WriteKind.Append, path, Encoding.UTF8.GetBytes(value))),
                 _ => false,
             };
             if (!isKnown)
@@ -59,7 +61,7 @@ internal static class TransactionText
                     + "a multi-line value needs set-file; see 'doozer help txn'");
             }
 
-            if (call.Compares.Count + call.Then.Count + call.Otherwise.Count + call.Reads.Count > DoozerTransaction.MaxParts)
+            if (conditions.Count + then.Count + otherwise.Count + reads.Count > DoozerTransaction.MaxParts)
             {
                 throw new CommandException(
                     $"line {number}: the transaction has too many conditions, changes and reads; at most "
@@ -67,38 +69,29 @@ internal static class TransactionText
             }
         }
 
-        return call;
+        return (new([.. conditions], [.. then], [.. otherwise]), reads);
     }
 
-    private static bool TryAdd(RepeatedField<TransactionCompare> compares, string path, string condition)
+    private static bool TryAdd(List<DoozerCompare> conditions, string path, string text)
     {
-        (string word, string rest) = SplitFirstWord(condition);
-        TransactionCompare? compare = (word, rest) switch
+        (string word, string rest) = SplitFirstWord(text);
+        DoozerCompare? condition = (word, rest) switch
         {
-            ("exists", "") => new() { Kind = (int)CompareKind.Exists },
-            ("missing", "") => new() { Kind = (int)CompareKind.At, Revision = DoozerRevision.Missing },
-            ("is", _) => new() { Kind = (int)CompareKind.Value, Value = ByteString.CopyFromUtf8(rest) },
+            ("exists", "") => new(path, CompareKind.Exists),
+            ("missing", "") => new(path, CompareKind.At, Revision.Missing),
+            ("is", _) => new(path, CompareKind.Value, Value: Encoding.UTF8.GetBytes(rest)),
             ("at", _) when long.TryParse(rest, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) =>
-                new() { Kind = (int)CompareKind.At, Revision = revision },
+                new(path, CompareKind.At, new(revision)),
             _ => null,
         };
-        if (compare is null)
-        {
-            return false;
-        }
-
-        compare.Path = path;
-        return Add(compares, compare);
+        return condition is not null && Add(conditions, condition);
     }
 
-    private static bool Add<T>(RepeatedField<T> list, T part)
+    private static bool Add<T>(List<T> list, T part)
     {
         list.Add(part);
         return true;
     }
-
-    private static TransactionWrite Write(WriteKind kind, string path, ByteString value) =>
-        new() { Kind = (int)kind, Path = path, Value = value };
 
     private static ByteString ReadFile(string name, ref int remainingBytes)
     {

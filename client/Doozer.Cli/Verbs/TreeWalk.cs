@@ -1,6 +1,5 @@
 using Doozer.Cli.Calls;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -20,6 +19,7 @@ internal sealed class TreeWalk(Session session, long revision)
     // A glob may transfer this much for each file on average, after an allowance of one page.
     private const int ValueBytesMax = 2 << 10;
     private const int AllowanceBytes = 1 << 20;
+    private readonly DoozerRead _read = Session.At(revision);
     private long _budgetBytes = AllowanceBytes;
 
     // The last path that was visited. A walk that has given up is repeated by name, which must skip the paths up to this one.
@@ -28,14 +28,14 @@ internal sealed class TreeWalk(Session session, long revision)
     /// <summary>Returns the entry at a path, or null if it does not exist. It waits for a future revision.</summary>
     internal async Task<TreeEntry?> StatAsync(string path, CancellationToken cancellationToken)
     {
-        Response found = await session.StatAsync(path, cancellationToken, revision);
-        return found.Rev == DoozerRevision.Missing ? null : new(path, found.Rev == DoozerRevision.Directory);
+        DoozerStat found = await session.Client.StatAsync(path, _read, cancellationToken);
+        return found.Exists ? new(path, found.IsDirectory) : null;
     }
 
     /// <summary>Returns the entries of a directory, sorted by name.</summary>
     internal async Task<List<TreeEntry>> ListAsync(string directory, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await session.Reads.ListAsync(directory, revision, cancellationToken);
+        IReadOnlyList<string> names = await session.Client.ListAsync(directory, _read, cancellationToken);
         IEnumerable<string> paths = names.Select(name => DoozerPath.Combine(directory, name));
         HashSet<string> files = [];
 
@@ -113,7 +113,7 @@ internal sealed class TreeWalk(Session session, long revision)
         bool hasStarted = false;
         try
         {
-            await foreach (DoozerEntry file in session.Reads.WalkAsync(glob, revision, cancellationToken))
+            await foreach (DoozerEntry file in session.Client.WalkAsync(glob, _read, cancellationToken))
             {
                 hasStarted = true;
                 await visitAsync(file.Path);

@@ -3,10 +3,7 @@ using Doozer.Cli.Calls;
 using Doozer.Cli.Checks;
 using Doozer.Cli.CommandLine;
 using Google.Protobuf;
-using Google.Protobuf.Collections;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
-using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
 
@@ -64,43 +61,44 @@ internal sealed class TxnCommand : Verb
     internal override async Task<int> RunAsync(VerbContext context, CancellationToken cancellationToken)
     {
         ByteString body = await context.ReadBodyAsync(cancellationToken);
-        TransactionCall call = TransactionText.Parse(body);
+        (DoozerTransaction transaction, List<string> reads) = TransactionText.Parse(body);
         using Session session = await context.OpenSessionAsync(cancellationToken);
-        Mistakes then = await RemoveIfMistakenAsync(context, session, call.Then, cancellationToken);
-        Mistakes otherwise = await RemoveIfMistakenAsync(context, session, call.Otherwise, cancellationToken);
-        TransactionAnswer answer = await session.CommitAsync(call, null, cancellationToken);
-        (answer.Succeeded ? then : otherwise).Enforce(context);
-        string branch = answer.Succeeded ? "then" : "else";
-        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{branch} {answer.Revision}\n"));
-        for (int index = 0; index < answer.Found.Count; index++)
+        Mistakes then = await CheckAsync(context, session, transaction.Then, cancellationToken);
+        Mistakes otherwise = await CheckAsync(context, session, transaction.Else, cancellationToken);
+
+        // A branch with a mistake writes nothing, and the command fails only if the conditions select that branch.
+        transaction = new(transaction.If, then.IsEmpty ? transaction.Then : [], otherwise.IsEmpty ? transaction.Else : []);
+        TransactionResult result = await session.Client.CommitAsync(transaction, reads, cancellationToken);
+        (result.Succeeded ? then : otherwise).Enforce(context);
+        string branch = result.Succeeded ? "then" : "else";
+        context.Output.Write(string.Create(CultureInfo.InvariantCulture, $"{branch} {result.Revision.Value}\n"));
+        foreach (DoozerFound found in result.Found)
         {
-            Print(call.Reads[index], answer.Found[index]);
+            Print(context.Output, found);
         }
 
-        return answer.Succeeded ? ExitCode.Success : ExitCode.RevisionMismatch;
+        return result.Succeeded ? ExitCode.Success : ExitCode.RevisionMismatch;
+    }
 
-        void Print(string path, TransactionFound found)
+    private static void Print(OutputWriter output, DoozerFound found)
+    {
+        (string path, DoozerStat stat, ReadOnlyMemory<byte> value) = found;
+        output.Write(stat switch
         {
-            context.Output.Write(found.Rev switch
-            {
-                DoozerRevision.Missing => $"{path} missing\n",
-                DoozerRevision.Directory => string.Create(CultureInfo.InvariantCulture, $"{path} d {found.Len}\n"),
-                _ => string.Create(CultureInfo.InvariantCulture, $"{path} {found.Rev} {found.Len}\n"),
-            });
-            if (found.Rev > 0)
-            {
-                context.Output.Write(found.Value.Span);
-                context.Output.Write("\n");
-            }
+            { Exists: false } => $"{path} missing\n",
+            { IsDirectory: true } => string.Create(CultureInfo.InvariantCulture, $"{path} d {stat.Length}\n"),
+            _ => string.Create(CultureInfo.InvariantCulture, $"{path} {stat.Revision.Value} {stat.Length}\n"),
+        });
+        if (stat.IsFile)
+        {
+            output.Write(value.Span);
+            output.Write("\n");
         }
     }
 
-    /// <summary>
-    /// Checks the writes of one branch, and removes them all if one is a mistake. The transaction can then be committed, and the
-    /// command fails only if the conditions select that branch.
-    /// </summary>
-    private static async Task<Mistakes> RemoveIfMistakenAsync(
-        VerbContext context, Session session, RepeatedField<TransactionWrite> branch, CancellationToken cancellationToken)
+    /// <summary>Returns the mistakes among the writes of one branch.</summary>
+    private static async Task<Mistakes> CheckAsync(
+        VerbContext context, Session session, DoozerWrite[] branch, CancellationToken cancellationToken)
     {
         var mistakes = new Mistakes();
         if (context.Get(Mistakes.Force))
@@ -108,17 +106,13 @@ internal sealed class TxnCommand : Verb
             return mistakes;
         }
 
-        IEnumerable<TransactionWrite> sets = branch.Where(write => write.Kind == (int)WriteKind.Set);
-        List<PlannedWrite> writes = [.. sets.Select(write => new PlannedWrite(write.Path, write.Value))];
-        HashSet<string> deleted = [.. branch.Where(write => write.Kind == (int)WriteKind.Delete).Select(write => write.Path)];
+        IEnumerable<DoozerWrite> sets = branch.Where(write => write.Kind == WriteKind.Set);
+        List<PlannedWrite> writes =
+            [.. sets.Select(write => new PlannedWrite(write.Path, UnsafeByteOperations.UnsafeWrap(write.Value)))];
+        HashSet<string> deleted = [.. branch.Where(write => write.Kind == WriteKind.Delete).Select(write => write.Path)];
         var checks = new WriteChecks(session, context.Codec, mistakes);
         await checks.CheckReplacementsAsync(writes, cancellationToken);
         await checks.CheckSettingsAsync(writes, deleted.Contains, cancellationToken);
-        if (!mistakes.IsEmpty)
-        {
-            branch.Clear();
-        }
-
         return mistakes;
     }
 }

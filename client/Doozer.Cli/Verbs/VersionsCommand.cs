@@ -100,14 +100,13 @@ internal sealed class VersionsCommand : Verb
 
     private static async Task<(VersionList List, long Revision)> ReadAsync(Session session, CancellationToken cancellationToken)
     {
-        Response file = await session.GetAsync(ControlPaths.VersionedDirectories, cancellationToken);
-        if (file.Rev == DoozerRevision.Missing)
+        if (await session.Client.GetAsync(ControlPaths.VersionedDirectories, default, cancellationToken) is not { } file)
         {
-            return (VersionList.Empty, file.Rev);
+            return (VersionList.Empty, DoozerRevision.Missing);
         }
 
         return VersionList.TryParse(file.Value.Span, out VersionList? list, out string? problem)
-            ? (list, file.Rev)
+            ? (list, file.Revision.Value)
             : throw new CommandException(
                 $"{ControlPaths.VersionedDirectories} is invalid: {problem}; correct it with 'doozer put'");
     }
@@ -169,8 +168,8 @@ internal sealed class VersionsCommand : Verb
     /// <summary>Determines whether a path exists, or whether the history has a change at or below it.</summary>
     private static async Task<bool> IsKnownAsync(Session session, string path, CancellationToken cancellationToken)
     {
-        Response stat = await session.StatAsync(path, cancellationToken);
-        return stat.Rev != DoozerRevision.Missing || await HasChangesAsync(path) || await HasChangesAsync($"{path}/**");
+        DoozerStat stat = await session.Client.StatAsync(path, default, cancellationToken);
+        return stat.Exists || await HasChangesAsync(path) || await HasChangesAsync($"{path}/**");
 
         async Task<bool> HasChangesAsync(string glob)
         {
@@ -191,14 +190,9 @@ internal sealed class VersionsCommand : Verb
     private static async Task WriteAsync(
         Session session, string path, ByteString value, long? expected, CancellationToken cancellationToken)
     {
-        var call = new TransactionCall();
-        call.Then.Add(new TransactionWrite { Kind = (int)WriteKind.Set, Path = path, Value = value });
-        if (expected is { } revision)
-        {
-            call.Compares.Add(new TransactionCompare { Path = path, Kind = (int)CompareKind.At, Revision = revision });
-        }
-
-        if (!(await session.CommitAsync(call, path, cancellationToken)).Succeeded)
+        var write = new DoozerWrite(WriteKind.Set, path, value.Memory);
+        var transaction = DoozerTransaction.OfOne(write, new(expected ?? DoozerRevision.Any), CompareKind.At);
+        if (!(await session.Client.CommitAsync(transaction, null, cancellationToken)).Succeeded)
         {
             throw new ExitException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
         }
@@ -207,11 +201,11 @@ internal sealed class VersionsCommand : Verb
     private static async Task WarnOfMemoryLimitAsync(VerbContext context, Session session, CancellationToken cancellationToken)
     {
         // A token that may read only the list gets no warning.
-        var request = new Request { Verb = DoozerVerb.Get, Path = ControlPaths.VersionLimit };
-        if (await session.SendAsync(request, cancellationToken) is { HasErrCode: false, Rev: > 0 } limit)
+        if (await session.TryStatAsync(ControlPaths.VersionLimit, cancellationToken) is { IsFile: true }
+            && await session.Client.GetAsync(ControlPaths.VersionLimit, default, cancellationToken) is { } limit)
         {
             context.Console.WriteWarning(
-                $"versions are limited to {ServerError.Printable(limit.Value.ToStringUtf8())}, because the leader is short of "
+                $"versions are limited to {ServerError.Printable(limit.Text)}, because the leader is short of "
                 + "memory or disk space; 'doozer status' shows how full the store is");
         }
     }

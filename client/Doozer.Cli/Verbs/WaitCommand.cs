@@ -1,6 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
-using Orleans.Doozer.Protocol;
+using Orleans.Doozer;
 using Orleans.Doozer.Protocol.Wire;
 
 namespace Doozer.Cli.Verbs;
@@ -43,7 +43,7 @@ internal sealed class WaitCommand : Verb
         using var deadline = new CancellationTokenSource(timeout, context.Console.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var feed = new ChangeFeed(session, context.Path, revision);
-        IReadOnlyList<FileChange> changes;
+        DoozerEvent[] changes;
         try
         {
             if (await context.GetDirectoryHintAsync(session, limit.Token) is { } hint)
@@ -58,12 +58,12 @@ internal sealed class WaitCommand : Verb
             changes = await feed.CatchUpAsync(context.Console.Time, limit: 1);
         }
 
-        if (changes.Count == 0)
+        if (changes.Length == 0)
         {
             throw new CommandException("no change within the timeout (-t)");
         }
 
-        ChangeRecord.From(changes[0]).WriteTo(context.Output, context.Get(Long));
+        ChangeRecord.Write(context.Output, changes[0], context.Get(Long));
         return ExitCode.Success;
     }
 }

@@ -1,7 +1,6 @@
 using Doozer.Cli.Calls;
 using Doozer.Cli.CommandLine;
 using Orleans.Doozer;
-using Orleans.Doozer.Protocol;
 
 namespace Doozer.Cli.Verbs;
 
@@ -45,12 +44,12 @@ internal sealed class WatchCommand : Verb
 
             while (true)
             {
-                await PrintAsync(context, await feed.ReadAsync(cancellationToken), cancellationToken);
+                await PrintAsync(context, session, await feed.ReadAsync(cancellationToken), cancellationToken);
             }
         }
         catch (OperationCanceledException) when (context.HasTimedOut() && feed is not null)
         {
-            await PrintAsync(context, await feed.CatchUpAsync(context.Console.Time), CancellationToken.None);
+            await PrintAsync(context, session, await feed.CatchUpAsync(context.Console.Time), CancellationToken.None);
             return ExitCode.Success;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested && !context.HasTimedOut())
@@ -61,13 +60,14 @@ internal sealed class WatchCommand : Verb
     }
 
     private static async Task PrintAsync(
-        VerbContext context, IReadOnlyList<FileChange> changes, CancellationToken cancellationToken)
+        VerbContext context, Session session, DoozerEvent[] changes, CancellationToken cancellationToken)
     {
-        foreach (FileChange change in changes)
+        foreach (DoozerEvent change in changes)
         {
-            // Released versions print a no-op as "set" here. The fallback to WAIT leaves its kind out, as they do there.
-            change.Kind = change is { HasKind: true, Kind: (int)DoozerEventKind.Nop } ? (int)DoozerEventKind.Set : change.Kind;
-            ChangeRecord.From(change).WriteTo(context.Output, context.Get(Long));
+            // Released versions print a no-op as "set" here, except with the original doozerd.
+            bool isShownAsSet = change.Kind == DoozerEventKind.Nop && !session.Connection.IsOriginalServer;
+            DoozerEvent shown = isShownAsSet ? change with { Kind = DoozerEventKind.Set } : change;
+            ChangeRecord.Write(context.Output, shown, context.Get(Long));
             await context.Output.FlushIfLargeAsync(cancellationToken);
         }
 

@@ -81,6 +81,11 @@ internal sealed partial class StoreCaller
     {
         // The request for a position is shared, so it has no token of its own.
         cancellationToken.ThrowIfCancellationRequested();
+        if (_transport.RetriesItself)
+        {
+            return 0;
+        }
+
         while (true)
         {
             try
@@ -97,13 +102,19 @@ internal sealed partial class StoreCaller
 
     /// <summary>Reads a file through any channel.</summary>
     /// <exception cref="DoozerException">The store returned an error or did not answer in time.</exception>
-    public Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken) => MayWait(request.Read)
-        ? ReadAsync(
-            request, request.Read, static (channel, each, token) => channel.Get(each, token), static reply => reply.Status,
-            cancellationToken)
-        : MeasureAsync(nameof(GetAsync), () => ReadAsync(
+    public Task<GetReply> GetAsync(PathRequest request, CancellationToken cancellationToken)
+    {
+        if (MayWait(request.Read) || _transport.RetriesItself)
+        {
+            return ReadAsync(
+                request, request.Read, static (channel, each, token) => channel.Get(each, token), static reply => reply.Status,
+                cancellationToken);
+        }
+
+        return MeasureAsync(nameof(GetAsync), () => ReadAsync(
             request, request.Read, () => _gets.Send(request), static reply => reply.Status, null, CreateDeadline(),
             cancellationToken));
+    }
 
     /// <summary>
     /// Reads through any channel once <paramref name="before"/> has completed. If that is null, a read that is not local
@@ -121,6 +132,12 @@ internal sealed partial class StoreCaller
         bool prefersLeader = false,
         [CallerMemberName] string operation = "")
     {
+        if (_transport.RetriesItself)
+        {
+            // Some of a channel's calls take no token.
+            return call(_transport[0], request, cancellationToken).WaitAsync(cancellationToken);
+        }
+
         return MeasureAsync(operation, () => ReadAsync(
             request, read, Send, statusOf, before, deadline ?? CreateDeadline(), cancellationToken));
 
@@ -155,7 +172,9 @@ internal sealed partial class StoreCaller
     /// <exception cref="DoozerUnavailableException">Nothing was changed.</exception>
     /// <exception cref="DoozerOutcomeUnknownException">The write may have been applied.</exception>
     public Task<WriteReply> WriteAsync(WriteRequest request, CallDeadline deadline, CancellationToken cancellationToken) =>
-        MeasureAsync("CommitAsync", () => WritePacedAsync(request, deadline, cancellationToken));
+        _transport.RetriesItself
+            ? _transport[0].Write(request, cancellationToken)
+            : MeasureAsync("CommitAsync", () => WritePacedAsync(request, deadline, cancellationToken));
 
     /// <summary>Waits for a task until the call's deadline, which may be extended during the wait.</summary>
     public async Task WaitAsync(Task first, CallDeadline deadline, CancellationToken cancellationToken)

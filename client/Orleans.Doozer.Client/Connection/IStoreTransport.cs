@@ -20,6 +20,12 @@ internal interface IStoreTransport
     /// </summary>
     IReadOnlyList<IConnectedChannel>? Connections => null;
 
+    /// <summary>
+    /// Gets whether the only channel applies its own timeouts and retries, and gives each attempt of a write its log position.
+    /// The client then calls it once, and every error is its exception. Such a transport supports neither watches nor locks.
+    /// </summary>
+    bool RetriesItself => false;
+
     /// <summary>Captures the context that a call made now would carry, or returns null if it would carry none.</summary>
     CallContext? CaptureContext() => null;
 

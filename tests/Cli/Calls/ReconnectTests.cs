@@ -101,6 +101,34 @@ public sealed class ReconnectTests
     }
 
     [Fact]
+    public async Task List_NodeStopsRespondingBeforeTheNames_FailsLikeASingleRead()
+    {
+        await using var peer = new ScriptedPeer(
+            async connection =>
+            {
+                Request stat = await connection.ExpectAsync(DoozerVerb.Stat);
+                await connection.AnswerAsync(stat, new Response { Rev = DoozerRevision.Directory, Len = 1 });
+                await connection.ExpectAsync(DoozerVerb.GetDirectory);
+            },
+            async connection => await connection.ReceiveAsync());
+
+        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "-r", "1", "ls", "/x");
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.StartsWith($"Error: connection lost: no answer for 30 s; tried {peer.Address} ", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rev_ResponseHasNoRevision_Fails()
+    {
+        await using var peer = ScriptedPeer.Answering(_ => new Response());
+
+        CommandResult result = await CommandRun.OfAsync("-a", peer.Uri, "rev");
+
+        Assert.Equal((2, ""), (result.ExitCode, result.Output));
+    }
+
+    [Fact]
     public async Task Read_ServersPermanentlyDown_NamesThemInTheFinalError()
     {
         ScriptedPeer? peer = null;

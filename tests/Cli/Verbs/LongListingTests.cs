@@ -93,7 +93,9 @@ public sealed class LongListingTests : GatewayTest
         // A walk reaches the files of /a before /a-b, although '/' is the greater character.
         var paths = new Queue<string>(["/a/x", "/a-b", "/a/x"]);
 
-        await Assert.ThrowsAsync<CommandException>(() => FileList.ReadAsync(AnswerAsync, "/**", 1, CancellationToken.None));
+        var files = new CommandChannel(AnswerAsync).Client.WalkAsync("/**", Session.At(1));
+
+        await Assert.ThrowsAsync<CommandException>(() => files.ToListAsync().AsTask());
 
         Assert.Empty(paths);
 

@@ -20,13 +20,19 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         }
 
         var answer = TransactionAnswer.Parser.ParseFrom(response.Value);
+        DoozerFound[]? found = null;
+        if (request.Read is { } paths)
+        {
+            found = await GetReadResultsAsync(paths, answer, cancellationToken).ConfigureAwait(false);
+        }
+
         return new(
             answer.Succeeded ? DoozerErrorCode.None : DoozerErrorCode.RevisionMismatch,
             null,
             new(answer.Revision),
             answer.Position,
             answer.AtLeader,
-            request.Read is { } paths ? await GetReadResultsAsync(paths, answer).ConfigureAwait(false) : null)
+            found)
         {
             TimeMs = answer.TimeMs,
         };
@@ -57,7 +63,7 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
             status, status.Error == DoozerErrorCode.None ? [.. LeaseAnswer.Parser.ParseFrom(response.Value).RemainingMs] : []);
     }
 
-    public async Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken)
+    public virtual async Task<GetReply> Get(PathRequest request, CancellationToken cancellationToken)
     {
         var call = TcpMessages.ToCall(ReadKind.File, request);
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
@@ -67,7 +73,7 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
     public async Task<GetReply?[]> GetAll(PathRequest[] requests) =>
         await Task.WhenAll(Array.ConvertAll(requests, request => Get(request, CancellationToken.None))).ConfigureAwait(false);
 
-    public async Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken)
+    public virtual async Task<StatReply> Stat(PathRequest request, CancellationToken cancellationToken)
     {
         var call = TcpMessages.ToCall(ReadKind.Stat, request);
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
@@ -83,14 +89,14 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         return new(status, [.. answer.Names], answer.More) { BeforeExists = answer.BeforeExists };
     }
 
-    public async Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken)
+    public virtual async Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken)
     {
         var call = TcpMessages.ToCall(ReadKind.Files, new(request.Glob, request.Read, request.After, request.Limit));
         var (status, answer) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
         return new(status, [.. answer.Files.Select(TcpMessages.ToEntry)], answer.More);
     }
 
-    public async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken)
+    public virtual async Task<ReadStatus> Position(DoozerRead read, CancellationToken cancellationToken)
     {
         var call = TcpMessages.ToCall(ReadKind.Position, new("", read));
         var (status, _) = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
@@ -135,7 +141,8 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         int verb, IMessage call, CancellationToken cancellationToken, string? author = null);
 
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
-    private async Task<DoozerFound[]?> GetReadResultsAsync(string[] paths, TransactionAnswer answer)
+    private async Task<DoozerFound[]?> GetReadResultsAsync(
+        string[] paths, TransactionAnswer answer, CancellationToken cancellationToken)
     {
         var found = new DoozerFound[paths.Length];
         for (var i = 0; i < found.Length; i++)
@@ -144,7 +151,7 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
             var value = read.Value.Memory;
             if (!read.HasValue && read.Rev > 0)
             {
-                var file = await GetAfterCommitAsync(paths[i], new(answer.Revision)).ConfigureAwait(false);
+                var file = await GetAfterCommitAsync(paths[i], new(answer.Revision), cancellationToken).ConfigureAwait(false);
                 if (file.Status.Error == DoozerErrorCode.TooLate)
                 {
                     return null;
@@ -161,11 +168,11 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         return found;
     }
 
-    private async Task<GetReply> GetAfterCommitAsync(string path, Revision revision)
+    private async Task<GetReply> GetAfterCommitAsync(string path, Revision revision, CancellationToken cancellationToken)
     {
         try
         {
-            return await Get(new(path, DoozerRead.At(revision)), CancellationToken.None).ConfigureAwait(false);
+            return await Get(new(path, DoozerRead.At(revision)), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception) when (!RetriedCall<WriteReply>.WasSent(exception))
         {
