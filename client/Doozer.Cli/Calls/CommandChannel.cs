@@ -84,33 +84,22 @@ internal class CommandChannel(Func<Request, CancellationToken, Task<Response>> s
     private static Request CreateRequest(int verb, IMessage call)
     {
         var request = new Request { Verb = verb, Value = call.ToByteString() };
-        if (FindPath(call) is { } path)
+        switch (call)
         {
-            request.Path = path;
-        }
-
-        if (FindRevision(call) is { } revision)
-        {
-            request.Rev = revision;
+            case ReadCall { Consistency: (int)ReadConsistency.At } exact:
+                request.Path = exact.Path;
+                request.Rev = exact.Revision;
+                break;
+            case ReadCall read:
+                request.Path = read.Path;
+                break;
+            case FollowCall poll:
+                request.Rev = poll.Alone.From;
+                break;
         }
 
         return request;
     }
-
-    private static string? FindPath(IMessage call) => call switch
-    {
-        ReadCall read => read.Path,
-        TransactionCall { Then: [var write], Otherwise: [], Reads: [] } transaction
-            when transaction.Compares.All(compare => compare.Path == write.Path) => write.Path,
-        _ => null,
-    };
-
-    private static long? FindRevision(IMessage call) => call switch
-    {
-        ReadCall { Consistency: (int)ReadConsistency.At } read => read.Revision,
-        FollowCall poll => poll.Alone.From,
-        _ => null,
-    };
 
     private async Task<Response> RequireAsync(Request request, CancellationToken cancellationToken)
     {

@@ -85,18 +85,33 @@ internal sealed class Session : IDisposable
             request.Author = Author;
         }
 
-        Task<Response> call = caller.CallAsync(request, cancellationToken);
-        while (WaitsForRevision(request) && !call.IsCompleted)
+        var deadline = new CallDeadline(console.Time, OutageTimeout, Connection.State.Progress);
+        for (int attempt = 0; ; attempt++)
         {
-            await ((Task)call).WaitAsync(QuorumCheck.Interval, console.Time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (WaitsForRevision(request) && !call.IsCompleted)
+            // A command that has begun at a revision waits for a lagging node, so that a failover does not truncate its output.
+            bool hasBegun = ReadsAtRevision(request) && !WaitsForRevision(request);
+            Response response = await SendOnceAsync(request, cancellationToken);
+            if (!hasBegun || deadline.IsExpired || TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable)
             {
-                await Quorum.CheckAsync(cancellationToken);
+                return response;
             }
-        }
 
-        return await call;
+            await Connection.State.Retry.PauseAsync(attempt, deadline.Remaining, console.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>Commits a transaction whose errors concern one file. They then name that file, which the node does not.</summary>
+    internal async Task<TransactionResult> CommitAsync(
+        string path, DoozerTransaction transaction, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Client.CommitAsync(transaction, null, cancellationToken);
+        }
+        catch (ServerErrorException error) when (error.Response is { } response)
+        {
+            throw PathErrors.From(new Request { Verb = DoozerVerb.Transaction, Path = path }, response);
+        }
     }
 
     /// <summary>Sends a write of the original protocol. It is not repeated after a lost connection.</summary>
@@ -173,7 +188,27 @@ internal sealed class Session : IDisposable
     internal static ServerErrorException TooOld(string feature) =>
         new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
 
-    /// <summary>Determines whether the node holds a read until it has a later revision. A long poll ends on its own.</summary>
-    private bool WaitsForRevision(Request request) =>
-        request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete) && request.Rev > Connection.NewestRevision;
+    /// <summary>Determines whether a request is a read at a revision. A long poll ends on its own, and does not count.</summary>
+    private static bool ReadsAtRevision(Request request) =>
+        request.HasRev && request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete);
+
+    /// <summary>Determines whether the node holds a read until it has a later revision.</summary>
+    private bool WaitsForRevision(Request request) => ReadsAtRevision(request) && request.Rev > Connection.NewestRevision;
+
+    /// <summary>Sends a request, and checks the quorum while the request waits for a revision.</summary>
+    private async Task<Response> SendOnceAsync(Request request, CancellationToken cancellationToken)
+    {
+        Task<Response> call = caller.CallAsync(request, cancellationToken);
+        while (WaitsForRevision(request) && !call.IsCompleted)
+        {
+            await ((Task)call).WaitAsync(QuorumCheck.Interval, console.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (WaitsForRevision(request) && !call.IsCompleted)
+            {
+                await Quorum.CheckAsync(cancellationToken);
+            }
+        }
+
+        return await call;
+    }
 }

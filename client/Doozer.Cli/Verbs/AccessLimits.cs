@@ -26,7 +26,7 @@ internal static class AccessLimits
         DoozerCompare[] conditions = [new(path, CompareKind.At, file.Revision), new(entryPath, CompareKind.Exists)];
         DoozerWrite write = WriteOf(name, change.ApplyTo(TokenLimits.Parse(file.Value.Span) ?? TokenLimits.None));
         await session.RequireTransactionsAsync("access tokens", cancellationToken);
-        return (await session.Client.CommitAsync(new(conditions, [write], []), null, cancellationToken)).Succeeded;
+        return (await session.CommitAsync(path, new(conditions, [write], []), cancellationToken)).Succeeded;
     }
 
     /// <summary>Returns the table of the tokens' usage and limits.</summary>

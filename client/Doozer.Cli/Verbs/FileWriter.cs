@@ -55,7 +55,7 @@ internal sealed class FileWriter(Session session)
         try
         {
             var transaction = DoozerTransaction.OfOne(write, new(expected), CompareKind.At);
-            result = await session.Client.CommitAsync(transaction, null, cancellationToken);
+            result = await session.CommitAsync(write.Path, transaction, cancellationToken);
         }
         catch (ServerErrorException exception) when (exception.Code == ServerError.UnknownVerb)
         {

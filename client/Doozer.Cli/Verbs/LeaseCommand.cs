@@ -80,7 +80,7 @@ internal sealed class LeaseCommand : Verb
         string path = $"{LeaseId.Directory}/{id}";
         var revocation = new DoozerTransaction([new(path, CompareKind.Exists)], [new(WriteKind.Delete, path)], []);
         bool hasLeases = await session.TryGetReportAsync(cancellationToken) is not null;
-        if (!hasLeases || !(await session.Client.CommitAsync(revocation, null, cancellationToken)).Succeeded)
+        if (!hasLeases || !(await session.CommitAsync(path, revocation, cancellationToken)).Succeeded)
         {
             throw new ExitException($"there is no lease {id}; 'doozer lease' lists them", ExitCode.RevisionMismatch);
         }

@@ -192,7 +192,7 @@ internal sealed class VersionsCommand : Verb
     {
         var write = new DoozerWrite(WriteKind.Set, path, value.Memory);
         var transaction = DoozerTransaction.OfOne(write, new(expected ?? DoozerRevision.Any), CompareKind.At);
-        if (!(await session.Client.CommitAsync(transaction, null, cancellationToken)).Succeeded)
+        if (!(await session.CommitAsync(path, transaction, cancellationToken)).Succeeded)
         {
             throw new ExitException("the list was modified concurrently; run the command again", ExitCode.RevisionMismatch);
         }

@@ -10,6 +10,9 @@ internal sealed class ServerErrorException(int code, string message) : CommandEx
 
     /// <summary>Gets after how many milliseconds a rejected transaction may succeed, or 0 if waiting does not help.</summary>
     internal int RetryAfterMs { get; init; }
+
+    /// <summary>Gets the response, for a caller that can describe it better, or null if the message is final.</summary>
+    internal Response? Response { get; init; }
 }
 
 /// <summary>The error codes of the protocol and their messages.</summary>
@@ -48,6 +51,7 @@ internal static class ServerError
         return new ServerErrorException(response.ErrCode, isRepeated ? text : $"{text} ({detail})")
         {
             IsFinal = isDenied,
+            Response = response,
             RetryAfterMs = response.RetryAfterMs,
             Reason = response.HasReason ? response.Reason : response.ErrCode,
         };

@@ -57,6 +57,27 @@ public sealed class PartitionedRequestTests
         Assert.DoesNotContain("outcome unknown", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(3, 0, "x\n")]
+    [InlineData(int.MaxValue, 2, "")]
+    public async Task List_QuorumIsLostAfterItHasBegun_WaitsForTheOutageTimeout(int refusals, int exitCode, string output)
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync();
+        host.Store.Set("/app/x", "old");
+        int reads = 0;
+        host.Store.OnRead = (_, _) =>
+        {
+            // The first two reads return the revision and the directory's metadata.
+            int refusal = Interlocked.Increment(ref reads) - 2;
+            return refusal > 0 && refusal <= refusals ? throw new DoozerUnavailableException(Outage) : Task.CompletedTask;
+        };
+
+        CommandResult result = await RunAsync("ls /app", $"{host.Address}");
+
+        Assert.Equal((exitCode, output), (result.ExitCode, result.Output));
+        Assert.InRange(reads, 6, 100);
+    }
+
     [Fact]
     public async Task PipelinedRequests_EachNodeRefusesOnlyTheFirst_FailAfterAskingEachNodeOnce()
     {

@@ -44,6 +44,16 @@ public sealed class PathErrorTests : GatewayTest
         Assert.Contains(cause, (await RunAsync(line.Split(' '))).Error, StringComparison.Ordinal);
 
     [Fact]
+    public async Task Txn_InvalidPath_HasTheSameErrorWithOneWriteAsWithTwo()
+    {
+        CommandResult one = await CommandRun.WithInputAsync("set bad 1", "-a", Uri, "txn");
+        CommandResult two = await CommandRun.WithInputAsync("set bad 1\nset /good 1", "-a", Uri, "txn");
+
+        Assert.Contains("bad", one.Error, StringComparison.Ordinal);
+        Assert.Equal(two.Error, one.Error);
+    }
+
+    [Fact]
     public async Task Watch_GlobIsTooLong_BlamesNoCharacter() =>
         Assert.EndsWith("are allowed)\n", (await RunAsync("watch", "/" + new string('*', 2000))).Error, StringComparison.Ordinal);
 
