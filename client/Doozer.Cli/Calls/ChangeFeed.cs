@@ -30,7 +30,10 @@ internal sealed class ChangeFeed(Session session, string glob, long next)
                 return changes;
             }
 
-            await session.Quorum.CheckAsync(cancellationToken);
+            if (!await session.Quorum.MayWaitAsync(cancellationToken))
+            {
+                throw QuorumCheck.CreateError();
+            }
         }
     }
 

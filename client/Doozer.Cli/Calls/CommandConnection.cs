@@ -21,6 +21,7 @@ internal sealed class CommandConnection : IDisposable
     private readonly TimeProvider time;
     private TcpChannel? latest;
     private long newestRevision;
+    private long nodeRevision;
     private long? lastStaleRevision;
 
     internal CommandConnection(DoozerUri uri, CliConsole console)
@@ -48,6 +49,9 @@ internal sealed class CommandConnection : IDisposable
 
     /// <summary>Gets the highest revision that a node has reported.</summary>
     internal long NewestRevision => Volatile.Read(ref newestRevision);
+
+    /// <summary>Gets the highest revision that the node of the latest connection has reported.</summary>
+    internal long NodeRevision => Volatile.Read(ref nodeRevision);
 
     internal bool IsOpen => latest?.IsOpen == true;
 
@@ -129,6 +133,7 @@ internal sealed class CommandConnection : IDisposable
             lastStaleRevision = Math.Min(newestRevision + 1, revision - 1);
         }
 
+        Volatile.Write(ref nodeRevision, 0);
         RecordRevision(revision);
         if (before is not null)
         {
@@ -157,6 +162,7 @@ internal sealed class CommandConnection : IDisposable
         lock (gate)
         {
             newestRevision = Math.Max(newestRevision, revision);
+            nodeRevision = Math.Max(nodeRevision, revision);
         }
     }
 }

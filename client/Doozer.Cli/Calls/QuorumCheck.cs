@@ -19,9 +19,9 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
     /// <summary>Gets or sets the callback for the first failed check of an outage.</summary>
     internal Action Lost { get; set; } = static () => { };
 
-    /// <summary>Creates the error of a wait that cannot tell whether the store has changed.</summary>
-    internal static CommandException CreateError() => new(
-        "cannot tell whether the store has changed, because no node that was tried reaches a quorum; "
+    /// <summary>Creates the error of a wait that has failed for lack of a quorum.</summary>
+    internal static CommandException CreateError(string failure = "cannot tell whether the store has changed") => new(
+        $"{failure}, because no node that was tried reaches a quorum; "
         + "check 'doozer status', and add the other nodes to the URI with ca=");
 
     /// <summary>Marks the end of an outage.</summary>
@@ -35,24 +35,24 @@ internal sealed class QuorumCheck(RawCaller caller, TimeSpan outageTimeout, Time
         return TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable;
     }
 
-    /// <summary>Checks the quorum once, and tracks the length of an outage.</summary>
-    /// <exception cref="CommandException">The checks have failed for the outage timeout.</exception>
-    internal async Task CheckAsync(CancellationToken cancellationToken)
+    /// <summary>Checks the quorum once, and returns false if the checks have failed for the outage timeout.</summary>
+    internal async Task<bool> MayWaitAsync(CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
         if (await HasQuorumAsync(cancellationToken))
         {
             Reset();
+            return true;
         }
-        else if (_outage is not { } outage)
+
+        if (_outage is { } outage)
         {
-            _outage = new(started);
-            Lost();
+            return time.GetElapsedTime(outage.StartedAt) < outageTimeout;
         }
-        else if (time.GetElapsedTime(outage.StartedAt) >= outageTimeout)
-        {
-            throw CreateError();
-        }
+
+        _outage = new(started);
+        Lost();
+        return true;
     }
 
     private sealed record Outage(long StartedAt);

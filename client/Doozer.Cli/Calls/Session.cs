@@ -17,6 +17,7 @@ internal sealed class Session : IDisposable
     private static readonly TimeSpan DefaultOutageTimeout = TimeSpan.FromSeconds(30);
     private readonly CliConsole console;
     private readonly RawCaller caller;
+    private readonly RevisionReads _revisionReads;
 
     /// <summary>Creates a session. It connects with its first request.</summary>
     /// <param name="uri">The cluster.</param>
@@ -30,6 +31,7 @@ internal sealed class Session : IDisposable
         Connection = new(uri, console);
         caller = new RawCaller(Connection, OutageTimeout, console.Time);
         Quorum = new(caller, OutageTimeout, console.Time);
+        _revisionReads = new(caller, Connection, Quorum, OutageTimeout, console.Time);
         Channel = new(this, console);
     }
 
@@ -78,26 +80,16 @@ internal sealed class Session : IDisposable
     }
 
     /// <summary>Sends a request like <see cref="ReadAsync"/>, but returns every server error as a response.</summary>
-    internal async Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
+    internal Task<Response> SendAsync(Request request, CancellationToken cancellationToken)
     {
         if (RawCaller.IsWrite(request))
         {
             request.Author = Author;
         }
 
-        var deadline = new CallDeadline(console.Time, OutageTimeout, Connection.State.Progress);
-        for (int attempt = 0; ; attempt++)
-        {
-            // A command that has begun at a revision waits for a lagging node, so that a failover does not truncate its output.
-            bool hasBegun = ReadsAtRevision(request) && !WaitsForRevision(request);
-            Response response = await SendOnceAsync(request, cancellationToken);
-            if (!hasBegun || deadline.IsExpired || TcpMessages.ToStatus(response).Error != DoozerErrorCode.Unavailable)
-            {
-                return response;
-            }
-
-            await Connection.State.Retry.PauseAsync(attempt, deadline.Remaining, console.Time, cancellationToken);
-        }
+        return RevisionReads.Includes(request)
+            ? _revisionReads.SendAsync(request, cancellationToken)
+            : caller.CallAsync(request, cancellationToken);
     }
 
     /// <summary>Commits a transaction whose errors concern one file. They then name that file, which the node does not.</summary>
@@ -187,28 +179,4 @@ internal sealed class Session : IDisposable
     /// <summary>Creates the error for a feature that the node lacks.</summary>
     internal static ServerErrorException TooOld(string feature) =>
         new(ServerError.UnknownVerb, $"the node is too old for {feature}; update doozerd");
-
-    /// <summary>Determines whether a request is a read at a revision. A long poll ends on its own, and does not count.</summary>
-    private static bool ReadsAtRevision(Request request) =>
-        request.HasRev && request.Verb is not (DoozerVerb.Follow or DoozerVerb.Set or DoozerVerb.Delete);
-
-    /// <summary>Determines whether the node holds a read until it has a later revision.</summary>
-    private bool WaitsForRevision(Request request) => ReadsAtRevision(request) && request.Rev > Connection.NewestRevision;
-
-    /// <summary>Sends a request, and checks the quorum while the request waits for a revision.</summary>
-    private async Task<Response> SendOnceAsync(Request request, CancellationToken cancellationToken)
-    {
-        Task<Response> call = caller.CallAsync(request, cancellationToken);
-        while (WaitsForRevision(request) && !call.IsCompleted)
-        {
-            await ((Task)call).WaitAsync(QuorumCheck.Interval, console.Time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (WaitsForRevision(request) && !call.IsCompleted)
-            {
-                await Quorum.CheckAsync(cancellationToken);
-            }
-        }
-
-        return await call;
-    }
 }

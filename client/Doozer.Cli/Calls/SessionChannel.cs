@@ -32,6 +32,21 @@ internal sealed class SessionChannel(Session session, CliConsole console) : Comm
         return (default, response);
     }
 
+    protected override async Task<GetReply> GetAfterCommitAsync(
+        string path, Revision revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Get(new(path, DoozerRead.At(revision)), cancellationToken);
+        }
+        catch (Exception failure) when (failure is CommandException or OperationCanceledException)
+        {
+            // Any other error of a command means that nothing was changed.
+            string cause = failure is CommandException ? failure.Message : "interrupted";
+            throw new OutcomeUnknownException($"the transaction was committed, but its read of {path} failed: {cause}");
+        }
+    }
+
     /// <summary>Commits a transaction, and waits while it exceeds the rate of an access token.</summary>
     private async Task<Response> CommitPacedAsync(TransactionCall call, CancellationToken cancellationToken)
     {

@@ -56,6 +56,41 @@ public sealed class PartitionedWaitTests
     }
 
     [Fact]
+    public async Task Read_FailsOverToAPartitionedNodeThatLacksItsRevision_Fails()
+    {
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var crashing = new ScriptedPeer(TestPorts.Take(), async connection =>
+        {
+            await connection.AnswerAsync(await connection.ExpectAsync(DoozerVerb.Revision), new() { Rev = 9 });
+            await connection.ExpectAsync(DoozerVerb.Get);
+        });
+        await using var partitioned = new ScriptedPeer(async connection =>
+        {
+            while (true)
+            {
+                Request request = await connection.ReceiveAsync();
+                if (request.Verb == DoozerVerb.Get)
+                {
+                    held.TrySetResult();
+                    continue;
+                }
+
+                await connection.AnswerAsync(request, request.Verb == DoozerVerb.Read ? Unavailable() : new());
+            }
+        })
+        { IsOld = false };
+        string uri = $"{crashing.Uri}&ca={partitioned.Address}";
+        Task<CommandResult> command = _run.RunAsync(["-a", uri, "leader", "--watch", "x"], []);
+        await held.Task.WaitAsync(TestTimes.Hang);
+        crashing.StopListening();
+
+        CommandResult result = await _run.Time.RunAsync(command, timer => timer == QuorumCheck.Interval);
+
+        Assert.Equal((2, ""), (result.ExitCode, result.Output));
+        Assert.Contains("Error: cannot read revision 9", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Wait_QuorumReturnsBetweenOutages_KeepsWaiting()
     {
         int polls = 0;

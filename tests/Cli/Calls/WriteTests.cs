@@ -51,6 +51,26 @@ public sealed class WriteTests
     }
 
     [Fact]
+    public async Task Txn_ReadOfAnOmittedValueFails_IsNotReportedAsUnchanged()
+    {
+        var committed = new TransactionAnswer { Succeeded = true, Revision = 8, Found = { new TransactionFound { Rev = 5 } } };
+        await using var peer = new ScriptedPeer(connection => connection.AnswerAllAsync(request => request.Verb switch
+        {
+            DoozerVerb.Status => new() { Value = new StatusReport { Joined = true }.ToByteString() },
+            DoozerVerb.Transaction => new() { Value = committed.ToByteString() },
+            _ => new() { ErrCode = ServerError.TooLate },
+        }))
+        {
+            IsOld = false,
+        };
+
+        CommandResult result = await CommandRun.WithInputAsync("set /x 1\nread /large", "-a", peer.Uri, "txn", "--force");
+
+        Assert.Equal((2, ""), (result.ExitCode, result.Output));
+        Assert.StartsWith("Error: outcome unknown: ", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Touch_ConnectionBreaks_RetriesTheReadButReportsTheWriteAsUnknown()
     {
         await using var first = new ScriptedPeer(async connection => await connection.ExpectAsync(DoozerVerb.Get));

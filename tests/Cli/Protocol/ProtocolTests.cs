@@ -110,17 +110,21 @@ public sealed class ProtocolTests
     [Fact]
     public async Task SecretKey_Rejected_FailsTheCommandBeforeItsRequest()
     {
+        var next = new TaskCompletionSource<Task<Request>>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var peer = new ScriptedPeer(async connection =>
         {
             Request access = await connection.ExpectAsync(DoozerVerb.Access);
             await connection.AnswerAsync(access, new Response { ErrCode = ServerError.Other, ErrDetail = "permission denied" });
-            await Assert.ThrowsAsync<EndOfStreamException>(connection.ReceiveAsync);
+            Task<Request> receiving = connection.ReceiveAsync();
+            next.SetResult(receiving);
+            await receiving;
         });
 
         CommandResult result = await CommandRun.WithInputAsync("v", "-a", peer.Uri + "&sk=no", "set", "/x", "0");
 
         Assert.Equal(2, result.ExitCode);
         Assert.Equal($"Error: {peer.Address} rejects the secret in the URI (OTHER); check sk=\n", result.Error);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => next.Task.Unwrap().WaitAsync(TestTimes.Hang));
     }
 
     [Fact]

@@ -140,6 +140,28 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
     protected abstract Task<(ReadStatus Status, Response Response)> CallAsync(
         int verb, IMessage call, CancellationToken cancellationToken, string? author = null);
 
+    /// <summary>Reads a value that the response to a committed transaction has omitted.</summary>
+    protected virtual async Task<GetReply> GetAfterCommitAsync(
+        string path, Revision revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Get(new(path, DoozerRead.At(revision)), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (!RetriedCall<WriteReply>.WasSent(exception))
+        {
+            // Only the read was not sent. The caller must not conclude that the transaction had no effect.
+            throw new IOException($"'{path}' could not be read after the transaction: {exception.Message}", exception);
+        }
+    }
+
+    private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
+    {
+        var (status, response) = await CallAsync(DoozerVerb.Read, call, cancellationToken).ConfigureAwait(false);
+        var answer = ReadAnswer.Parser.ParseFrom(response.Value);
+        return (status with { Revision = new(answer.Revision), Position = answer.Position }, answer);
+    }
+
     /// <summary>Returns the results of a transaction's reads, fetching the values that did not fit into the response.</summary>
     private async Task<DoozerFound[]?> GetReadResultsAsync(
         string[] paths, TransactionAnswer answer, CancellationToken cancellationToken)
@@ -166,25 +188,5 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
         }
 
         return found;
-    }
-
-    private async Task<GetReply> GetAfterCommitAsync(string path, Revision revision, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await Get(new(path, DoozerRead.At(revision)), cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception exception) when (!RetriedCall<WriteReply>.WasSent(exception))
-        {
-            // Only the read was not sent. The caller must not conclude that the transaction had no effect.
-            throw new IOException($"'{path}' could not be read after the transaction: {exception.Message}", exception);
-        }
-    }
-
-    private async Task<(ReadStatus Status, ReadAnswer Answer)> ReadAsync(ReadCall call, CancellationToken cancellationToken)
-    {
-        var (status, response) = await CallAsync(DoozerVerb.Read, call, cancellationToken).ConfigureAwait(false);
-        var answer = ReadAnswer.Parser.ParseFrom(response.Value);
-        return (status with { Revision = new(answer.Revision), Position = answer.Position }, answer);
     }
 }
