@@ -23,6 +23,7 @@ internal sealed class CommandConnection : IDisposable
     private long newestRevision;
     private long nodeRevision;
     private long? lastStaleRevision;
+    private volatile bool hasClient;
 
     internal CommandConnection(DoozerUri uri, CliConsole console)
     {
@@ -76,7 +77,14 @@ internal sealed class CommandConnection : IDisposable
     internal bool AllowsUnjoinedNode { get; set; }
 
     /// <summary>Creates a client that uses this connection, once it is open. The client does not own it.</summary>
-    internal DoozerClient CreateClient(DoozerClientOptions options) => new(_ => transport, options, State, time, null, null);
+    internal DoozerClient CreateClient(DoozerClientOptions options)
+    {
+        hasClient = true;
+        return new(_ => transport, options, State, time, null, null);
+    }
+
+    /// <summary>Closes the connection if there is another address, because its node cannot reach a majority.</summary>
+    internal void LeaveNode() => transport.OnSilent();
 
     /// <summary>Returns the open connection, or tries each address once.</summary>
     /// <exception cref="CannotConnectException">No node can serve now.</exception>
@@ -150,10 +158,10 @@ internal sealed class CommandConnection : IDisposable
         {
             Denied(ServerError.Printable(response.ErrDetail));
         }
-        else if (error == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow)
+        else if (error == DoozerErrorCode.Unavailable && request.Verb != DoozerVerb.Follow && hasClient)
         {
-            // The node cannot reach a majority, but another one may. FOLLOW has this code for an unknown stream too.
-            transport.OnSilent();
+            // RawCaller leaves a node itself, after it has recorded the refusal. FOLLOW has this code for an unknown stream too.
+            LeaveNode();
         }
     }
 

@@ -168,6 +168,11 @@ internal sealed class RawCaller(CommandConnection connection, TimeSpan outageTim
                 return false;
             }
 
+            if (lacksQuorum && Refusals is null && request.Verb != DoozerVerb.Follow)
+            {
+                connection.LeaveNode();
+            }
+
             if (caller._refusals.Last is not null && !ReferenceEquals(request, RecentStatus))
             {
                 // A later request may ask those nodes again.
