@@ -81,14 +81,17 @@ public sealed class PartitionedRequestTests
     [Fact]
     public async Task PipelinedRequests_EachNodeRefusesOnlyTheFirst_FailAfterAskingEachNodeOnce()
     {
-        await using ScriptedPeer first = CreateNodeThatRefusesOnce();
+        // A request that began after the last refusal would rightly ask both nodes again.
+        var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using ScriptedPeer first = CreateNodeThatRefusesOnce(allStarted.Task);
         await using ScriptedPeer second = CreateNodeThatRefusesOnce();
         var console = new CliConsole(Stream.Null, Stream.Null, Stream.Null);
         using var session = new Session(DoozerUri.Parse($"{first.Uri}&ca={second.Address}"), console);
 
-        Response[] replies = await Task.WhenAll(Enumerable.Range(0, 20).Select(
-            number => session.SendAsync(new() { Verb = DoozerVerb.Get, Path = $"/{number}" }, CancellationToken.None)))
-            .WaitAsync(TestTimes.Hang);
+        Task<Response[]> requests = Task.WhenAll(Enumerable.Range(0, 20).Select(
+            number => session.SendAsync(new() { Verb = DoozerVerb.Get, Path = $"/{number}" }, CancellationToken.None)));
+        allStarted.SetResult();
+        Response[] replies = await requests.WaitAsync(TestTimes.Hang);
 
         Assert.All(replies, reply => Assert.Equal(Outage, reply.ErrDetail));
         Assert.Equal(2, _scriptedRefusals);
@@ -127,9 +130,10 @@ public sealed class PartitionedRequestTests
         return request;
     }
 
-    private ScriptedPeer CreateNodeThatRefusesOnce() => new(async connection =>
+    private ScriptedPeer CreateNodeThatRefusesOnce(Task? after = null) => new(async connection =>
     {
         Request request = await ReceiveRequestAsync(connection);
+        await (after ?? Task.CompletedTask);
         Interlocked.Increment(ref _scriptedRefusals);
         await connection.AnswerAsync(
             request, new() { ErrCode = ServerError.Other, Reason = (int)DoozerErrorCode.Unavailable, ErrDetail = Outage });
