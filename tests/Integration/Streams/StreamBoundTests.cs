@@ -80,8 +80,10 @@ public sealed class StreamBoundTests
             nodes: 2, options => options.ConfigureNode = (index, node) => node.MaxStoreBytes = index == 0 ? leader : follower);
         Assert.Equal(0, (await cluster.LeaderAsync()).Index);
         var revision = await cluster.Client.SetAsync("/state", new byte[85_000], Revision.Clobber);
+
+        // The follower can apply a write before the leader does.
         await cluster.UntilAsync(
-            () => cluster.Node(1).Store.Current.Revision >= revision, "the follower has not applied the write");
+            () => cluster.Nodes.All(node => node.Store.Current.Revision >= revision), "a node has not applied the write");
         DoozerWrite[] append = [new(WriteKind.Append, $"{Root}/0", Event)];
         var expected = isRejected ? DoozerErrorCode.LimitExceeded : DoozerErrorCode.None;
 
