@@ -53,11 +53,13 @@ internal class CommandChannel(Func<Request, CancellationToken, Task<Response>> s
             : throw new CommandException("the node's answer has no revision");
     }
 
-    /// <summary>Reads a page of files, and fails if a faulty node would make the walk endless.</summary>
+    /// <summary>Reads a page of files, and fails if a faulty node would repeat files or make the walk endless.</summary>
     public override async Task<WalkReply> Walk(WalkRequest request, CancellationToken cancellationToken)
     {
         WalkReply page = await base.Walk(request, cancellationToken);
-        if (page.More && (page.Entries is not [.., var last] || !WalkOrder.Follows(last.Path, request.After ?? "")))
+        IEnumerable<string> paths = page.Entries.Select(file => file.Path);
+        bool isInOrder = paths.Zip(paths.Prepend(request.After ?? ""), WalkOrder.Follows).All(follows => follows);
+        if (!isInOrder || page is { More: true, Entries: [] })
         {
             throw new CommandException($"cannot list {request.Glob}: the node repeats files that it has sent; try another node");
         }

@@ -87,8 +87,10 @@ public sealed class LongListingTests : GatewayTest
         Assert.True(reads > 100, $"{reads} reads");
     }
 
-    [Fact]
-    public async Task List_NodeRepeatsAPage_Fails()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task List_NodeRepeatsAPage_Fails(bool hasMoreAfterIt)
     {
         // A walk reaches the files of /a before /a-b, although '/' is the greater character.
         var paths = new Queue<string>(["/a/x", "/a-b", "/a/x"]);
@@ -101,7 +103,8 @@ public sealed class LongListingTests : GatewayTest
 
         Task<Response> AnswerAsync(Request request, CancellationToken cancellationToken)
         {
-            var page = new ReadAnswer { More = true, Files = { new FileState { Path = paths.Dequeue() } } };
+            var page = new ReadAnswer { Files = { new FileState { Path = paths.Dequeue() } } };
+            page.More = paths.Count > 0 || hasMoreAfterIt;
             return Task.FromResult(new Response { Value = page.ToByteString() });
         }
     }
