@@ -118,50 +118,33 @@ tests:
               description: "Free space. The node stops voting at 32 MiB."
   - interval: 1m
     input_series:
-      - { series: 'doozer_store_bytes{instance="db1",store="default"}', values: 75+0x30 }
-      - { series: 'doozer_store_bytes{instance="db2",store="default"}', values: 75+0x30 }
-      - { series: 'doozer_store_bytes_max{instance="db1",store="default"}', values: 100+0x30 }
-      - { series: 'doozer_store_bytes_max{instance="db2",store="default"}', values: 100+0x30 }
-      - { series: 'doozer_token_bytes{instance="db1",token="shop"}', values: 45+0x30 }
-      - { series: 'doozer_token_bytes{instance="db1",token="mail"}', values: 30+0x30 }
+      - { series: 'doozer_token_projected_bytes{instance="db1",token="shop"}', values: 45+0x30 }
+      - { series: 'doozer_token_projected_bytes{instance="db1",token="mail"}', values: 30+0x30 }
       - { series: 'doozer_token_bytes_max{instance="db1",token="shop"}', values: 50+0x30 }
       - { series: 'doozer_token_bytes_max{instance="db1",token="mail"}', values: 50+0x30 }
     alert_rule_test:
-      - eval_time: 25m
-        alertname: DoozerStoreAlmostFull
-        exp_alerts:
-          - exp_labels: { severity: warning, instance: db1, store: default, limit: size }
-            exp_annotations:
-              summary: "The store is close to its size limit on db1."
-              description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
       - eval_time: 25m
         alertname: DoozerTokenQuotaAlmostFull
         exp_alerts:
           - exp_labels: { severity: warning, token: shop }
             exp_annotations:
               summary: "The access token shop uses over 80% of its quota."
-              description: "Delete some of its files, or raise the quota with 'doozer access limit'."
+              description: "Delete some of its files, drain its stream events, or raise the quota with 'doozer access limit'."
   - interval: 1m
     input_series:
-      - { series: 'doozer_store_bytes{instance="db1"}', values: 90+0x30 }
-      - { series: 'doozer_store_bytes{instance="db2"}', values: 10+0x30 }
-      - { series: 'doozer_store_bytes_max{instance="db1"}', values: 100+0x30 }
-      - { series: 'doozer_store_bytes_max{instance="db2"}', values: 100+0x30 }
-      - { series: 'doozer_files_memory_bytes{instance="db1"}', values: 100+0x30 }
-      - { series: 'doozer_files_memory_bytes{instance="db2"}', values: 180+0x30 }
-      - { series: 'doozer_files_memory_bytes_max{instance="db1"}', values: 200+0x30 }
-      - { series: 'doozer_files_memory_bytes_max{instance="db2"}', values: 200+0x30 }
-      - { series: 'doozer_store_capacity_bytes{instance="db3",resource="disk"}', values: 90+0x30 }
-      - { series: 'doozer_store_capacity_bytes_max{instance="db3",resource="disk"}', values: 100+0x30 }
+      - { series: 'doozer_store_capacity_projected_percent{instance="db1",resource="size"}', values: 80+0x30 }
+      - { series: 'doozer_store_capacity_projected_percent{instance="db2",resource="memory"}', values: 90+0x30 }
+      - { series: 'doozer_store_capacity_projected_percent{instance="db3",resource="disk"}', values: 90+0x30 }
+      - { series: 'doozer_store_capacity_projected_percent{instance="db4",resource="size"}', values: 79+0x30 }
     alert_rule_test:
       - eval_time: 25m
         alertname: DoozerStoreAlmostFull
         exp_alerts:
-          - exp_labels: { severity: warning, instance: db1, limit: size }
+          - exp_labels: { severity: warning, instance: db1, limit: size, resource: size }
             exp_annotations:
               summary: "The store is close to its size limit on db1."
               description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
-          - exp_labels: { severity: warning, instance: db2, limit: memory }
+          - exp_labels: { severity: warning, instance: db2, limit: memory, resource: memory }
             exp_annotations:
               summary: "The store is close to its memory limit on db2."
               description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."

@@ -100,23 +100,19 @@ groups:
           summary: "The disk of {{ $labels.instance }} has less than 256 MiB left."
           description: "Free space. The node stops voting at 32 MiB."
       - alert: DoozerStoreAlmostFull
-        expr: |-
-          label_replace(doozer_store_bytes / doozer_store_bytes_max > 0.8, "limit", "size", "", "")
-            or label_replace(doozer_store_bytes{store="default"} / doozer_store_bytes_max > 0.7 and on (instance) doozer_token_bytes, "limit", "size", "", "")
-            or label_replace(doozer_files_memory_bytes / doozer_files_memory_bytes_max > 0.8, "limit", "memory", "", "")
-            or label_replace(doozer_store_capacity_bytes{resource="disk"} / doozer_store_capacity_bytes_max > 0.8, "limit", "disk", "", "")
+        expr: label_replace(doozer_store_capacity_projected_percent >= 80, "limit", "$1", "resource", "(.*)")
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "The store is close to its {{ $labels.limit }} limit on {{ $labels.instance }}."
           description: "Run 'doozer status', which shows whether to delete files, or to add memory or disk space."
       - alert: DoozerTokenQuotaAlmostFull
-        expr: max by (job, token) (doozer_token_bytes / (doozer_token_bytes_max > 0)) > 0.8
+        expr: max by (job, token) (doozer_token_projected_bytes / (doozer_token_bytes_max > 0)) > 0.8
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "The access token {{ $labels.token }} uses over 80% of its quota."
-          description: "Delete some of its files, or raise the quota with 'doozer access limit'."
+          description: "Delete some of its files, drain its stream events, or raise the quota with 'doozer access limit'."
       - alert: DoozerWritesFailing
         expr: |-
           sum by (instance) (rate(doozer_write_duration_seconds_count{outcome=~"Unavailable|OutcomeUnknown|ReadOnly|LimitExceeded"}[5m]))

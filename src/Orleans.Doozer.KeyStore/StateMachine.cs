@@ -55,6 +55,11 @@ public sealed class StateMachine
         {
             CountCoordination(path, MemoryCost.OfCoordination(path, file));
         }
+
+        foreach (var (path, file) in view.WalkFiles(OrleansFiles.Streams))
+        {
+            CountStreamFile(path, file, 1);
+        }
     }
 
     /// <summary>The store's time after <see cref="Applied"/>, in milliseconds since 1970; 0 when no batch had one yet.</summary>
@@ -96,6 +101,14 @@ public sealed class StateMachine
 
     /// <summary>Gets the part of <see cref="MemoryBytes"/> for remembered requests, which no delete frees.</summary>
     public long RequestBytes => (long)_requests.Window.Count * MemoryCost.RequestBytes;
+
+    /// <summary>Gets the size of the paths and values of streams. Any thread may read it.</summary>
+    public long StreamBytes { get; private set; }
+
+    /// <summary>
+    /// Gets the estimated memory of those files, which exceeds their part of a snapshot. Any thread may read it.
+    /// </summary>
+    public long StreamMemoryBytes { get; private set; }
 
     /// <summary>Gets the estimated size of a snapshot of the current state. Any thread may read it.</summary>
     public long SnapshotBytes => SnapshotCodec.EstimateSize(Current, _requests.Window.Count);
@@ -339,6 +352,8 @@ public sealed class StateMachine
             Leases.Apply(change);
             var replaced = MemoryCost.OfCoordination(change.Path, change.Previous);
             CountCoordination(change.Path, MemoryCost.OfCoordination(change.Path, change.File) - replaced);
+            CountStreamFile(change.Path, change.Previous, -1);
+            CountStreamFile(change.Path, change.File, 1);
             _authors.Replace(change.Path, change.Previous, change.File);
             if (History.Add(change, state, isContinued: change.Revision < after.Revision))
             {
@@ -415,6 +430,15 @@ public sealed class StateMachine
                 || Applied - SnapshotCandidate > Options.LogSlots))
         {
             SnapshotCandidate = next.View.Position;
+        }
+    }
+
+    private void CountStreamFile(string path, StoredFile file, int change)
+    {
+        if (file.Exists && DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams))
+        {
+            StreamBytes += change * (path.Length + file.Length);
+            StreamMemoryBytes += change * MemoryCost.OfFile(path, file);
         }
     }
 

@@ -155,10 +155,10 @@ internal sealed record StoreDocument(
 }
 
 /// <summary>The use and the limit of the resource that limits a store: <c>size</c>, <c>memory</c> or <c>disk</c>.</summary>
-internal sealed record CapacityDocument(string Resource, long UsedBytes, long LimitBytes, long Percent)
+internal sealed record CapacityDocument(string Resource, long UsedBytes, long LimitBytes, long Percent, long ProjectedPercent)
 {
-    internal static CapacityDocument? Of(StoreCapacity? capacity) =>
-        capacity is null ? null : new(capacity.ResourceName, capacity.UsedBytes, capacity.LimitBytes, capacity.Percent);
+    internal static CapacityDocument? Of(StoreCapacity? use) =>
+        use is null ? null : new(use.ResourceName, use.UsedBytes, use.LimitBytes, use.Percent, (long)use.ProjectedPercent);
 }
 
 /// <summary>A voter slot and the id of its holder.</summary>

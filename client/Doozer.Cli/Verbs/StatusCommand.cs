@@ -28,9 +28,9 @@ internal sealed class StatusCommand : Verb
         exit code is 0 if a write would succeed, and 2 otherwise.
 
         One line for each store shows its use, its limit, and whether size, memory or disk
-        sets that limit. From 80% on, a warning names the remedy. A store with access tokens
-        warns from 70% of its size limit. A stream provider gets a line if it has failed
-        events, or one that is older than a minute; that changes no exit code.
+        sets that limit. A warning names the remedy before any write is refused; it counts
+        the room that a backlog of stream events reserves. A stream provider gets a line if it
+        has failed events, or one that is older than a minute; that changes no exit code.
 
         The summary also reports whether the cluster tolerates the loss of another voter. Do
         not stop a node while it contains "but". "Without zone a" means that writes stop if

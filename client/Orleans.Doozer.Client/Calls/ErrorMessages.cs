@@ -33,6 +33,7 @@ internal static class ErrorMessages
     {
         var exception = CreateException(reply.Error, reply.Detail, path, expected);
         exception.IsThrottled = reply.RetryAfterMs > 0;
+        exception.IsFull = reply.IsFull;
         return exception;
     }
 

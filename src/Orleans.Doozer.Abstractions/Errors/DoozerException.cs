@@ -18,6 +18,13 @@ public class DoozerException : Exception
     [Id(0)]
     public DoozerErrorCode Code { get; }
 
+    /// <summary>Gets or sets whether the store or a quota had no room, so that the same write can succeed later.</summary>
+    /// <remarks>
+    /// It is a field instead of a subclass, because a caller of another version must be able to read the exception.
+    /// </remarks>
+    [Id(1)]
+    internal bool IsFull { get; set; }
+
     /// <summary>Gets or sets whether a rate or an overload rejected a transaction, despite the retries.</summary>
     [field: NonSerialized]
     internal bool IsThrottled { get; set; }

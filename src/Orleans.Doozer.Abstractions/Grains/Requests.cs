@@ -78,6 +78,10 @@ public sealed record WriteReply(
     /// <summary>Gets after how many milliseconds a write that a rate or an overload rejected may succeed; otherwise 0.</summary>
     [Id(7)]
     internal int RetryAfterMs { get; init; }
+
+    /// <inheritdoc cref="DoozerException.IsFull"/>
+    [Id(8)]
+    internal bool IsFull { get; init; }
 }
 
 /// <summary>A request to renew or query leases.</summary>

@@ -1,27 +1,7 @@
 namespace Orleans.Doozer;
 
-/// <summary>How far a transaction may exceed a limit that data has reached, in ascending order.</summary>
-internal enum WritePriority
-{
-    /// <summary>Ordinary files, to which every limit applies.</summary>
-    Data,
-
-    /// <summary>
-    /// Grants a lease, takes a lock, claims or schedules a job, registers a service, or changes an application's membership.
-    /// It may use a reserve.
-    /// </summary>
-    Acquisition,
-
-    /// <summary>Completes a job, or administers tokens or nodes. It may use more of the reserve than an acquisition.</summary>
-    Completion,
-
-    /// <summary>Leaves no file behind: it deletes files, revokes a lease or releases a lock. No size limit applies.</summary>
-    Release,
-}
-
 /// <summary>
-/// Distinguishes coordination from data by the files that a transaction writes, so that older clients benefit too. A client
-/// can imitate these writes, so each reserve needs a bound. The result decides only admission, and may differ between versions.
+/// Defines the files that serve coordination, which may use the reserves of a full store (<see cref="Ceiling"/>).
 /// </summary>
 internal static class Coordination
 {
@@ -49,13 +29,10 @@ internal static class Coordination
 
     public static bool IsMembership(string path) => DoozerPath.IsAtOrBelow(path, OrleansFiles.Membership);
 
-    /// <summary>Determines whether a transaction can write or delete a file that is neither coordination nor in /ctl.</summary>
-    public static bool ChangesData(DoozerTransaction transaction) =>
-        ChangesData(transaction.Then) || ChangesData(transaction.Else);
+    public static bool IsAdministrative(string path) => IsWithin(path, AdministrativeDirectories);
 
-    /// <summary>Returns the lowest priority of a transaction's writes. Either branch may run, so both count.</summary>
-    public static WritePriority PriorityOf(DoozerTransaction transaction) =>
-        Min(PriorityOf(transaction.Then), PriorityOf(transaction.Else));
+    public static bool IsJobState(string path) =>
+        DoozerPath.IsAtOrBelow(path, JobFiles.Directory) && JobFiles.Find(path) is { IsState: true };
 
     /// <summary>Determines whether a file serves coordination, and so may take memory from the reserve.</summary>
     public static bool Contains(string path, int valueLength, LeaseId lease)
@@ -75,67 +52,8 @@ internal static class Coordination
             return IsJobState(path) && IsSmall(path, valueLength, MaxStateBytes);
         }
 
-        return IsWithin(path, AdministrativeDirectories) && IsSmall(path, valueLength, MaxStateBytes);
+        return IsAdministrative(path) && IsSmall(path, valueLength, MaxStateBytes);
     }
-
-    private static bool ChangesData(DoozerWrite[] writes)
-    {
-        for (var i = 0; i < writes.Length; i++)
-        {
-            var write = writes[i];
-            if (write.Kind == WriteKind.Nop || ControlPaths.Contains(write.Path))
-            {
-                continue;
-            }
-
-            if (!Covers(write.Path) || PriorityOf(write, writes.AsSpan(i + 1)) == WritePriority.Data)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private static WritePriority PriorityOf(DoozerWrite[] writes)
-    {
-        var lowest = WritePriority.Release;
-        for (var i = 0; i < writes.Length && lowest != WritePriority.Data; i++)
-        {
-            lowest = Min(lowest, PriorityOf(writes[i], writes.AsSpan(i + 1)));
-        }
-
-        return lowest;
-    }
-
-    private static WritePriority PriorityOf(DoozerWrite write, ReadOnlySpan<DoozerWrite> later)
-    {
-        if (write.Kind is WriteKind.Delete or WriteKind.Nop)
-        {
-            return WritePriority.Release;
-        }
-
-        var path = write.Kind == WriteKind.Append ? DoozerWrite.AppendedPath(write.Path, default) : write.Path;
-        var isReleaseMark = write.Kind == WriteKind.Set && write.Value.Span.SequenceEqual(LockQueueFiles.Released.Span);
-        if (isReleaseMark && BeginsWithDeletion(later, path))
-        {
-            return WritePriority.Release;
-        }
-
-        if (!Contains(path, write.Value.Length, write.Lease))
-        {
-            return WritePriority.Data;
-        }
-
-        var completesJob = IsJobState(path) && BeginsWithDeletion(later, JobFiles.ClaimOf(JobFiles.Find(path)!.Value.Name));
-        return completesJob || IsWithin(path, AdministrativeDirectories) ? WritePriority.Completion : WritePriority.Acquisition;
-    }
-
-    private static bool BeginsWithDeletion(ReadOnlySpan<DoozerWrite> writes, string path) =>
-        writes is [{ Kind: WriteKind.Delete } first, ..] && first.Path == path;
-
-    private static bool IsJobState(string path) =>
-        DoozerPath.IsAtOrBelow(path, JobFiles.Directory) && JobFiles.Find(path) is { IsState: true };
 
     private static bool IsSmall(string path, int valueLength, int maxBytes) =>
         valueLength <= maxBytes && path.AsSpan().Count('/') <= MaxDepth;
@@ -152,6 +70,4 @@ internal static class Coordination
 
         return false;
     }
-
-    private static WritePriority Min(WritePriority left, WritePriority right) => (WritePriority)Math.Min((int)left, (int)right);
 }

@@ -94,13 +94,6 @@ internal static class OrleansFiles
     /// <summary>Returns the glob of a grain's reminders in all services.</summary>
     public static string ReminderGlob(string grain) => $"{Reminders}/*/{AnyHash}{Escape(grain)}/*";
 
-    /// <summary>Determines whether a write marks a grain's state as cleared.</summary>
-    public static bool IsTombstone(DoozerWrite write) => !write.Lease.IsNone && IsCleared(write.Path, write.Value.Span);
-
-    /// <summary>Determines whether a write publishes stream events.</summary>
-    public static bool IsPublication(DoozerWrite write) =>
-        write.Kind == WriteKind.Append && DoozerPath.IsAtOrBelow(write.Path, Streams);
-
     /// <summary>Determines whether a file stands for a cleared state.</summary>
     public static bool IsCleared(string path, ReadOnlySpan<byte> value) =>
         value.SequenceEqual(Tombstone) && DoozerPath.IsAtOrBelow(path, States);

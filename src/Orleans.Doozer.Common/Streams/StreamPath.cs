@@ -18,6 +18,17 @@ internal readonly record struct StreamPath(string Root, int Queue, string Name, 
     /// <summary>Gets the directory of the batch's records.</summary>
     public string Records => IsFailed ? Files.ReasonsOf(Queued) : Files.BlockagesOf(Queued);
 
+    /// <summary>Determines, without allocating, whether a path is that of a queued batch.</summary>
+    public static bool IsQueued(string path)
+    {
+        if (!DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams) || path.AsSpan().Count('/') != 5)
+        {
+            return false;
+        }
+
+        return path.AsSpan(0, path.LastIndexOf('/')) is [.., '/', var digit] && IsQueueNumber(digit);
+    }
+
     /// <summary>Returns null for every other file, such as the record of an implicit subscriber.</summary>
     public static StreamPath? TryParse(string path)
     {
@@ -41,9 +52,11 @@ internal readonly record struct StreamPath(string Root, int Queue, string Name, 
         };
     }
 
+    private static bool IsQueueNumber(char digit) => digit - '0' is >= 0 and < StreamFiles.QueueCount;
+
     private static StreamPath? Create(string path, ReadOnlySpan<Range> parts, int queueAt, bool isFailed, bool isRecord)
     {
-        if (path.AsSpan(parts[queueAt]) is not [var digit] || digit - '0' is < 0 or >= StreamFiles.QueueCount)
+        if (path.AsSpan(parts[queueAt]) is not [var digit] || !IsQueueNumber(digit))
         {
             return null;
         }

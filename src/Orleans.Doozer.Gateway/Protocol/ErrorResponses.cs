@@ -13,9 +13,26 @@ internal static class ErrorResponses
     public static Response AccessDenied(string? reason = null) => Denial.Forbidden(reason).ToResponse();
 
     /// <summary>Translates a decision of <see cref="Authorizer"/>.</summary>
-    public static Response ToResponse(this Denial denial) => denial.Code == DoozerErrorCode.AccessDenied
-        ? WithReason(Other(denial.Message), denial.Code)
-        : Of(denial.Code, denial.Detail);
+    public static Response ToResponse(this Denial denial)
+    {
+        if (denial.Code == DoozerErrorCode.AccessDenied)
+        {
+            return WithReason(Other(denial.Message), denial.Code);
+        }
+
+        return Of(denial.Code, denial.Detail).WithFull(denial.IsFull);
+    }
+
+    /// <summary>Marks an error whose cause is a lack of room. Other errors omit the field.</summary>
+    public static Response WithFull(this Response error, bool isFull)
+    {
+        if (isFull)
+        {
+            error.Full = true;
+        }
+
+        return error;
+    }
 
     /// <summary>Creates the error for a missing required field.</summary>
     public static Response MissingArgument() => Of(DoozerErrorCode.MissingArgument);

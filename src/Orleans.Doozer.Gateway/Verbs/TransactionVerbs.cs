@@ -163,7 +163,7 @@ internal static class TransactionVerbs
 
     private static Response ToError(WriteReply reply)
     {
-        var error = DetailedError(reply.Error, reply.Detail);
+        var error = DetailedError(reply.Error, reply.Detail).WithFull(reply.IsFull);
         if (reply.RetryAfterMs > 0)
         {
             error.RetryAfterMs = reply.RetryAfterMs;

@@ -37,7 +37,7 @@ internal sealed class CapacityAdmission
     public CapacityVerdict Check(StateMachine store, Command command, CapacityShare share, long pendingBytes, out long growth)
     {
         growth = MemoryCost.MaxGrowth(command);
-        if (share.NeedsDiskSpace && command.Request is not null && Coordination.ChangesData(command.Transaction))
+        if (share.NeedsDiskSpace && command.Request is not null && WriteClasses.ChangesData(command.Transaction))
         {
             return CapacityVerdict.Full;
         }

@@ -4,7 +4,7 @@ namespace Orleans.Doozer.KeyStore;
 
 /// <summary>
 /// The files' share of a node's memory or disk, and how all its stores use it. Data leaves two reserves free: one for
-/// acquisitions, and one more for completions (<see cref="WritePriority"/>).
+/// acquisitions, and one more for completions (<see cref="Ceiling"/>).
 /// </summary>
 /// <remarks>Memory holds the files, their versions and the remembered requests. The disk holds their snapshots.</remarks>
 /// <param name="ShareBytes">The size of the share, including the reserves.</param>
@@ -27,6 +27,9 @@ public readonly record struct CapacityShare(long ShareBytes)
 
     /// <summary>Gets the part of <see cref="UsedBytes"/> that versions give up before a write is rejected.</summary>
     public long EvictableBytes { get; private init; }
+
+    /// <summary>Gets the estimated part of <see cref="UsedBytes"/> for the files of streams.</summary>
+    public long StreamBytes { get; private init; }
 
     /// <summary>Gets the use that the status reports, which omits the versions that would yield to a write.</summary>
     public long RequiredBytes => NeedsDiskSpace ? UsedBytes : UsedBytes - EvictableBytes;
@@ -54,23 +57,32 @@ public readonly record struct CapacityShare(long ShareBytes)
     {
         UsedBytes = UsedBytes + bytes,
         EvictableBytes = EvictableBytes + store.Current.Versions.Table.BytesAbove(VersionFloorBytes),
+        StreamBytes = StreamBytes + store.StreamMemoryBytes,
         CoordinationBytes = CoordinationBytes + store.CoordinationBytes,
         MembershipBytes = MembershipBytes + store.MembershipBytes,
     };
 
     /// <summary>Returns how much a transaction may add under a limit that leaves <paramref name="freeBytes"/> for data.</summary>
-    public long RoomFor(DoozerTransaction transaction, long freeBytes) => Coordination.PriorityOf(transaction) switch
+    public long RoomFor(DoozerTransaction transaction, long freeBytes)
     {
-        WritePriority.Release => long.MaxValue,
-        WritePriority.Completion => RoomWith(2 * ReserveBytes, freeBytes),
-        WritePriority.Acquisition => RoomToAcquire(transaction, freeBytes),
-        _ => freeBytes,
-    };
+        var writeClass = WriteClasses.Of(transaction);
+        if (Ceiling.Of(writeClass) is not { } ceiling)
+        {
+            return long.MaxValue;
+        }
+
+        if (ceiling.Reserves == 0)
+        {
+            return freeBytes;
+        }
+
+        var room = RoomWith(ceiling.Reserves * ReserveBytes, freeBytes);
+        return writeClass == WriteClass.Acquisition ? RoomToAcquire(transaction, room, freeBytes) : room;
+    }
 
     // Orleans keeps the rows of dead silos for days. They have an allowance of their own, so that they cannot displace locks.
-    private long RoomToAcquire(DoozerTransaction transaction, long freeBytes)
+    private long RoomToAcquire(DoozerTransaction transaction, long forLocks, long freeBytes)
     {
-        var forLocks = RoomWith(ReserveBytes, freeBytes);
         var forMembership = Math.Max(ReserveBytes, MiB) + Math.Max(freeBytes, -MembershipBytes);
         return transaction.Then.Concat(transaction.Else)
             .Min(write => Coordination.IsMembership(write.Path) ? forMembership : forLocks);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Orleans.Doozer.KeyStore;
@@ -19,8 +18,8 @@ internal sealed class AuthorTable
     private readonly Dictionary<string, int> _numbers = new(StringComparer.Ordinal);       // only ever looked up by key
     private readonly List<int> _files = [int.MaxValue];     // file counts by id; 0 means no author
     private readonly List<Revision> _since = [default];     // copied from _names, because every write needs it
-    private readonly List<StrongBox<long>> _bytes = [new()];    // the size of the files, by id
-    private ImmutableDictionary<string, StrongBox<long>> _bytesByName = ImmutableDictionary<string, StrongBox<long>>.Empty;
+    private readonly List<Usage> _bytes = [new()];    // the size of the files, by id
+    private ImmutableDictionary<string, Usage> _bytesByName = ImmutableDictionary<string, Usage>.Empty;
     private AuthorNames _names;
 
     /// <summary>Creates a table from names whose files have not been counted yet.</summary>
@@ -44,15 +43,18 @@ internal sealed class AuthorTable
         other._files.CopyTo(CollectionsMarshal.AsSpan(_files));
         for (var number = 1; number < _bytes.Count; number++)
         {
-            _bytes[number].Value = other._bytes[number].Value;
+            _bytes[number].Bytes = other._bytes[number].Bytes;
+            _bytes[number].StreamBytes = other._bytes[number].StreamBytes;
         }
     }
 
     public AuthorNames Names => Volatile.Read(ref _names);
 
     /// <summary>Returns the size of the files that an access token wrote last, given its author name.</summary>
-    public long BytesOf(string name) =>
-        Volatile.Read(ref _bytesByName).TryGetValue(name, out var bytes) ? Volatile.Read(ref bytes.Value) : 0;
+    public long BytesOf(string name) => FindUsage(name)?.Bytes ?? 0;
+
+    /// <summary>Returns the part of <see cref="BytesOf"/> for the files of streams.</summary>
+    public long StreamBytesOf(string name) => FindUsage(name)?.StreamBytes ?? 0;
 
     /// <summary>
     /// Returns the id of a name, or 0 for null. A newly assigned id applies from revision <paramref name="next"/> on.
@@ -107,7 +109,9 @@ internal sealed class AuthorTable
         Count(path, after, 1);
     }
 
-    private void PublishBytes(string name, StrongBox<long> bytes)
+    private Usage? FindUsage(string name) => Volatile.Read(ref _bytesByName).GetValueOrDefault(name);
+
+    private void PublishBytes(string name, Usage bytes)
     {
         if (AuthorName.IsOfToken(name))
         {
@@ -118,10 +122,17 @@ internal sealed class AuthorTable
     private void Count(string path, StoredFile file, int change)
     {
         var number = file.Stamp.Author;
-        if (number > 0 && _since[number] <= file.Revision)
+        if (number == 0 || _since[number] > file.Revision)
         {
-            _files[number] += change;
-            _bytes[number].Value += change * TokenLimits.SizeOf(path, file.Length);
+            return;
+        }
+
+        var bytes = change * TokenLimits.SizeOf(path, file.Length);
+        _files[number] += change;
+        _bytes[number].Bytes += bytes;
+        if (DoozerPath.IsAtOrBelow(path, OrleansFiles.Streams))
+        {
+            _bytes[number].StreamBytes += bytes;
         }
     }
 
@@ -137,5 +148,12 @@ internal sealed class AuthorTable
 
         var earlier = files[..after].IndexOf(0);
         return earlier >= 0 ? earlier : (_names.Last % MaxAuthors) + 1;
+    }
+
+    private sealed class Usage
+    {
+        public long Bytes { get => Volatile.Read(ref field); set; }
+
+        public long StreamBytes { get => Volatile.Read(ref field); set; }
     }
 }

@@ -73,6 +73,9 @@ public sealed class StoreView
     /// </summary>
     public long BytesOf(string author) => Authors.BytesOf(author);
 
+    /// <summary>Returns the part of <see cref="BytesOf"/> for the files of streams.</summary>
+    public long StreamBytesOf(string author) => Authors.StreamBytesOf(author);
+
     /// <summary>Returns a file's lease, or none if the file is missing or is not ephemeral.</summary>
     public LeaseId LeaseOf(string path) => Find(path).File.Lease;
 

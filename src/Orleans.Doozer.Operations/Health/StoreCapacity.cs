@@ -21,19 +21,16 @@ internal enum CapacityResource
 /// <param name="LimitBytes">Its limit, or 0 if there is none.</param>
 internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, long LimitBytes)
 {
-    /// <summary>Access tokens may fill this percentage of the size limit, so that operators can still write.</summary>
-    internal const int TokenPercent = 80;
-
     private const long SmallFileBytes = 4096;
 
-    /// <summary>Gets whether access tokens exist whose writes are rejected at <see cref="TokenPercent"/>.</summary>
+    /// <summary>Gets whether access tokens exist whose writes are rejected at <see cref="Ceiling.TokenPercent"/>.</summary>
     internal bool LimitsTokens { get; init; }
+
+    /// <summary>Gets the part of the use for the files of streams.</summary>
+    internal long StreamBytes { get; init; }
 
     /// <summary>Gets whether the disk has no room for a snapshot, so that deleting files would only lengthen the log.</summary>
     internal bool NeedsDiskSpace { get; private init; }
-
-    /// <summary>Gets the use at which the warning starts, which is below the limit of every writer.</summary>
-    internal int WarningPercent => LimitsTokens ? 70 : 80;
 
     /// <summary>
     /// Gets whether the store has no room for more data. The size limit rejects writes once it is exceeded, whereas the other
@@ -44,7 +41,17 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
     /// <summary>Gets the use in percent, rounded down. It is at least 100 for a full store.</summary>
     internal long Percent => Math.Max((long)ExactPercent, IsFull ? 100 : 0);
 
-    internal bool NeedsWarning => Percent >= WarningPercent;
+    /// <summary>Gets the use with the room that streams reserve, in percent of the lowest limit of any writer.</summary>
+    internal double ProjectedPercent
+    {
+        get
+        {
+            var percent = LimitBytes > 0 ? 100.0 * Ceiling.Project(UsedBytes, StreamBytes) / WriterLimitBytes : 0;
+            return Math.Max(percent, Percent);
+        }
+    }
+
+    internal bool NeedsWarning => ProjectedPercent >= Ceiling.WarningPercent;
 
     /// <summary>Gets the resource's name in JSON and in metrics.</summary>
     internal string ResourceName => Resource switch
@@ -72,25 +79,57 @@ internal sealed record StoreCapacity(CapacityResource Resource, long UsedBytes, 
         { NeedsDiskSpace: true } =>
             "Enlarge the volume, or remove other data from it. No snapshot fits, so deletes in the store free no space. "
                 + "A leader also reports the need of its majority.",
-        { LimitsTokens: true } => $"{UsualRemedy} Access tokens cannot enlarge the store beyond {TokenPercent}%.",
+        { LimitsTokens: true } => $"{UsualRemedy} Access tokens cannot enlarge the store beyond {Ceiling.TokenPercent}%.",
         _ => UsualRemedy,
     };
 
     /// <summary>Gets a key that orders resources and nodes by how soon an operator must act.</summary>
-    internal (bool, bool, double) Urgency => (NeedsDiskSpace, IsFull, ExactPercent - WarningPercent);
+    internal (bool, bool, double) Urgency => (NeedsDiskSpace, IsFull, ProjectedPercent);
 
     internal double ExactPercent => LimitBytes > 0 ? 100.0 * UsedBytes / LimitBytes : 0;
 
-    private string UsualRemedy => $"Delete files ('doozer du' shows the largest), or {Enlargement}.";
+    /// <summary>Gets a clause that explains the projected use, or null if the backlog is too small to matter.</summary>
+    internal string? Backlog
+    {
+        get
+        {
+            if (StreamBytes <= UsedBytes / 100)
+            {
+                return null;
+            }
+
+            return $"{ByteSize.Format(StreamBytes)} of stream events count {Ceiling.StreamGrowth} times, to leave room for their "
+                + $"delivery, so the projected use is {(long)ProjectedPercent}%";
+        }
+    }
+
+    private double WriterLimitBytes => LimitsTokens ? LimitBytes / 100.0 * Ceiling.TokenPercent : LimitBytes;
+
+    private string UsualRemedy
+    {
+        get
+        {
+            var remedy = $"Delete files ('doozer du' shows the largest), or {Enlargement}.";
+            return Backlog is { } backlog ? $"{backlog} ('doozer streams' lists them). {remedy}" : remedy;
+        }
+    }
+
+    /// <summary>Determines whether a ceiling that lies below the limit refuses writes.</summary>
+    internal bool HasReached(Ceiling ceiling)
+    {
+        var limit = ceiling.IsForStreams ? WriterLimitBytes : LimitBytes;
+        return LimitBytes > 0 && (IsFull || ceiling.IsReached(UsedBytes, StreamBytes, limit));
+    }
 
     /// <summary>Describes a disk. Without room for a snapshot, it takes no more data, whatever its share is.</summary>
-    internal static StoreCapacity OfDisk(long usedBytes, long limitBytes, bool needsSpace)
+    internal static StoreCapacity OfDisk(long usedBytes, long limitBytes, bool needsSpace, long streamBytes = 0)
     {
         if (needsSpace)
         {
             return new(CapacityResource.Disk, usedBytes, Math.Min(usedBytes, limitBytes)) { NeedsDiskSpace = true };
         }
 
-        return new(CapacityResource.Disk, usedBytes, limitBytes);
+        // The memory of the streams' files stands for their part of a snapshot, which is smaller.
+        return new(CapacityResource.Disk, usedBytes, limitBytes) { StreamBytes = Math.Min(streamBytes, usedBytes) };
     }
 }

@@ -8,11 +8,8 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
     // Below this use, fixed costs can dominate a percentage, so it does not show which limit the store will reach.
     private const int SignificantPercent = 50;
 
-    /// <summary>Gets the resource that is closest to its limit, which admission uses.</summary>
+    /// <summary>Gets the resource that is closest to its limit.</summary>
     internal StoreCapacity Fullest => All.MaxBy(static use => (use.NeedsDiskSpace, use.IsFull, use.ExactPercent))!;
-
-    /// <summary>Gets the most urgent resource that has reached its own warning level, or null if none has.</summary>
-    internal StoreCapacity? NearlyFull => All.Where(static use => use.NeedsWarning).MaxBy(static use => use.Urgency);
 
     /// <summary>Gets the resource to show: the most urgent one that is half used, or the one with the lowest limit.</summary>
     internal StoreCapacity Reported
@@ -25,7 +22,7 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
                 return StoreCapacity.OfDisk(Size.UsedBytes, Size.UsedBytes, needsSpace: true);
             }
 
-            return All.Where(static use => use.Percent >= SignificantPercent).MaxBy(static use => use.Urgency)
+            return All.Where(static use => use.ProjectedPercent >= SignificantPercent).MaxBy(static use => use.Urgency)
                 ?? All.Where(static use => use.LimitBytes > 0).MinBy(static use => use.LimitBytes)
                 ?? Size;
         }
@@ -33,19 +30,23 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
 
     private StoreCapacity[] All => [Size, Memory, Disk];
 
+    /// <summary>Returns the most urgent resource that has reached a ceiling, or null.</summary>
+    internal StoreCapacity? FindReached(Ceiling ceiling) =>
+        All.Where(use => use.HasReached(ceiling)).MaxBy(static use => use.Urgency);
+
     /// <summary>Returns a resource that so much more data would exhaust for some writer, or null.</summary>
     internal StoreCapacity? FindExhaustedBy(long growthBytes) => Array.Find(All, use =>
     {
         var grown = use with { UsedBytes = use.UsedBytes + growthBytes };
-        return grown.IsFull || (grown.LimitsTokens && grown.Percent >= StoreCapacity.TokenPercent);
+        return grown.IsFull || (grown.LimitsTokens && grown.Percent >= Ceiling.TokenPercent);
     });
 
     /// <summary>Keeps these limits, and raises the use of each resource to that of a more recent observation.</summary>
     internal StoreUsage WithUseOfAtLeast(StoreUsage recent) => this with
     {
-        Size = Size with { UsedBytes = Math.Max(Size.UsedBytes, recent.Size.UsedBytes) },
-        Memory = Memory with { UsedBytes = Math.Max(Memory.UsedBytes, recent.Memory.UsedBytes) },
-        Disk = Disk with { UsedBytes = Math.Max(Disk.UsedBytes, recent.Disk.UsedBytes) },
+        Size = WithUseOfAtLeast(Size, recent.Size),
+        Memory = WithUseOfAtLeast(Memory, recent.Memory),
+        Disk = WithUseOfAtLeast(Disk, recent.Disk),
     };
 
     /// <summary>Reads a node's report. Returns null if the node has no data, or is too old to report its use.</summary>
@@ -57,9 +58,19 @@ internal sealed record StoreUsage(StoreCapacity Size, StoreCapacity Memory, Stor
         }
 
         return new(
-            new(CapacityResource.Size, report.Bytes, report.MaxBytes) { LimitsTokens = report.HasTokens },
-            new(CapacityResource.Memory, report.MemoryBytes, report.MaxMemoryBytes),
-            StoreCapacity.OfDisk(report.DiskBytes, report.MaxDiskBytes, report.NeedsDiskSpace),
+            new(CapacityResource.Size, report.Bytes, report.MaxBytes)
+            {
+                LimitsTokens = report.HasTokens,
+                StreamBytes = report.StreamBytes,
+            },
+            new(CapacityResource.Memory, report.MemoryBytes, report.MaxMemoryBytes) { StreamBytes = report.StreamMemoryBytes },
+            StoreCapacity.OfDisk(report.DiskBytes, report.MaxDiskBytes, report.NeedsDiskSpace, report.StreamMemoryBytes),
             report.DiskFull);
     }
+
+    private static StoreCapacity WithUseOfAtLeast(StoreCapacity use, StoreCapacity recent) => use with
+    {
+        UsedBytes = Math.Max(use.UsedBytes, recent.UsedBytes),
+        StreamBytes = Math.Max(use.StreamBytes, recent.StreamBytes),
+    };
 }

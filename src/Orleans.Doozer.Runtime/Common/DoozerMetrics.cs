@@ -78,6 +78,8 @@ public sealed class DoozerMetrics : IDisposable
         _limitedWrites = Meter.CreateCounter<long>("doozer.token.writes.limited",
             description: "Writes that this node delayed or rejected because of an access token's limits.");
         TokenGauge("doozer.token.bytes", "Bytes of the files that an access token wrote last.", token => token.Bytes);
+        TokenGauge("doozer.token.projected.bytes", "Those bytes with the room that the token's stream events reserve.",
+            token => token.ProjectedBytes);
         TokenGauge("doozer.token.bytes.max", "The storage quota of an access token, in bytes.", token => token.Limits.Quota);
         TokenGauge("doozer.token.rate.max", "The changes per second that an access token may make.", token => token.Limits.Rate);
         Gauge("doozer.store.revision", "The latest revision on this node.", status => status.Revision.Value);
@@ -87,6 +89,8 @@ public sealed class DoozerMetrics : IDisposable
         Gauge("doozer.store.bytes.max", "The store size limit of this node, in bytes.", status => status.MaxBytes);
         CapacityGauge("doozer.store.capacity.bytes", "Use of the resource that limits the store.", use => use.UsedBytes);
         CapacityGauge("doozer.store.capacity.bytes.max", "The limit of that resource on this node.", use => use.LimitBytes);
+        CapacityGauge("doozer.store.capacity.projected.percent", "The projected use of that resource, which decides the warning.",
+            use => (long)use.ProjectedPercent);
         Gauge("doozer.store.versions.bytes", "Bytes of the versions.", status => status.VersionBytes);
         Gauge("doozer.files.memory.bytes", "Memory of the files of all stores, without versions that can be evicted.",
             status => status.MemoryBytes);

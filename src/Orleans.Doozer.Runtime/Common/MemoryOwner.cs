@@ -14,5 +14,5 @@ internal readonly record struct MemoryOwner(string? Token, bool IsCoordination)
         transaction.Then.Length > 0
             && Array.TrueForAll(transaction.Then, static write => Coordination.Covers(write.Path))
             && Array.TrueForAll(transaction.Else, static write => Coordination.Covers(write.Path))
-            && Coordination.PriorityOf(transaction) != WritePriority.Data);
+            && WriteClasses.Of(transaction) > WriteClass.Data);
 }

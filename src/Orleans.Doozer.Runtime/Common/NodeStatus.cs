@@ -183,6 +183,14 @@ public sealed record NodeStatus
     [Id(56)]
     internal bool HasTokens { get; init; }
 
+    /// <summary>Gets the part of <see cref="Bytes"/> for the files of streams.</summary>
+    [Id(57)]
+    internal long StreamBytes { get; init; }
+
+    /// <summary>Gets the part of <see cref="MemoryBytes"/> for the files of streams.</summary>
+    [Id(58)]
+    internal long StreamMemoryBytes { get; init; }
+
     /// <summary>Gets a sentence on the progress of a long catch-up, or null if there is none.</summary>
     [Id(35)]
     public string? CatchUp { get; init; }
@@ -263,9 +271,9 @@ public sealed record NodeStatus
 
     /// <summary>Gets the use of each resource.</summary>
     internal StoreUsage Usage => new(
-        new(CapacityResource.Size, Bytes, MaxBytes) { LimitsTokens = HasTokens },
-        new(CapacityResource.Memory, MemoryBytes, MaxMemoryBytes),
-        StoreCapacity.OfDisk(DiskBytes, MaxDiskBytes, NeedsDiskSpace),
+        new(CapacityResource.Size, Bytes, MaxBytes) { LimitsTokens = HasTokens, StreamBytes = StreamBytes },
+        new(CapacityResource.Memory, MemoryBytes, MaxMemoryBytes) { StreamBytes = StreamMemoryBytes },
+        StoreCapacity.OfDisk(DiskBytes, MaxDiskBytes, NeedsDiskSpace, StreamMemoryBytes),
         IsDiskFull);
 
     /// <summary>Gets whether the node can persist its votes.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class CapacityLog(string store, ILogger logger)
             _hasWarned = true;
             LogNearlyFull(logger, store, capacity.Description, capacity.Remedy);
         }
-        else if (_hasWarned && capacity.Percent < capacity.WarningPercent - HysteresisPercent)
+        else if (_hasWarned && capacity.ProjectedPercent < Ceiling.WarningPercent - HysteresisPercent)
         {
             _hasWarned = false;
             LogHasRoom(logger, store, capacity.Description);

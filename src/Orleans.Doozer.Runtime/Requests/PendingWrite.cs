@@ -49,7 +49,8 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
     /// <param name="error">The error to report if no attempt can have succeeded.</param>
     /// <param name="detail">The message for that error.</param>
     /// <param name="badDisks">Describes full disks, or null if none is known. Its remedy applies whatever the outcome.</param>
-    public void Abandon(DoozerErrorCode error, string detail, string? badDisks = null)
+    /// <param name="isFull">Whether the cause of the error is a lack of room.</param>
+    public void Abandon(DoozerErrorCode error, string detail, string? badDisks = null, bool isFull = false)
     {
         if (MayBeApplied)
         {
@@ -58,7 +59,7 @@ internal sealed class PendingWrite(byte[] command, long deadlineMs, Action<int> 
         }
         else
         {
-            Fail(error, detail);
+            Finish(new WriteReply(error, detail, default, 0) { IsFull = isFull });
         }
     }
 

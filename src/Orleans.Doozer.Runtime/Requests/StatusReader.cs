@@ -17,11 +17,16 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
     {
         var memory = services.Memory.Files;
         var disk = host.DiskShare;
-        var view = host.Machine?.Current;
+        var machine = host.Machine;
+        var view = machine?.Current;
         return new(
-            new(CapacityResource.Size, view?.SizeBytes ?? 0, services.Options.MaxStoreBytes) { LimitsTokens = HasTokens(view) },
-            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes),
-            StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace),
+            new(CapacityResource.Size, view?.SizeBytes ?? 0, services.Options.MaxStoreBytes)
+            {
+                LimitsTokens = HasTokens(view),
+                StreamBytes = machine?.StreamBytes ?? 0,
+            },
+            new(CapacityResource.Memory, memory.RequiredBytes, memory.MaxDataBytes) { StreamBytes = memory.StreamBytes },
+            StoreCapacity.OfDisk(disk.RequiredBytes, LimitOf(disk), disk.NeedsDiskSpace, memory.StreamBytes),
             services.Journal.IsFull);
     }
 
@@ -90,6 +95,8 @@ internal sealed class StatusReader(ReplicaHost host, ReplicaServices services)
             MaxDiskBytes = LimitOf(disk),
             NeedsDiskSpace = disk.NeedsDiskSpace,
             HasTokens = HasTokens(view),
+            StreamBytes = machine?.StreamBytes ?? 0,
+            StreamMemoryBytes = memory.StreamBytes,
             VersionBytes = view?.VersionBytes ?? 0,
             CatchUp = CatchUpNotice.DescribeFailure(services.Options.Address, host.Runner?.Snapshots) ?? CatchUpNotice.Describe(
                 services.Options.Address, replica.Decided - replica.Applied, host.CatchUpProgress, host.SnapshotProgress),

@@ -1,4 +1,3 @@
-using Orleans.Doozer.KeyStore;
 using Orleans.Doozer.Operations.Console;
 using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Runtime.Paxos;
@@ -6,15 +5,11 @@ using Orleans.Doozer.Runtime.Paxos;
 namespace Orleans.Doozer.Runtime.Requests;
 
 /// <summary>
-/// Applies a store's size limit before a write is forwarded, and explains why a full store has rejected a write. The leader
-/// applies the limits of memory and disk, because only it knows the pending writes.
+/// Applies the <see cref="AdmissionPolicy"/> before a write is forwarded, with the leader's limits, and explains why a full store
+/// has rejected a write.
 /// </summary>
 internal sealed class StoreAdmission(ReplicaHost host, ReplicaServices services)
 {
-    // A tombstone can be larger than the state that it replaces, and stays for an hour. If it were admitted up to the limit,
-    // clearing small states would never make room. After a rejection, the provider deletes the file.
-    private const int TombstonePercent = 90;
-
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     private readonly StatusReader _status = new(host, services);
@@ -23,49 +18,35 @@ internal sealed class StoreAdmission(ReplicaHost host, ReplicaServices services)
     /// <summary>Returns why a store of the given size rejects a transaction, or null if the leader is to decide.</summary>
     public async ValueTask<string?> CheckAsync(DoozerTransaction transaction, long bytes)
     {
-        var urgency = host.Machine?.Current is { } view ? MarkRoom.UrgencyOf(transaction, view) : MarkUrgency.NoMark;
-
-        // A backlog of stream events grows while a consumer fails. It must leave room for state, also that of access tokens.
-        if (Publishes(transaction) && await FindNearlyFullAsync().ConfigureAwait(false) is { } full
-            && full.Percent >= EventPercentOf(full, urgency) && AddsEvents(transaction))
+        if (Ceiling.Of(WriteClasses.Of(transaction)) is { IsBelowLimit: true } ceiling)
         {
-            return $"the store is too full for stream events: it uses {full.Description}, and accepts events only below "
-                + $"{EventPercentOf(full, urgency)}%; nothing was changed; repair the consumers and retry or discard failed "
-                + $"events ('doozer streams' lists the contents of {OrleansFiles.Streams}), or {full.Enlargement}";
-        }
-
-        if (urgency == MarkUrgency.Early && await FindNearlyFullAsync().ConfigureAwait(false) is { } marked
-            && marked.Percent >= marked.WarningPercent + MarkRoom.EarlyPercent)
-        {
-            return $"the store is too full to apply this event before the older ones: it uses {marked.Description}; nothing was "
-                + $"changed; repair the subscriber that lags ('doozer streams' names it), or {marked.Enlargement}";
-        }
-
-        if (!await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
-        {
-            if (await GetLeaderStatusAsync().ConfigureAwait(false) is { NeedsDiskSpace: true })
+            var usage = await ReadUsageAsync().ConfigureAwait(false);
+            if (host.Machine?.Current is { } view
+                && AdmissionPolicy.CheckCeiling(view, transaction, ceiling, usage) is { } refusal)
             {
-                return await DescribeLeaderAsync().ConfigureAwait(false);
+                return refusal;
             }
-
-            return Describe(new(CapacityResource.Size, bytes, services.Options.MaxStoreBytes), "this node");
         }
 
-        // This node may be smaller than the leader, whose limits decide.
-        if (WritesTombstone(transaction) && _status.Read().Usage.Fullest.Percent >= TombstonePercent
-            && await GetLeaderStatusAsync().ConfigureAwait(false) is { Usage.Fullest: { Percent: >= TombstonePercent } capacity })
+        if (await HasRoomAsync(transaction, bytes).ConfigureAwait(false))
         {
-            return $"the store is too full to mark state as cleared: {capacity.Description}; delete the file instead";
+            return null;
         }
 
-        return null;
+        if (await GetLeaderStatusAsync().ConfigureAwait(false) is { NeedsDiskSpace: true })
+        {
+            return await DescribeLeaderAsync().ConfigureAwait(false);
+        }
+
+        return Describe(new(CapacityResource.Size, bytes, services.Options.MaxStoreBytes), "this node");
     }
 
     /// <inheritdoc cref="IStoreNode.HasRoomAsync"/>
     public async ValueTask<bool> HasRoomAsync(DoozerTransaction transaction, long bytes)
     {
-        var limit = services.Options.MaxStoreBytes;
-        if (bytes <= limit || services.Memory.Files.RoomFor(transaction, limit - bytes) > 0 || KeepsSize(transaction))
+        var excess = bytes - services.Options.MaxStoreBytes;
+        if (excess <= 0
+            || AdmissionPolicy.IsAdmittedBeyondLimit(host.Machine?.Current, transaction, services.Memory.Files, excess))
         {
             return true;
         }
@@ -81,31 +62,13 @@ internal sealed class StoreAdmission(ReplicaHost host, ReplicaServices services)
         return Describe((node with { MaxBytes = 0 }).Usage.Fullest, $"node {node.Node}");
     }
 
-    // The subscriber that frees the marks of the others may have to publish in order to apply its event.
-    private static int EventPercentOf(StoreCapacity capacity, MarkUrgency urgency) =>
-        capacity.WarningPercent + (urgency == MarkUrgency.Urgent ? MarkRoom.PublicationPercent : 0);
-
-    private static bool WritesTombstone(DoozerTransaction transaction) => Array.Exists(transaction.Then, OrleansFiles.IsTombstone);
-
-    private static bool Publishes(DoozerTransaction transaction) =>
-        Array.Exists(transaction.Then, OrleansFiles.IsPublication) || Array.Exists(transaction.Else, OrleansFiles.IsPublication);
-
-    /// <summary>
-    /// Returns a nearly full resource. The leader's limits decide, but its report of their use can be a second old.
-    /// </summary>
-    private async ValueTask<StoreCapacity?> FindNearlyFullAsync()
+    /// <summary>Returns the use of the leader's limits. Its report can be a second old, so this node's use counts too.</summary>
+    private async ValueTask<StoreUsage> ReadUsageAsync()
     {
         var leader = host.Leader.Node == host.Self ? null : await GetLeaderStatusAsync().ConfigureAwait(false);
         var own = _status.ReadUsage();
-        return (leader?.Usage.WithUseOfAtLeast(own) ?? own).NearlyFull;
+        return leader?.Usage.WithUseOfAtLeast(own) ?? own;
     }
-
-    // A retry only moves failed events back to their queue, and is the way out of a store that they have filled.
-    private bool AddsEvents(DoozerTransaction transaction) =>
-        host.Machine is not { } machine || NetGrowth.EnlargesSize(machine.Current, transaction, OrleansFiles.Streams);
-
-    private bool KeepsSize(DoozerTransaction transaction) =>
-        host.Machine is { } machine && !WritesTombstone(transaction) && !NetGrowth.EnlargesSize(machine.Current, transaction);
 
     private string Describe(StoreCapacity capacity, string node)
     {

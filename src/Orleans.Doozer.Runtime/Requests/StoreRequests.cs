@@ -89,7 +89,7 @@ internal sealed class StoreRequests(ReplicaHost host, StoreWatches watches, Repl
 
         if (await _admission.CheckAsync(request.Transaction, size).ConfigureAwait(false) is { } full)
         {
-            return new(DoozerErrorCode.LimitExceeded, full, revision, position);
+            return new(DoozerErrorCode.LimitExceeded, full, revision, position) { IsFull = true };
         }
 
         if (request.Id.Client == Guid.Empty && request.Id.Sequence == 0)

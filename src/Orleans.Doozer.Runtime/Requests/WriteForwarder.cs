@@ -219,7 +219,7 @@ internal sealed class WriteForwarder
 
     // The reason may need a request to the leader, for which the other writes of the batch do not wait.
     private static async Task AbandonAsFullAsync(PendingWrite write, Task<string> reason) =>
-        write.Abandon(DoozerErrorCode.LimitExceeded, await reason.ConfigureAwait(false));
+        write.Abandon(DoozerErrorCode.LimitExceeded, await reason.ConfigureAwait(false), isFull: true);
 
     private long SubmittedAtMs(PendingWrite write) => write.DeadlineMs - (long)_services.Options.RequestTimeout.TotalMilliseconds;
 

@@ -42,9 +42,9 @@ public sealed class CapacityStatusTests
     }
 
     [Theory]
-    [InlineData(69, true, false)]
-    [InlineData(70, true, true)]
-    [InlineData(70, false, false)]
+    [InlineData(63, true, false)]
+    [InlineData(64, true, true)]
+    [InlineData(64, false, false)]
     public void Status_StoreHasTokens_WarnsBeforeTheirLimit(long size, bool hasTokens, bool warns)
     {
         var state = States.Of(change: report =>
@@ -55,6 +55,21 @@ public sealed class CapacityStatusTests
 
         Assert.Equal(warns, state.Notices.Any());
         Assert.All(state.Notices, notice => Assert.Contains("beyond 80%", notice, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(9, false)]
+    [InlineData(10, true)]
+    public void Status_StoreHasABacklog_WarnsOfItsProjectedUse(long backlogMiB, bool warns)
+    {
+        var state = States.Of(change: report =>
+        {
+            SetUse(report, 50, memoryMiB: 100);
+            report.StreamBytes = backlogMiB << 20;
+        });
+
+        Assert.Equal(warns, state.Notices.Any());
+        Assert.All(state.Notices, notice => Assert.Contains("doozer streams", notice, StringComparison.Ordinal));
     }
 
     [Theory]

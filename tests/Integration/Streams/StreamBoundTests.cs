@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Doozer.Providers.Tests;
-using Orleans.Doozer.Runtime.Requests;
 using Orleans.Doozer.Security;
 using static Orleans.Doozer.Streaming.Tests.StreamApplication;
 
@@ -34,8 +32,8 @@ public sealed class StreamBoundTests
 
         await Task.WhenAll(Enumerable.Range(0, 191).Select(FloodAsync));
 
-        Assert.InRange(
-            application.Cluster.Nodes.Max(node => node.Store.Current.SizeBytes), 0.8 * Limit, (0.8 * Limit) + (3 * MiB));
+        const double Budget = 0.9 * Limit / 4;
+        Assert.InRange(application.Cluster.Nodes.Max(node => node.Store.Current.SizeBytes), Budget, Budget + (3 * MiB));
         await Task.WhenAll(Enumerable.Range(0, 100).Select(number => application.Grain($"state{number}").SaveAsync(10_000)));
         application.Inbox.Gate.SetResult();
         await Task.WhenAll(acknowledged.Select(each => application.Inbox.ExpectAsync(each.Key, Enumerable.Range(0, each.Value))));
@@ -79,7 +77,7 @@ public sealed class StreamBoundTests
         await using var cluster = await TestCluster.StartAsync(
             nodes: 2, options => options.ConfigureNode = (index, node) => node.MaxStoreBytes = index == 0 ? leader : follower);
         Assert.Equal(0, (await cluster.LeaderAsync()).Index);
-        var revision = await cluster.Client.SetAsync("/state", new byte[85_000], Revision.Clobber);
+        var revision = await cluster.Client.SetAsync("/state", new byte[91_000], Revision.Clobber);
 
         // The follower can apply a write before the leader does.
         await cluster.UntilAsync(
@@ -130,7 +128,9 @@ public sealed class StreamBoundTests
 
         await failed.MoveAsync(new(queued, Batch: null, [new(FailureCause.Unreadable, "junk")]), default);
 
-        Assert.Equal($"{Root}/failed/0/1", Assert.Single(await cluster.Client.WalkAsync($"{Root}/**").ToListAsync()).Path);
+        Assert.Equal(
+            [$"{Root}/applied/0/1/handled", $"{Root}/failed/0/1"],
+            await cluster.Client.WalkAsync($"{Root}/**").Select(file => file.Path).ToListAsync());
     }
 
     [Theory]
@@ -147,105 +147,13 @@ public sealed class StreamBoundTests
         await doozer.CreateAsync(failed, new byte[bytes]);
         var survey = new StreamSurvey(file => file.Value, default);
         survey.Add((await doozer.GetAsync(failed))!);
-        var repair = new StreamRepair(
-            (path, token) => doozer.GetAsync(path, default, token),
-            async (transaction, token) => (await doozer.CommitAsync(transaction, null, token)).Succeeded);
 
-        await repair.RetryAsync(StreamSelector.All.FindToRetry(survey.Finish()), default);
+        await Batches.CreateRepair(doozer).RetryAsync(StreamSelector.All.FindToRetry(survey.Finish()), default);
         var error = await Assert.ThrowsAnyAsync<DoozerException>(
             () => doozer.Transaction().Delete("/state").Append(Batches.Queue, new byte[10]).CommitAsync());
 
         Assert.Equal(Batches.Queue, DoozerPath.Parent(Assert.Single(await doozer.WalkAsync($"{Root}/**").ToListAsync()).Path));
         Assert.Equal(DoozerErrorCode.LimitExceeded, error.Code);
-    }
-
-    [Theory]
-    [InlineData(81_000, true)]
-    [InlineData(83_000, false)]
-    [InlineData(86_000, false)]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Marks_StoreIsNearlyFull_LeaveTheRestToTheFirstBatchesOfAQueue(int bytes, bool admitsEarlyMarks)
-    {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
-        var store = cluster.Node(0).Store;
-        var marks = await QueueForMarksAsync(cluster.Client);
-        await cluster.Client.CreateAsync("/state", new byte[bytes]);
-
-        var urgent = await store.WriteAsync(new(store.NewRequestId(), marks[^2]), default);
-        var early = await store.WriteAsync(new(store.NewRequestId(), marks[^1]), default);
-
-        Assert.Equal((DoozerErrorCode.None, admitsEarlyMarks), (urgent.Error, early.Error == DoozerErrorCode.None));
-    }
-
-    [Theory]
-    [InlineData(81_000, true)]
-    [InlineData(83_000, true)]
-    [InlineData(85_000, false)]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Commit_StoreIsTooFullForEvents_PublishesOnlyWithAnUrgentMarkAndLeavesRoomForState(int bytes, bool publishes)
-    {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes: 1, options => options.ConfigureNode = (_, node) => node.MaxStoreBytes = 100_000);
-        var store = cluster.Node(0).Store;
-        var marks = await QueueForMarksAsync(cluster.Client);
-        await cluster.Client.CreateAsync("/state", new byte[bytes]);
-
-        Assert.Equal(DoozerErrorCode.LimitExceeded, await PublishWithAsync(marks[^1]));
-        Assert.Equal(publishes ? DoozerErrorCode.None : DoozerErrorCode.LimitExceeded, await PublishWithAsync(marks[^2]));
-
-        async Task<DoozerErrorCode> PublishWithAsync(DoozerTransaction mark)
-        {
-            var commit = new DoozerTransaction([], [new(WriteKind.Append, Batches.Files.QueueOf(1), Event), .. mark.Then], []);
-            return (await store.WriteAsync(new(store.NewRequestId(), commit), default)).Error;
-        }
-    }
-
-    [Theory]
-    [InlineData("shop", 20_000, 20_000, true)]
-    [InlineData("shop", 20_000, 20_001, false)]
-    [InlineData("publisher", 1000, 1000, true)]
-    [InlineData("publisher", 20_000, 20_000, false)]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Move_QuotaIsExhausted_IsAdmittedForAnOwnBatchOrWithinTheReserve(
-        string publisher, int queuedBytes, int failedBytes, bool isAdmitted)
-    {
-        await using var cluster = await TestCluster.StartAsync(nodes: 1);
-        var store = cluster.Node(0).Store;
-        var queued = $"{Batches.Queue}/1";
-        var published = await WriteAsync(publisher, new([], [new(WriteKind.Set, queued, new byte[queuedBytes])], []));
-        await WriteAsync("shop", new([], [new(WriteKind.Set, "/state", new byte[10_000])], []));
-        await cluster.Client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(10_000).Encode());
-        var file = new DoozerEntry(queued, new byte[failedBytes], published.Revision);
-
-        var recorded = await WriteAsync("shop", FailedFiles.CreateMove(Batches.Files, file, Event));
-        var moved = await WriteAsync("shop", FailedFiles.CreateMove(Batches.Files, file, null));
-
-        Assert.Equal(DoozerErrorCode.LimitExceeded, recorded.Error);
-        Assert.Equal(isAdmitted ? DoozerErrorCode.None : DoozerErrorCode.LimitExceeded, moved.Error);
-
-        async Task<WriteReply> WriteAsync(string token, DoozerTransaction transaction) =>
-            await store.WriteAsTokenAsync(token, new(store.NewRequestId(), transaction) { Author = AuthorName.OfToken(token) });
-    }
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Ci)]
-    public async Task Marks_QuotaIsExhausted_AreAdmittedOnlyForTheFirstBatchesOfAQueue()
-    {
-        await using var cluster = await TestCluster.StartAsync(nodes: 1);
-        var store = cluster.Node(0).Store;
-        var marks = await QueueForMarksAsync(cluster.Client);
-        await WriteAsync(new([], [new(WriteKind.Set, "/state", new byte[10_000])], []));
-        await cluster.Client.CreateAsync(TokenLimits.PathOf("shop"), new TokenLimits(10_000).Encode());
-
-        Assert.Equal(DoozerErrorCode.LimitExceeded, await WriteAsync(marks[^1]));
-        Assert.Equal(DoozerErrorCode.None, await WriteAsync(marks[^2]));
-
-        async Task<DoozerErrorCode> WriteAsync(DoozerTransaction transaction)
-        {
-            var request = new WriteRequest(store.NewRequestId(), transaction) { Author = AuthorName.OfToken("shop") };
-            return (await store.WriteAsTokenAsync("shop", request)).Error;
-        }
     }
 
     [Fact]
@@ -284,20 +192,6 @@ public sealed class StreamBoundTests
         await Task.WhenAll(calls[..2]);
         await publisher.TryAppendAsync("/queue", file, Plain);
         Assert.Equal(3, store.Count);
-    }
-
-    /// <summary>Queues one batch more than the urgent ones, and returns the transaction that marks each.</summary>
-    private static async Task<List<DoozerTransaction>> QueueForMarksAsync(IDoozer doozer)
-    {
-        List<DoozerTransaction> marks = [];
-        for (var index = 0; index <= MarkRoom.UrgentBatches; index++)
-        {
-            var queued = await doozer.Transaction().Append(Batches.Queue, new byte[1]).CommitAsync();
-            var path = AppliedMarks.PathOf(Batches.Files, DoozerWrite.AppendedPath(Batches.Queue, queued.Revision), "/state");
-            marks.Add(new([], [new(WriteKind.Set, path, "01"u8.ToArray())], []));
-        }
-
-        return marks;
     }
 
     /// <summary>A client whose commits wait for one reply.</summary>

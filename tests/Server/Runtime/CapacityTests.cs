@@ -58,10 +58,10 @@ public sealed class CapacityTests
     }
 
     [Theory]
-    [InlineData(69, 79, null)]
-    [InlineData(70, 79, "Size")]
-    [InlineData(69, 80, "Memory")]
-    public void NearlyFull_StoreHasTokens_ComparesEachResourceWithItsOwnLevel(long size, long memory, string? expected)
+    [InlineData(63, 79, null)]
+    [InlineData(64, 79, "Size")]
+    [InlineData(63, 80, "Memory")]
+    public void Warning_StoreHasTokens_ComparesEachResourceWithItsOwnLimit(long size, long memory, string? expected)
     {
         var usage = new StoreUsage(
             new(CapacityResource.Size, size * MiB, 100 * MiB) { LimitsTokens = true },
@@ -69,7 +69,7 @@ public sealed class CapacityTests
             StoreCapacity.OfDisk(0, 100 * MiB, needsSpace: false),
             IsDiskFull: false);
 
-        Assert.Equal(expected, usage.NearlyFull?.Resource.ToString());
+        Assert.Equal(expected, usage.Reported.NeedsWarning ? usage.Reported.Resource.ToString() : null);
     }
 
     [Theory]

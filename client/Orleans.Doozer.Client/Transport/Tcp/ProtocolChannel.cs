@@ -16,7 +16,7 @@ internal abstract class ProtocolChannel(RouteAnswer route) : IStoreChannel
             .ConfigureAwait(false);
         if (status.Error != DoozerErrorCode.None)
         {
-            return new(status.Error, status.Detail, default, 0) { RetryAfterMs = response.RetryAfterMs };
+            return new(status.Error, status.Detail, default, 0) { RetryAfterMs = response.RetryAfterMs, IsFull = response.Full };
         }
 
         var answer = TransactionAnswer.Parser.ParseFrom(response.Value);

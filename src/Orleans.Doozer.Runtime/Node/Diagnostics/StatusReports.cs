@@ -40,6 +40,8 @@ internal static class StatusReports
             MaxDiskBytes = status.MaxDiskBytes,
             NeedsDiskSpace = status.NeedsDiskSpace,
             HasTokens = status.HasTokens,
+            StreamBytes = status.StreamBytes,
+            StreamMemoryBytes = status.StreamMemoryBytes,
             VersionBytes = status.VersionBytes,
             DiskProblem = status.DiskProblem ?? "",
             DataWarning = status.DataWarning ?? "",

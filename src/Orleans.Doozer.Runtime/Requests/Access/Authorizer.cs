@@ -1,6 +1,5 @@
 using Orleans.Doozer.Grains;
 using Orleans.Doozer.KeyStore;
-using Orleans.Doozer.Operations.Health;
 using Orleans.Doozer.Security;
 
 namespace Orleans.Doozer.Runtime.Access;
@@ -106,12 +105,11 @@ internal static class Authorizer
             return (request, denial);
         }
 
-        if (!await node.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / StoreCapacity.TokenPercent))
+        if (!await node.HasRoomAsync(request.Transaction, node.Current.SizeBytes * 100 / Ceiling.TokenPercent))
         {
-            return (request, new(
-                DoozerErrorCode.LimitExceeded,
-                $"the store is nearly full, and the remaining space is not available to the access token '{token}'; "
-                    + "delete files, or ask an operator for more space"));
+            var detail = $"the store is nearly full, and the remaining space is not available to the access token '{token}'; "
+                + "delete files, or ask an operator for more space";
+            return (request, new(DoozerErrorCode.LimitExceeded, detail) { IsFull = true });
         }
 
         return await LeaseOwners.ClaimAsync(token, request, node, cancellationToken);

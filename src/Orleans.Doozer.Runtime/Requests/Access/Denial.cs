@@ -8,6 +8,9 @@ internal sealed record Denial(DoozerErrorCode Code, string? Detail)
     /// <summary>Released clients compare this text, so it must not change.</summary>
     private const string PermissionDenied = "permission denied";
 
+    /// <summary>Gets whether the cause is a lack of room.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>Gets the text for the caller.</summary>
     public string Message => Detail is null ? PermissionDenied
         : Code == DoozerErrorCode.AccessDenied ? $"{PermissionDenied}: {Detail}"

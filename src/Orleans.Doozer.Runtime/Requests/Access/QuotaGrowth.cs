@@ -13,14 +13,21 @@ internal static class QuotaGrowth
     public static long In(StoreView view, DoozerTransaction transaction, string author) =>
         Math.Max(In(view, transaction.Then, author), In(view, transaction.Else, author));
 
+    /// <summary>Returns the size of the author's files that a transaction deletes if its conditions hold.</summary>
+    public static long Freed(StoreView view, DoozerTransaction transaction, string author) => LastWrites(transaction.Then)
+        .Where(static write => write.Kind == WriteKind.Delete)
+        .Sum(write => OwnedSize(view, write.Path, author));
+
+    private static IEnumerable<DoozerWrite> LastWrites(DoozerWrite[] writes) => writes
+        .Where(static write => write.Kind is WriteKind.Set or WriteKind.Add or WriteKind.Delete)
+        .Reverse()
+        .DistinctBy(static write => write.Path);
+
     private static long In(StoreView view, DoozerWrite[] writes, string author)
     {
         // A file that shrinks offsets no other, because concurrent transactions could all claim the same space.
         var appended = writes.Where(static write => write.Kind == WriteKind.Append).Sum(SizeOf);
-        var lastWrites = writes.Where(static write => write.Kind is WriteKind.Set or WriteKind.Add or WriteKind.Delete)
-            .Reverse()
-            .DistinctBy(static write => write.Path);
-        return appended + lastWrites.Sum(write => Math.Max(0, SizeOf(write) - OwnedSize(view, write.Path, author)));
+        return appended + LastWrites(writes).Sum(write => Math.Max(0, SizeOf(write) - OwnedSize(view, write.Path, author)));
     }
 
     private static long OwnedSize(StoreView view, string path, string author) =>

@@ -2,21 +2,11 @@ using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.Runtime.Access;
 
-/// <summary>Computes how far an access token's coordination may exceed its quota.</summary>
+/// <summary>Finds where the reserve of an access token's coordination starts.</summary>
 internal static class QuotaReserve
 {
-    private const long AcquisitionBytes = 64 << 10;
-    private const long CompletionBytes = 256 << 10;
     private const int MaxSteps = 10_000;
     private static readonly Glob[] Files = [.. Coordination.Directories.Select(directory => Glob.Parse($"{directory}/**"))];
-
-    /// <summary>Returns the size of the reserve. A quota of zero still forbids all new files.</summary>
-    public static long SizeOf(WritePriority priority, long quota) => priority switch
-    {
-        WritePriority.Data => 0,
-        WritePriority.Acquisition => Math.Min(quota, AcquisitionBytes),
-        _ => CompletionBytes,
-    };
 
     /// <summary>
     /// Returns the usage outside the directories of coordination, or 0 if those have too many files to tell. The reserve starts

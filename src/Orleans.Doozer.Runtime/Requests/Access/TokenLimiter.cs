@@ -74,38 +74,24 @@ internal sealed class TokenLimiter(
         return (int)Math.Min(WindowPermits, ((bytes * WindowPermits) + window - 1) / window);
     }
 
-    /// <summary>Returns the queued batch of a transaction that only moves it to <c>failed</c>, or null for another.</summary>
-    private static string? FindFailingBatch(DoozerTransaction transaction, StoreView view)
-    {
-        if (transaction is not { Then: [{ Kind: WriteKind.Delete } source, { Kind: WriteKind.Set } target], Else: [] }
-            || StreamPath.TryParse(target.Path) is not { IsFailed: true, IsRecord: false } failed
-            || failed.Queued != source.Path)
-        {
-            return null;
-        }
-
-        var queued = view.Stat(source.Path);
-        return queued.IsFile && queued.Length == target.Value.Length ? source.Path : null;
-    }
-
     /// <summary>A write bypasses the rate only if it deletes an existing file, which it cannot do repeatedly.</summary>
-    private WritePriority RatePriorityOf(DoozerTransaction transaction)
+    private WriteClass RatePriorityOf(DoozerTransaction transaction)
     {
         if (!MemoryOwner.Of(token, transaction).IsCoordination)
         {
-            return WritePriority.Data;
+            return WriteClass.Data;
         }
 
         var view = node.Current;
         var deletesFile = transaction is { Then.Length: <= MaxReleaseChanges, Else: [] }
             && transaction.Then.Any(write => write.Kind == WriteKind.Delete && view.Stat(write.Path).IsFile);
-        return deletesFile ? Coordination.PriorityOf(transaction) : WritePriority.Acquisition;
+        return deletesFile ? WriteClasses.Of(transaction) : WriteClass.Acquisition;
     }
 
     private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> AdmitAsync(
-        DoozerTransaction transaction, WritePriority priority, TokenLimits limits)
+        DoozerTransaction transaction, WriteClass priority, TokenLimits limits)
     {
-        var lane = priority == WritePriority.Data ? _data : _coordination;
+        var lane = priority == WriteClass.Data ? _data : _coordination;
         var bytes = WriteOverheadBytes + transaction.SizeBytes;
         if (!lane.Waiting.TryReserve(bytes))
         {
@@ -127,7 +113,7 @@ internal sealed class TokenLimiter(
         }
     }
 
-    private async Task<WriteReply?> PaceAsync(WritePriority priority, int changes, long rate)
+    private async Task<WriteReply?> PaceAsync(WriteClass priority, int changes, long rate)
     {
         (bool IsAdmitted, TimeSpan Delay) turn;
         lock (_lock)
@@ -153,7 +139,7 @@ internal sealed class TokenLimiter(
         return null;
     }
 
-    private void Refund(WritePriority priority, int changes, long rate)
+    private void Refund(WriteClass priority, int changes, long rate)
     {
         lock (_lock)
         {
@@ -164,9 +150,8 @@ internal sealed class TokenLimiter(
     private async Task<(RateLimitLease? Slot, WriteReply? Rejection)> EnterWindowAsync(
         DoozerTransaction transaction, Lane lane, long quota)
     {
-        var priority = Coordination.PriorityOf(transaction);
         var bytes = QuotaGrowth.Max(transaction);
-        if (bytes == 0 || priority == WritePriority.Release)
+        if (bytes == 0 || WriteClasses.Of(transaction) == WriteClass.Release)
         {
             return default;
         }
@@ -183,9 +168,7 @@ internal sealed class TokenLimiter(
             return (null, new(DoozerErrorCode.Unavailable, detail, default, 0));
         }
 
-        var rejection = slot.IsAcquired
-            ? CheckQuota(transaction, quota, QuotaReserve.SizeOf(priority, quota))
-            : RejectConcurrency();
+        var rejection = slot.IsAcquired ? CheckQuota(transaction, quota) : RejectConcurrency();
         if (rejection is null)
         {
             return (slot, null);
@@ -195,45 +178,24 @@ internal sealed class TokenLimiter(
         return (null, rejection);
     }
 
-    private WriteReply? CheckQuota(DoozerTransaction transaction, long quota, long reserve)
+    private WriteReply? CheckQuota(DoozerTransaction transaction, long quota)
     {
         var view = node.Current;
-        var growth = QuotaGrowth.In(view, transaction, _author);
-        var used = view.BytesOf(_author);
-        if (growth == 0 || used + growth - reserve <= quota)
+        var isCurrent = true;
+        var refusal = AdmissionPolicy.CheckQuota(view, transaction, _author, quota, () => MeasureData(view, out isCurrent));
+        if (refusal is null)
         {
             return null;
         }
 
-        // A stream waits until its batch has moved to 'failed'. If the batch is the token's own, only its path grows.
-        var failing = FindFailingBatch(transaction, view);
-        if (failing is not null && view.Stat(failing).Author == _author)
-        {
-            return null;
-        }
-
-        if (used + growth - Math.Min(quota, MarkRoom.QuotaBytes) <= quota
-            && (failing is not null || MarkRoom.UrgencyOf(transaction, view) == MarkUrgency.Urgent))
-        {
-            return null;
-        }
-
-        var (dataBytes, isCurrent) = reserve > 0 ? MeasureData(view, used) : (0, true);
-        if (used + growth - reserve <= dataBytes)
-        {
-            return null;
-        }
-
-        return Reject(
-            "quota",
-            $"uses {used} bytes, and {growth} more would exceed its quota of {quota} bytes",
-            $"delete some of its files, or ask an operator to run 'doozer access limit {token} --quota SIZE'",
-            isCurrent ? TimeSpan.Zero : RetryDelay);
+        var remedy = $"{refusal.Remedy}, or ask an operator to run 'doozer access limit {token} --quota SIZE'";
+        return Reject("quota", refusal.Problem, remedy, isCurrent ? TimeSpan.Zero : RetryDelay) with { IsFull = true };
     }
 
     /// <summary>Returns the token's usage without coordination. That takes a scan, so a recent result is reused.</summary>
-    private (long Bytes, bool IsCurrent) MeasureData(StoreView view, long used)
+    private long MeasureData(StoreView view, out bool isCurrent)
     {
+        var used = view.BytesOf(_author);
         lock (_lock)
         {
             if (_measured is not { } recent || time.GetElapsedTime(recent.At) >= RetryDelay)
@@ -242,7 +204,8 @@ internal sealed class TokenLimiter(
                 _measured = recent;
             }
 
-            return (recent.DataBytes, recent.Used == used);
+            isCurrent = recent.Used == used;
+            return recent.DataBytes;
         }
     }
 

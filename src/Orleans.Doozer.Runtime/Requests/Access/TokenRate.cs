@@ -10,23 +10,23 @@ internal sealed class TokenRate
     private readonly RateSchedule _coordination = new();
 
     /// <summary>Reserves a write's changes. A write that is not admitted may be sent again after the delay.</summary>
-    public (bool IsAdmitted, TimeSpan Delay) Reserve(TimeSpan now, WritePriority priority, int changes, long rate)
+    public (bool IsAdmitted, TimeSpan Delay) Reserve(TimeSpan now, WriteClass priority, int changes, long rate)
     {
         // An acquisition has waited before each release or completion, and the next one waits for their changes.
-        if (priority > WritePriority.Acquisition)
+        if (priority > WriteClass.Acquisition)
         {
             _coordination.Charge(now, changes, rate);
             _all.Charge(now, changes, rate);
             return (true, TimeSpan.Zero);
         }
 
-        var schedule = priority == WritePriority.Data ? _all : _coordination;
+        var schedule = priority == WriteClass.Data ? _all : _coordination;
         if (schedule.TryReserve(now, changes, rate) is not { } delay)
         {
             return (false, schedule.GetDelay(now, rate));
         }
 
-        if (priority != WritePriority.Data)
+        if (priority != WriteClass.Data)
         {
             _all.Charge(now, changes, rate);
         }
@@ -35,10 +35,10 @@ internal sealed class TokenRate
     }
 
     /// <summary>Returns reserved changes that were not made.</summary>
-    public void Refund(WritePriority priority, int changes, long rate)
+    public void Refund(WriteClass priority, int changes, long rate)
     {
         _all.Refund(changes, rate);
-        if (priority != WritePriority.Data)
+        if (priority != WriteClass.Data)
         {
             _coordination.Refund(changes, rate);
         }

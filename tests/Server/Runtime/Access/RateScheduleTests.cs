@@ -50,12 +50,12 @@ public sealed class RateScheduleTests
     public void Reserve_DataHasUsedUpTheRate_CoordinationPassesAndDataPaysForIt()
     {
         var rate = new TokenRate();
-        rate.Reserve(TimeSpan.Zero, WritePriority.Data, 128, rate: 1);
+        rate.Reserve(TimeSpan.Zero, WriteClass.Data, 128, rate: 1);
 
-        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WritePriority.Acquisition, 10, rate: 1));
-        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WritePriority.Completion, 2, rate: 1));
-        Assert.Equal((false, TimeSpan.FromSeconds(11)), rate.Reserve(TimeSpan.Zero, WritePriority.Acquisition, 1, rate: 1));
-        Assert.Equal((false, TimeSpan.FromSeconds(139)), rate.Reserve(TimeSpan.Zero, WritePriority.Data, 1, rate: 1));
+        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WriteClass.Acquisition, 10, rate: 1));
+        Assert.Equal((true, TimeSpan.Zero), rate.Reserve(TimeSpan.Zero, WriteClass.Completion, 2, rate: 1));
+        Assert.Equal((false, TimeSpan.FromSeconds(11)), rate.Reserve(TimeSpan.Zero, WriteClass.Acquisition, 1, rate: 1));
+        Assert.Equal((false, TimeSpan.FromSeconds(139)), rate.Reserve(TimeSpan.Zero, WriteClass.Data, 1, rate: 1));
     }
 
     [Fact]

@@ -200,10 +200,10 @@ public sealed class TokenLimiterTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(nameof(WritePriority.Acquisition), 64)]
-    [InlineData(nameof(WritePriority.Completion), 256)]
+    [InlineData(nameof(WriteClass.Acquisition), 64)]
+    [InlineData(nameof(WriteClass.Completion), 256)]
     public void Reserve_OfALargeQuota_IsBounded(string priority, long kibibytes) =>
-        Assert.Equal(kibibytes << 10, QuotaReserve.SizeOf(Enum.Parse<WritePriority>(priority), 1 << 30));
+        Assert.Equal(kibibytes << 10, Ceiling.Of(Enum.Parse<WriteClass>(priority))!.QuotaReserveOf(1 << 30));
 
     private static DoozerWrite[] Repeat(DoozerWrite write, int count) => [.. Enumerable.Repeat(write, count)];
 

@@ -1,0 +1,178 @@
+using Orleans.Doozer.KeyStore;
+using Orleans.Doozer.Operations.Health;
+using Orleans.Doozer.Runtime.Access;
+using Orleans.Doozer.Runtime.Requests;
+
+namespace Orleans.Doozer.Runtime.Tests;
+
+/// <summary>The table of ceilings, for each class of write and each kind of limit.</summary>
+public sealed class AdmissionPolicyTests
+{
+    private const int Limit = 1_000_000;
+    private const string Root = "/orleans-stream/shop/events";
+    private const string Batch = $"{Root}/0/0000000000000001";
+
+    private static readonly string Author = AuthorName.OfToken("shop");
+    private static readonly string[] Limits = ["size", "tokens' share", "memory", "disk", "quota"];
+    private static readonly DoozerCompare IsQueued = new(Batch, CompareKind.Exists);
+    private static readonly DoozerWrite Append = new(WriteKind.Append, $"{Root}/1", new byte[10]);
+    private static readonly DoozerWrite Mark = Set($"{Root}/applied/0/0000000000000001/state", 2);
+    private static readonly DoozerWrite State = Set("/grain/shop/Default/cart/state", 10);
+    private static readonly DoozerWrite Delete = new(WriteKind.Delete, Batch);
+
+    private static readonly Dictionary<string, DoozerTransaction> Writes = new()
+    {
+        ["publication"] = new([], [Append, State], []),
+        ["publication if the batch is gone"] = new([IsQueued], [], [Append]),
+        ["publication beside a missing batch"] = new([new(Batch, CompareKind.At, Revision.Missing)], [Append], []),
+        ["move with a record"] = new([IsQueued], [Delete, Move(0), Append with { Path = $"{Root}/failed/reasons/0/1" }], []),
+        ["handler's publication"] = new([IsQueued], [State, Append], []),
+        ["commit with a mark and events"] = new([new(Batch, CompareKind.At, new(1))], [Append, Mark, State], []),
+        ["commit with a mark"] = new([IsQueued], [Mark, State], []),
+        ["move"] = new([IsQueued], [Delete, Move(0)], []),
+    };
+
+    public static TheoryData<string, string, int, int> Rows()
+    {
+        var rows = new TheoryData<string, string, int, int>();
+        foreach (var limit in Limits)
+        {
+            foreach (var (index, write) in Writes.Keys.Index())
+            {
+                rows.Add(limit, write, index < 6 ? 90 : 95, index < 4 ? 4 : 1);
+            }
+        }
+
+        return rows;
+    }
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public void Write_OfStreams_IsRefusedFromItsCeilingAndOnlyAfterTheWarning(string limit, string write, int percent, int weight)
+    {
+        foreach (var backlog in (int[])[0, Limit / 10])
+        {
+            var data = (percent * Limit / 100) - (weight * backlog);
+            var below = Fill(data - 1000, backlog);
+            var above = Fill(data + 1000, backlog);
+            var transaction = Writes[write] with
+            {
+                Then = Array.ConvertAll(Writes[write].Then, each => each.Path == Move(0).Path ? Move(backlog) : each),
+            };
+
+            Assert.False(IsRefused(limit, below, transaction));
+            Assert.True(IsRefused(limit, above, transaction));
+            Assert.True(limit == "quota" || UsageOf(limit, Fill(data - (Limit / 11), backlog)).Reported.NeedsWarning);
+        }
+    }
+
+    [Fact]
+    public void Move_OfABatchThatFitsTheQuotaOnlyOnce_IsAdmittedUnlessItGrowsOrIsAnothersBatch()
+    {
+        var own = Fill(Limit * 7 / 10, Limit / 5);
+        var others = Fill(Limit * 9 / 10, Limit / 5, publisher: "other");
+
+        Assert.False(IsRefused("quota", own, new([IsQueued], [Delete, Move(Limit / 5)], [])));
+        Assert.True(IsRefused("quota", own, new([IsQueued], [Delete, Move(Limit / 3)], [])));
+        Assert.True(IsRefused("quota", own, new([IsQueued], [Delete, Move(Limit / 5)], [Move(Limit / 5)])));
+        Assert.True(IsRefused("quota", others, new([IsQueued], [Delete, Move(Limit / 5)], [])));
+    }
+
+    [Fact]
+    public void StreamBytes_AfterChangesAndAfterALoad_CountTheFilesOfStreamsOnce()
+    {
+        var store = Fill(1000, 500);
+        Apply(store, "shop", Set(Batch, 700), Mark, Set("/orleans-streams/other", 90), Mark with { Kind = WriteKind.Delete });
+
+        foreach (var each in (StateMachine[])[store, StateMachine.CreateGenesis([], new(), store.Current)])
+        {
+            Assert.Equal(Batch.Length + 700, each.StreamBytes);
+            Assert.Equal(MemoryCost.OfFiles(1, each.StreamBytes), each.StreamMemoryBytes);
+            Assert.Equal(TokenLimits.SizeOf(Batch, 700), each.Current.StreamBytesOf(Author));
+        }
+    }
+
+    // The model states each limit directly, from the kinds that the generator has chosen.
+    [Fact]
+    public void Write_OfOtherFiles_GetsTheVerdictOfAModel()
+    {
+        (DoozerWrite Write, int Rank)[] kinds =
+        [
+            (State, 0), (Set("/data", 1), 0), (Set("/lock/a/1", 5000) with { Lease = new(7) }, 0),
+            (Set(State.Path, 0) with { Value = OrleansFiles.Tombstone.ToArray(), Lease = new(7) }, 0),
+            (Set("/lock/a/1", 50) with { Lease = new(7) }, 1), (Set("/orleans/shop/version", 50), 1),
+            (Set("/ctl/access/shop", 50), 2), (new(WriteKind.Delete, "/data"), 3), (new(WriteKind.Nop, "/"), 3),
+        ];
+        var random = new Random(1);
+        var share = new CapacityShare(64 * 100_000);
+        var store = Fill(Limit / 2, 0);
+        for (var round = 0; round < 20_000; round++)
+        {
+            var chosen = random.GetItems(kinds, random.Next(1, 4));
+            var transaction = new DoozerTransaction([], [.. chosen.Select(each => each.Write)], []);
+            var rank = chosen.Min(each => each.Rank);
+            var isTombstone = chosen.Contains(kinds[3]);
+            var isMembership = chosen.All(each => each == kinds[5]);
+            var excess = random.GetItems([1, 50_000, 150_000, 2_000_000], 1)[0];
+            var percent = random.Next(85, 95);
+            var quota = random.Next(0, Limit);
+
+            var hasReserve = rank > 0 || isMembership;
+            var keepsSize = !isTombstone && !NetGrowth.EnlargesSize(store.Current, transaction);
+            Assert.Equal(
+                hasReserve || keepsSize, AdmissionPolicy.IsAdmittedBeyondLimit(store.Current, transaction, share, excess));
+            var size = new StoreCapacity(CapacityResource.Size, percent * 10_000, Limit) { LimitsTokens = true };
+            var usage = UsageOf("size", store) with { Size = size };
+            Assert.Equal(isTombstone && percent >= 90, CheckCeiling(store, transaction, usage) is not null);
+            var growth = QuotaGrowth.In(store.Current, transaction, Author);
+            long[] reserves = [0, Math.Min(quota, 64 << 10), 256 << 10, Limit];
+            var fits = growth == 0 || store.Current.BytesOf(Author) + growth <= quota + reserves[rank];
+            Assert.Equal(fits, AdmissionPolicy.CheckQuota(store.Current, transaction, Author, quota, () => 0) is null);
+        }
+    }
+
+    private static DoozerWrite Set(string path, int bytes) => new(WriteKind.Set, path, new byte[bytes]);
+
+    private static DoozerWrite Move(int bytes) => Set($"{Root}/failed/0/0000000000000001", bytes);
+
+    private static StateMachine Fill(int dataBytes, int backlogBytes, string publisher = "shop")
+    {
+        var store = new StateMachine(new());
+        Apply(store, publisher, Set(Batch, backlogBytes));
+        Apply(store, "shop", Set("/data", dataBytes));
+        return store;
+    }
+
+    private static void Apply(StateMachine store, string token, params DoozerWrite[] writes)
+    {
+        var command = new Command(null, new([], writes, [])) { Author = AuthorName.OfToken(token) };
+        store.Apply(store.Applied.Next, BatchCodec.Encode([CommandCodec.Encode(command)], timeMs: 1));
+    }
+
+    private static string? CheckCeiling(StateMachine store, DoozerTransaction transaction, StoreUsage usage) =>
+        Ceiling.Of(WriteClasses.Of(transaction)) is { IsBelowLimit: true } ceiling
+            ? AdmissionPolicy.CheckCeiling(store.Current, transaction, ceiling, usage)
+            : null;
+
+    private static bool IsRefused(string limit, StateMachine store, DoozerTransaction transaction) => limit == "quota"
+        ? AdmissionPolicy.CheckQuota(store.Current, transaction, Author, Limit, () => 0) is not null
+        : CheckCeiling(store, transaction, UsageOf(limit, store)) is not null;
+
+    private static StoreUsage UsageOf(string limit, StateMachine store)
+    {
+        const long Ample = 100L * Limit;
+        return StoreUsage.Of(new()
+        {
+            Joined = true,
+            Bytes = store.Current.SizeBytes,
+            MaxBytes = limit switch { "size" => Limit, "tokens' share" => Limit * 5 / 4, _ => Ample },
+            HasTokens = limit == "tokens' share",
+            StreamBytes = store.StreamBytes,
+            MemoryBytes = store.Current.SizeBytes,
+            MaxMemoryBytes = limit == "memory" ? Limit : Ample,
+            DiskBytes = store.Current.SizeBytes,
+            MaxDiskBytes = limit == "disk" ? Limit : Ample,
+            StreamMemoryBytes = store.StreamBytes,
+        })!;
+    }
+}
