@@ -6,8 +6,6 @@ namespace Doozer.Cli.Streams;
 /// <summary>Retries or discards the selected batches, and reports the result.</summary>
 internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamScanner scanner, StreamSelector selector)
 {
-    private Revision lastCommit;
-
     internal bool IsJson { get; init; }
 
     internal bool IsDryRun { get; init; }
@@ -29,17 +27,12 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
                 ExitCode.RevisionMismatch);
         }
 
-        if (batches.Count > 0)
+        if (StreamRepair.WarnOfRetry(batches.Select(each => each.Batch)) is { } warning)
         {
-            context.Console.WriteWarning(StreamRepair.RetryWarning);
+            context.Console.WriteWarning(warning);
         }
 
         await RunAsync("retry", "retried", batches, Repair.RetryAsync, cancellationToken);
-        if (Repair.Done is [var (stream, batch)])
-        {
-            string path = DoozerWrite.AppendedPath(stream.Files.QueueOf(batch.Location.Queue), lastCommit);
-            context.Console.WriteError($"its new ID is {BatchReport.IdOf(StreamPath.TryParse(path)!.Value.Name)}");
-        }
     }
 
     internal async Task DiscardAsync(List<StreamReport> streams, bool includesQueued, CancellationToken cancellationToken)
@@ -47,8 +40,9 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         List<SelectedBatch> batches = selector.FindToDiscard(streams, includesQueued);
         if (batches.Count == 0 && !IsAll)
         {
-            string remedy = StreamAdvice.DescribeHang(streams[0].Stuck)
-                ?? "name a batch, or add --queued to delete the whole backlog";
+            string remedy = streams[0].Stuck is { IsWaiting: true }
+                ? StreamAdvice.DescribeWait(streams[0])
+                : "name a batch, or add --queued to delete the whole backlog";
             throw new ExitException(
                 $"nothing was discarded, because {selector.Stream} has no failed batch, and none that is known to block it; "
                     + remedy,
@@ -76,16 +70,8 @@ internal sealed class StreamAction(VerbContext context, IDoozer doozer, StreamSc
         }
     }
 
-    private async Task<bool> CommitAsync(DoozerTransaction transaction, CancellationToken cancellationToken)
-    {
-        TransactionResult result = await doozer.CommitAsync(transaction, null, cancellationToken);
-        if (result.Succeeded)
-        {
-            lastCommit = result.Revision;
-        }
-
-        return result.Succeeded;
-    }
+    private async Task<bool> CommitAsync(DoozerTransaction transaction, CancellationToken cancellationToken) =>
+        (await doozer.CommitAsync(transaction, null, cancellationToken)).Succeeded;
 
     private async Task<string?> FindWarningAsync(List<SelectedBatch> batches, CancellationToken cancellationToken)
     {

@@ -24,13 +24,18 @@ internal static class StreamAdvice
 
         return stream.IsDelayed
             ? $"no cause is recorded for the delay of {stream.Stream}; if its backlog does not shrink, check that the "
-                + "application's silos run and add this provider, and read their logs"
+                + "application's silos run and add this provider, and that the store and their token's quota are not full; their "
+                + "logs have the cause"
             : null;
     }
 
     internal static IEnumerable<string?> AfterShow(BatchReport batch, string program)
     {
-        if (batch.IsWaiting)
+        if (batch.LacksRoom)
+        {
+            yield return $"a subscriber has no room for its writes, so {FailureHints.RoomRemedy}";
+        }
+        else if (batch.IsWaiting)
         {
             yield return "the batch waits for its subscriber, whose handler may be busy with an earlier batch";
         }
@@ -38,7 +43,7 @@ internal static class StreamAdvice
         yield return DescribeHang(batch);
         if (batch.IsFailed)
         {
-            yield return StreamRepair.RetryWarning;
+            yield return StreamRepair.WarnOfRetry([batch]);
             yield return $"to deliver it again, once the cause is repaired: {Command(program, "retry", batch)}";
             yield return $"to delete it: {Command(program, "discard", batch)}";
         }
@@ -49,7 +54,9 @@ internal static class StreamAdvice
         }
     }
 
-    internal static string DescribeWait(StreamReport stream) => $"a subscriber of {stream.Stream} does not answer; {Hang}";
+    internal static string DescribeWait(StreamReport stream) => stream.Stuck is { LacksRoom: true }
+        ? $"a subscriber of {stream.Stream} has no room for its writes, so {FailureHints.RoomRemedy}"
+        : $"a subscriber of {stream.Stream} does not answer; {Hang}";
 
     /// <summary>Explains how to release a subscriber that has not answered for a batch, or returns null.</summary>
     internal static string? DescribeHang(BatchReport? batch) => batch?.Failure?.IsUnanswered() == true ? Hang : null;

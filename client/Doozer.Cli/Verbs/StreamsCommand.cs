@@ -38,10 +38,10 @@ internal sealed class StreamsCommand : Verb
           doozer streams retry 4711
 
           show     prints a stream's batches, or a batch with its failures and its events
-          retry    queues failed batches again, under new IDs. Subscribers that have already
-                   handled one get it again, after newer events, and may apply it twice
+          retry    delivers failed batches to the subscribers that have not handled them,
+                   after the newer events that those have received meanwhile
           discard  deletes a batch, or a stream's failed batches and those that block it,
-                   but not one that only waits for a slow or hanging subscriber. It asks
+                   but not one that only waits for a subscriber or for room. It asks
                    first, unless you name a failed or blocking batch with one event
 
           --all            with 'retry' or 'discard': take the failed batches of all streams
@@ -53,7 +53,7 @@ internal sealed class StreamsCommand : Verb
           --limit N        list at most N streams or batches (default 100; all with --json)
           --json           print JSON
 
-        Status: blocked  a subscriber fails or does not answer, and later events wait
+        Status: blocked  a subscriber fails, does not answer or lacks room; later events wait
                 failed   batches have used up their attempts; later events continue
                 delayed  the first queued batch is older than a minute
                 queued   events are waiting for their delivery

@@ -14,7 +14,9 @@ internal sealed class CallContext(KeyValuePair<string, object>[] entries, Activi
     {
         // ASP.NET Core starts an activity for every request. If it is not sampled, it must not prevent batching.
         var activity = Activity.Current is { Recorded: true } recorded ? recorded : null;
-        var entries = RequestContext.Entries.ToArray();
+
+        // Each stream handler has another batch, which would keep their requests from sharing a call.
+        var entries = RequestContext.Entries.Where(static entry => entry.Key != StreamFiles.HandledBatchKey).ToArray();
         var isUntraced = UntracedCallFilter.HidesRequests;
         return entries.Length == 0 && activity is null && !isUntraced ? null : new(entries, activity, isUntraced);
     }

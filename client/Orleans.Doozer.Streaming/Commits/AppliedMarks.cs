@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -22,22 +21,21 @@ internal sealed record MarkChange(QueuedEvent Event, DoozerCompare[] Conditions,
 /// in hexadecimal text, for each event of the batch <c>ROOT/QUEUE/NAME</c>.
 /// </summary>
 /// <remarks>
-/// The invariant: while a batch stays in its queue, a bit is set if and only if the state has applied that event. A bit is set
+/// The invariant: while a batch is queued or failed, a bit is set if and only if the state has applied that event. A bit is set
 /// only in the transaction that writes the state, which requires the queued file to be the one that the event was read from. The
-/// marks are deleted only in a transaction that requires the batch to be missing. No order of deliveries is assumed, so none can
-/// skip an event, and a state has marks only for the backlog. A backup has the state, the marks and the batch of one moment, and
-/// neither a restore nor <c>doozer encrypt</c> changes a path.
+/// marks are deleted only in a transaction that requires the batch to be missing from both places. No order of deliveries is
+/// assumed, so none can skip an event, and a state has marks only for the backlog. A backup has the state, the marks and the
+/// batch of one moment, and neither a retry, a restore nor <c>doozer encrypt</c> changes a name.
 /// </remarks>
 internal static class AppliedMarks
 {
-    private const int NameDigits = 16;
     private const int HashBytes = 16;
 
     /// <summary>Returns the path of a state's marks for a queued batch. The path of the state's file identifies it.</summary>
     public static string PathOf(StreamFiles files, string batch, string statePath)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(statePath));
-        return $"{files.Marks}{batch[files.Root.Length..]}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
+        return $"{files.MarksOf(batch)}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
     }
 
     /// <summary>Returns the change that marks an event, or null if the state has already applied it.</summary>
@@ -51,7 +49,7 @@ internal static class AppliedMarks
     {
         RequireQueued(item, queued);
         byte[] bits = [];
-        if (marks is not null && marks.Revision >= FindPublication(item))
+        if (marks is not null && BelongsTo(marks, item.Batch, item.Revision))
         {
             bits = Parse(marks, codec);
         }
@@ -71,11 +69,24 @@ internal static class AppliedMarks
             new(WriteKind.Set, path, Encoding.ASCII.GetBytes(Convert.ToHexStringLower(bits))));
     }
 
-    /// <summary>Returns the transaction that deletes files of marks, unless one of their batches is queued.</summary>
-    public static DoozerTransaction CreateDeletion(IReadOnlyList<string> marks) => new(
-        [.. marks.Select(static path => new DoozerCompare(StreamFiles.FindMarkedBatch(path)!, CompareKind.At, Revision.Missing))],
-        [.. marks.Select(static path => new DoozerWrite(WriteKind.Delete, path))],
-        []);
+    /// <summary>Returns the transaction that deletes files of marks, unless one of their batches is queued or failed.</summary>
+    public static DoozerTransaction CreateDeletion(StreamFiles files, IReadOnlyList<string> marks)
+    {
+        var batches = marks.Select(static path => StreamFiles.FindMarkedBatch(path)!).Distinct();
+        var places = batches.SelectMany(queued => new[] { queued, files.FailedPathOf(queued) });
+        return new(
+            [.. places.Select(static path => new DoozerCompare(path, CompareKind.At, Revision.Missing))],
+            [.. marks.Select(static path => new DoozerWrite(WriteKind.Delete, path))],
+            []);
+    }
+
+    /// <summary>
+    /// Determines whether a file among a batch's marks was written for that batch. Files that were copied to a new store can
+    /// include marks whose batch is gone, and a later batch can get that name. Such marks are older than its publication. A batch
+    /// whose name is above its revision was copied too, together with its marks.
+    /// </summary>
+    public static bool BelongsTo(DoozerEntry marks, string batch, Revision revision) =>
+        StreamFiles.FindPublication(batch) is not { } published || published > revision || marks.Revision >= published;
 
     /// <summary>
     /// Rejects a late call, which cannot be told from a repetition whose marks are gone. That loses nothing: a failed batch still
@@ -89,20 +100,6 @@ internal static class AppliedMarks
                 $"The event was not applied by this call, because its batch {item.Batch} has left the queue or was rewritten. "
                 + "Await WriteStateOnceAsync in the handler. A batch that is still queued is delivered again.");
         }
-    }
-
-    // Files that were copied to a new store can include marks whose batch is gone, and a later batch can get that name. Such
-    // marks are older than the batch. Its name is the revision of its publication, unless it was copied too.
-    private static Revision FindPublication(QueuedEvent item)
-    {
-        var name = item.Batch.AsSpan(item.Batch.LastIndexOf('/') + 1);
-        var digits = name[..Math.Min(name.Length, NameDigits)];
-        if (!long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var published))
-        {
-            return Revision.Missing;
-        }
-
-        return new(Math.Min(published, item.Revision.Value));
     }
 
     private static byte[] Parse(DoozerEntry marks, ValueCodec codec)

@@ -11,8 +11,11 @@ internal static class CurrentBatch
     private static readonly AsyncLocal<Origin?> Current = new();
 
     /// <summary>Sets the batch for the rest of the calling asynchronous method.</summary>
-    public static void Set(DoozerStreamBatch batch) =>
+    public static void Set(DoozerStreamBatch batch)
+    {
         Current.Value = new(batch.Provider, batch.Path, new(batch.FileRevision), batch.Revision.Value);
+        HandlerRoom.Enter(batch.Path);
+    }
 
     /// <summary>Returns the provider and the place of the event with a token.</summary>
     public static (string Provider, QueuedEvent Event) Locate(StreamSequenceToken? token)

@@ -112,14 +112,20 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
                 rooms.Add(await share.Provider.Publisher.ReserveAsync(share.AppendTo(writes)).ConfigureAwait(false));
             }
 
+            // A mark's conditions already include its batch.
+            string? cause = null;
             if (FindMark() is { } mark)
             {
                 conditions.AddRange(mark.Conditions);
                 writes.Add(mark.Write);
             }
+            else
+            {
+                cause = FindCause();
+            }
 
             var transaction = new DoozerTransaction([.. conditions], [.. writes, .. state.Then], []);
-            return await doozer.CommitAsync(transaction, null, cancellationToken).ConfigureAwait(false);
+            return await HandlerRoom.CommitAsync(doozer, transaction, cause, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -129,6 +135,9 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
 
     // A state applies one event at a time.
     private MarkChange? FindMark() => commits.Find(static commit => commit.Mark is not null)?.Mark;
+
+    private string? FindCause() =>
+        commits.SelectMany(static commit => commit.Batches).FirstOrDefault(static batch => batch.Cause is not null).Cause;
 
     private async Task CheckMarkAsync(IDoozer doozer, CancellationToken cancellationToken)
     {

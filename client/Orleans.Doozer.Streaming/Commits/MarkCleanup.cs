@@ -1,14 +1,14 @@
 namespace Orleans.Doozer.Streaming;
 
-/// <summary>Deletes the <see cref="AppliedMarks"/> of the batches that have left their queues.</summary>
+/// <summary>Deletes the <see cref="AppliedMarks"/> of the batches that are neither queued nor failed.</summary>
 internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
 {
-    private const int FilesPerDeletion = DoozerTransaction.MaxParts / 2;
-    private const int PageFiles = 8 * FilesPerDeletion;
+    private const int FilesPerDeletion = DoozerTransaction.MaxParts / 3;
+    private const int PageFiles = 12 * FilesPerDeletion;
 
-    private readonly Dictionary<string, HashSet<string>> _queues = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<string>> _directories = new(StringComparer.Ordinal);
 
-    /// <summary>Makes one pass. If a batch returns to its queue meanwhile, some marks remain for the next pass.</summary>
+    /// <summary>Makes one pass. If a batch moves meanwhile, some marks remain for the next pass.</summary>
     /// <returns>Whether it has found marks to delete.</returns>
     public async Task<bool> RunAsync(CancellationToken cancellationToken)
     {
@@ -26,8 +26,8 @@ internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
             {
                 after = file.Path;
 
-                // Each queue is listed only once, so the list may lack the batch of a newer mark.
-                if (file.Revision <= start && !await IsQueuedAsync(file.Path, cancellationToken).ConfigureAwait(false))
+                // Each directory is listed only once, so the list may lack the batch of a newer mark.
+                if (file.Revision <= start && !await HasBatchAsync(file.Path, cancellationToken).ConfigureAwait(false))
                 {
                     orphans.Add(file.Path);
                 }
@@ -35,7 +35,7 @@ internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
 
             hasFound |= orphans.Count > 0;
             var deletions = orphans.Chunk(FilesPerDeletion)
-                .Select(paths => doozer.CommitAsync(AppliedMarks.CreateDeletion(paths), null, cancellationToken));
+                .Select(paths => doozer.CommitAsync(AppliedMarks.CreateDeletion(files, paths), null, cancellationToken));
             await Task.WhenAll(deletions).ConfigureAwait(false);
         }
         while (page.HasMore);
@@ -43,28 +43,34 @@ internal sealed class MarkCleanup(IDoozer doozer, StreamFiles files)
         return hasFound;
     }
 
-    private async ValueTask<bool> IsQueuedAsync(string marks, CancellationToken cancellationToken)
+    private async ValueTask<bool> HasBatchAsync(string marks, CancellationToken cancellationToken)
     {
-        var batch = StreamFiles.FindMarkedBatch(marks)!;
-        var queue = DoozerPath.Parent(batch);
-        if (!_queues.TryGetValue(queue, out var names))
-        {
-            names = await ListAsync(queue, cancellationToken).ConfigureAwait(false);
-            _queues.Add(queue, names);
-        }
-
-        return names.Contains(batch[(queue.Length + 1)..]);
+        var queued = StreamFiles.FindMarkedBatch(marks)!;
+        return await IsListedAsync(queued, cancellationToken).ConfigureAwait(false)
+            || await IsListedAsync(files.FailedPathOf(queued), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<HashSet<string>> ListAsync(string queue, CancellationToken cancellationToken)
+    private async ValueTask<bool> IsListedAsync(string path, CancellationToken cancellationToken)
+    {
+        var directory = DoozerPath.Parent(path);
+        if (!_directories.TryGetValue(directory, out var names))
+        {
+            names = await ListAsync(directory, cancellationToken).ConfigureAwait(false);
+            _directories.Add(directory, names);
+        }
+
+        return names.Contains(path[(directory.Length + 1)..]);
+    }
+
+    private async Task<HashSet<string>> ListAsync(string directory, CancellationToken cancellationToken)
     {
         try
         {
-            return [.. await doozer.ListAsync(queue, default, cancellationToken).ConfigureAwait(false)];
+            return [.. await doozer.ListAsync(directory, default, cancellationToken).ConfigureAwait(false)];
         }
         catch (DoozerException exception) when (exception.Code == DoozerErrorCode.NoEntry)
         {
-            // An empty queue has no directory.
+            // An empty directory does not exist.
             return [];
         }
     }

@@ -83,7 +83,9 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
     public OutgoingBatch CreateBatch(StreamId stream, List<object> events, Dictionary<string, object>? requestContext)
     {
         var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(stream).GetNumericId());
-        return new(this, queue, BatchFile.Write(stream, events, StreamTracing.AddCurrentSpan(requestContext), _serializer));
+        var cause = HandlerRoom.TakeBatch(requestContext);
+        var file = BatchFile.Write(stream, events, StreamTracing.AddCurrentSpan(requestContext), _serializer);
+        return new(this, queue, file, cause);
     }
 
     /// <summary>Does what must precede each append, and returns the marker for which its batches must be encoded.</summary>
@@ -120,7 +122,8 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
         {
             var marker = await PrepareAppendAsync().ConfigureAwait(false);
             var file = _encryption.Encode(batch.Plain, marker);
-            if (await _publisher.TryAppendAsync(batch.Queue, file, _encryption.ConditionOf(marker)).ConfigureAwait(false))
+            var condition = _encryption.ConditionOf(marker);
+            if (await _publisher.TryAppendAsync(batch.Queue, file, condition, batch.Cause).ConfigureAwait(false))
             {
                 return;
             }

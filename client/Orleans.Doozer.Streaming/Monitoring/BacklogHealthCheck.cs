@@ -28,7 +28,11 @@ internal sealed class BacklogHealthCheck(IReadOnlyList<StreamStore> stores) : IH
             var totals = StreamTotals.Sum(await BacklogReader.ReadAsync(store, cancellationToken).ConfigureAwait(false));
             var text = $"{store.Files.Root} has {totals.Queued} queued and {totals.Failed} failed batches, and the oldest queued "
                 + $"one is {(long)totals.Age.TotalSeconds} s old";
-            if (!totals.NeedsAttention)
+            if (totals.Queued > 0 && await BacklogReader.LacksRoomAsync(store, cancellationToken).ConfigureAwait(false))
+            {
+                text += $"; a subscriber has no room for its writes, so {FailureHints.RoomRemedy}";
+            }
+            else if (!totals.NeedsAttention)
             {
                 return HealthCheckResult.Healthy(text);
             }

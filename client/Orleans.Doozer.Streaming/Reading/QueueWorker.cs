@@ -19,6 +19,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         new(services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<IClusterMembershipService>(), store.Time);
 
     private readonly FailedFiles _failed = new(store.Client, store.Files, store.Keys, decoder);
+    private readonly HandledList _handled = new(store.Client, store.Files, store.Keys);
     private readonly BacklogMeter _meter = services.GetRequiredService<BacklogMeter>();
 
     // A subscriber's process gets calls from many readers, whose numbers must not collide.
@@ -56,10 +57,21 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
             }
         }
 
+        if (await FindListedAnswerAsync(batch, call.Subscription.Subscriber, stopping) is { } listed)
+        {
+            return listed;
+        }
+
         try
         {
             var copy = batch.CopyFor(store.Provider, _firstDelivery + call.Number, call.Revision, call.Subscription.IsImplicit);
-            return await _caller.DeliverAsync(call.Subscription, copy, log);
+            var answer = await _caller.DeliverAsync(call.Subscription, copy, log);
+            if (answer.Kind == AnswerKind.NoRoom)
+            {
+                log.NoRoom(call.Stream, answer);
+            }
+
+            return answer;
         }
         catch (Exception exception)
         {
@@ -127,6 +139,35 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         log.Dropped(drop.Stream);
     }
 
+    private async ValueTask<Answer?> FindListedAnswerAsync(
+        DoozerStreamBatch batch, GrainId subscriber, CancellationToken stopping)
+    {
+        if (!HandledList.MayExist(batch))
+        {
+            return null;
+        }
+
+        using var scope = UnsampledScope.Start();
+        try
+        {
+            return await _handled.FindAnswerAsync(batch, subscriber, stopping);
+        }
+        catch (Exception exception)
+        {
+            return Postpone(exception, stopping);
+        }
+    }
+
+    private Answer Postpone(Exception readFailure, CancellationToken stopping)
+    {
+        if (!stopping.IsCancellationRequested)
+        {
+            log.ReadFailed(readFailure);
+        }
+
+        return Answer.Postponed;
+    }
+
     private async Task<(DoozerStreamBatch? Batch, Answer Obstacle)> LoadAsync(string path, CancellationToken stopping)
     {
         using var scope = UnsampledScope.Start();
@@ -143,12 +184,7 @@ internal sealed class QueueWorker(IServiceProvider services, StreamStore store, 
         }
         catch (Exception exception)
         {
-            if (!stopping.IsCancellationRequested)
-            {
-                log.ReadFailed(exception);
-            }
-
-            return (null, Answer.Postponed);
+            return (null, Postpone(exception, stopping));
         }
     }
 }

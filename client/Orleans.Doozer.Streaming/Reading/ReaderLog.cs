@@ -13,6 +13,7 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
     private readonly WarningLimit _drops = new(time);
     private readonly WarningLimit _absences = new(time);
     private readonly WarningLimit _records = new(time);
+    private readonly WarningLimit _refusals = new(time);
 
     public void ReadFailed(Exception exception)
     {
@@ -51,6 +52,12 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
     {
         var level = _attempts.NextLevel();
         LogAttemptFailed(logger, level, attempt.Answer.Exception, attempt.Subscription.Subscriber, attempt.Stream);
+    }
+
+    public void NoRoom(StreamId stream, Answer answer)
+    {
+        var level = _refusals.NextLevel();
+        LogNoRoom(logger, level, stream, answer.Reason);
     }
 
     public void RecordFailed(Blockage blockage, Exception exception)
@@ -148,4 +155,7 @@ internal sealed partial class ReaderLog(ILogger logger, StreamFiles files, strin
         + "unaffected. If this continues, check 'doozer status'.")]
     private static partial void LogRecordFailed(
         ILogger logger, LogLevel level, Exception exception, StreamId stream, Failure? failure);
+
+    [LoggerMessage(EventId = 14, Message = "Events of the stream {Stream} wait for room, and do not fail: {Reason}.")]
+    private static partial void LogNoRoom(ILogger logger, LogLevel level, StreamId stream, string reason);
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using Orleans.Serialization;
 
 namespace Orleans.Doozer.Streaming;
@@ -45,15 +44,12 @@ internal sealed class BatchDecoder(Serializer serializer, ValueCodec codec)
         return problem is null;
     }
 
-    // 'doozer encrypt' raises a file's revision, so the name must keep its stream's tokens in order. A failed batch needs a new
-    // token when it is queued again. It gets a suffix for that, but a plaintext one may also return under its own name.
+    // 'doozer encrypt' raises a file's revision, so the name must keep its stream's tokens in order.
     private static Revision FindSequenceNumber(DoozerEntry file)
     {
-        var name = file.Path.AsSpan(file.Path.LastIndexOf('/') + 1);
-        if (ValueCodec.IsEncrypted(file.Value.Span)
-            && long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var published))
+        if (ValueCodec.IsEncrypted(file.Value.Span) && StreamFiles.FindPublication(file.Path) is { } published)
         {
-            return new(published);
+            return published;
         }
 
         return file.Revision;

@@ -6,6 +6,8 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
     // A batch has several records only if two readers have had its queue at once.
     private const int MaxEarlierRecords = 10;
 
+    private readonly HandledList _handled = new(doozer, files, keys);
+
     /// <summary>Returns the transaction that moves a file, unless a key rotation has rewritten it meanwhile.</summary>
     public static DoozerTransaction CreateMove(StreamFiles files, DoozerEntry file, ReadOnlyMemory<byte>? record)
     {
@@ -13,7 +15,7 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
             [new(WriteKind.Delete, file.Path), new(WriteKind.Set, files.FailedPathOf(file.Path), file.Value)];
         if (record is { } value)
         {
-            // A record can be larger than its batch. The nodes reject appends at 80%, which keeps the rest for grain state.
+            // A record can be larger than its batch, so it is appended, which gives it the ceiling of a publication.
             writes.Add(new(WriteKind.Append, files.ReasonsOf(file.Path), value));
         }
 
@@ -25,6 +27,11 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
     {
         while (await doozer.GetAsync(move.Path, DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false) is { } file)
         {
+            if (!await _handled.TryAddAsync(file, move.Batch?.FindFinished() ?? [], cancellationToken).ConfigureAwait(false))
+            {
+                continue;
+            }
+
             var record = CreateRecord(file, move.Batch?.Stream, move.Failures);
             var result = await CommitAsync(file, record, cancellationToken).ConfigureAwait(false);
             if (result.Succeeded)
@@ -47,7 +54,7 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
         if (blockage.Failures.Count > 0
             && await doozer.GetAsync(path, DoozerRead.Linearizable, cancellationToken).ConfigureAwait(false) is { } file)
         {
-            writes.Add(new(WriteKind.Append, directory, CreateRecord(file, blockage.Batch.Stream, blockage.Failures)));
+            writes.Add(CreateBlockage(file, blockage));
         }
 
         if (writes.Count > 0)
@@ -56,13 +63,30 @@ internal sealed class FailedFiles(IDoozer doozer, StreamFiles files, StreamKeys 
         }
     }
 
-    // The record names the stream, and quotes the events and an exception, so it is as secret as the events.
+    // A store that refuses a handler refuses appends too, so the record of that cause is short, and is written like grain state.
+    private DoozerWrite CreateBlockage(DoozerEntry file, Blockage blockage)
+    {
+        var stream = blockage.Batch.Stream;
+        if (blockage.Failures is [{ Cause: FailureCause.NoRoom } cause])
+        {
+            return new(WriteKind.Set, files.RoomRecordOf(file.Path), Encode(file, stream, [cause], events: null));
+        }
+
+        return new(WriteKind.Append, files.BlockagesOf(file.Path), CreateRecord(file, stream, blockage.Failures));
+    }
+
     private ReadOnlyMemory<byte> CreateRecord(DoozerEntry file, StreamId? stream, IReadOnlyList<Failure> failures)
     {
-        var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
-
         // The record of a file that was unreadable is plaintext, so it must not get the events if their key has arrived since.
         var events = stream is not null && decoder.TryRead(file, out var batch, out _) ? EventTexts.TryDescribe(batch) : null;
+        return Encode(file, stream, failures, events);
+    }
+
+    // The record names the stream, and quotes the events and an exception, so it is as secret as the events.
+    private ReadOnlyMemory<byte> Encode(
+        DoozerEntry file, StreamId? stream, IReadOnlyList<Failure> failures, IReadOnlyList<EventText>? events)
+    {
+        var key = stream is { } id ? Failure.Shorten(id.GetKeyAsString()) : null;
         var record = new FailureRecord(
             stream?.GetNamespace(), key, file.Time, [.. failures.Take(FailureRecord.MaxFailures)], events);
         var isSecret = stream is not null && (keys.Encrypts || ValueCodec.IsEncrypted(file.Value.Span));

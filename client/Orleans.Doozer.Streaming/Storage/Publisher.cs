@@ -31,10 +31,28 @@ internal sealed class Publisher(IDoozer doozer, TimeProvider time) : IDisposable
     }
 
     /// <summary>Appends a file, and returns false instead if the condition does not hold.</summary>
-    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition)
+    /// <param name="queue">The directory.</param>
+    /// <param name="file">The batch.</param>
+    /// <param name="condition">The condition.</param>
+    /// <param name="cause">The path of the batch whose handler publishes, or null.</param>
+    public async Task<bool> TryAppendAsync(string queue, ReadOnlyMemory<byte> file, DoozerCompare condition, string? cause = null)
     {
         using var room = await ReserveAsync(Measure(file)).ConfigureAwait(false);
-        return await _commits.TryWriteAsync(new(WriteKind.Append, queue, file), condition).ConfigureAwait(false) is not null;
+        var append = new DoozerWrite(WriteKind.Append, queue, file);
+        try
+        {
+            return await _commits.TryWriteAsync(append, condition).ConfigureAwait(false) is not null;
+        }
+        catch (DoozerException refusal) when (refusal.IsFull && cause is not null)
+        {
+            var publication = new DoozerTransaction([condition], [append], []);
+            if (await HandlerRoom.TryRepeatAsync(doozer, publication, cause, default).ConfigureAwait(false) is { } result)
+            {
+                return result.Succeeded;
+            }
+
+            throw;
+        }
     }
 
     /// <summary>Waits for room in the window, which the caller holds until its write has completed.</summary>

@@ -50,7 +50,7 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
-            return Answer.Failed(exception);
+            return Answer.Of(exception);
         }
     }
 

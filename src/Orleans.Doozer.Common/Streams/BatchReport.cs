@@ -3,7 +3,9 @@ namespace Orleans.Doozer;
 /// <summary>Describes a batch without its events. The public properties are fields of <c>doozer streams --json</c>.</summary>
 internal sealed class BatchReport(StreamPath location, DoozerEntry file)
 {
-    /// <summary>Gets the file's name without leading zeros. It is unique in a store, and stays when the batch fails.</summary>
+    /// <summary>
+    /// Gets the file's name without leading zeros. It is unique in a store, and stays when the batch fails or returns.
+    /// </summary>
     public string Id => IdOf(location.Name);
 
     public string Path { get; } = file.Path;
@@ -35,10 +37,18 @@ internal sealed class BatchReport(StreamPath location, DoozerEntry file)
     internal bool IsBlocking => !IsFailed && Records.Count > 0 && !IsWaiting;
 
     /// <summary>
-    /// Gets whether the batch is queued for a subscriber that does not answer. That says nothing against the batch, because the
-    /// handler may be slow, or hang on an earlier one.
+    /// Gets whether the batch is queued for a subscriber that does not answer, or that lacks room. That says nothing against the
+    /// batch, because a handler may be slow, or hang on an earlier one.
     /// </summary>
-    internal bool IsWaiting => !IsFailed && Failure?.IsUnanswered() == true;
+    internal bool IsWaiting => !IsFailed && (Failure?.IsUnanswered() == true || LacksRoom);
+
+    /// <summary>
+    /// Gets whether the batch waits for room. The name of its record tells that even without the encryption key.
+    /// </summary>
+    internal bool LacksRoom => Records is [.., var newest] && newest == location.Files.RoomRecordOf(location.Queued);
+
+    /// <summary>Gets or sets whether the store lists the subscribers that had finished the batch when it failed.</summary>
+    internal bool HasHandledList { get; set; }
 
     /// <summary>Gets the paths of the batch's records, from the oldest to the newest.</summary>
     internal IReadOnlyList<string> Records { get; set; } = [];

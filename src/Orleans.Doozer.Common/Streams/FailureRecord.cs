@@ -27,6 +27,9 @@ internal enum FailureCause
 
     /// <summary>The subscriber has not answered within the response timeout. Its handler may still be running.</summary>
     TimedOut,
+
+    /// <summary>The store or a quota has no room for the subscriber's write. Only a queued batch has this cause.</summary>
+    NoRoom,
 }
 
 /// <summary>The failure of one subscriber, or of a file that has none.</summary>

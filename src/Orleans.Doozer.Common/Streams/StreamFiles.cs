@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Orleans.Doozer;
 
 /// <summary>
@@ -10,7 +12,12 @@ internal sealed class StreamFiles
     /// <summary>The number of queues. It is fixed, because another number would strand files and reorder streams.</summary>
     public const int QueueCount = 8;
 
+    /// <summary>The key in the <see cref="RequestContext"/> under which a handler has the path of its batch.</summary>
+    public const string HandledBatchKey = "doozer.batch";
+
     private const string MarksName = "applied";
+    private const string ListName = "handled";
+    private const string RoomName = "room";
 
     public StreamFiles(string serviceId, string provider)
         : this($"{OrleansFiles.Streams}/{DoozerPath.Escape(serviceId)}/{DoozerPath.Escape(provider)}")
@@ -32,6 +39,9 @@ internal sealed class StreamFiles
     public string Blocked => $"{Root}/blocked";
 
     public string Marks => $"{Root}/{MarksName}";
+
+    /// <summary>Gets the glob of the paths from <see cref="RoomRecordOf"/>.</summary>
+    public string RoomRecords => $"{Blocked}/*/*/{RoomName}";
 
     public string Subscribers => $"{Root}/subscribers";
 
@@ -55,6 +65,20 @@ internal sealed class StreamFiles
         return null;
     }
 
+    /// <summary>Returns the queued file of a path from <see cref="HandledListOf"/>, or null for another path.</summary>
+    public static string? FindListedBatch(string path) =>
+        path.EndsWith($"/{ListName}", StringComparison.Ordinal) ? FindMarkedBatch(path) : null;
+
+    /// <summary>Returns the revision at which a batch was appended, which is its name, or null for another name.</summary>
+    public static Revision? FindPublication(string batch)
+    {
+        var name = batch.AsSpan(batch.LastIndexOf('/') + 1);
+        return long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? new(revision) : null;
+    }
+
+    /// <summary>Determines whether a batch's file was written after its publication, as by a retry or a restore.</summary>
+    public static bool IsRewritten(string batch, Revision revision) => FindPublication(batch) != revision;
+
     public string QueueOf(int queue) => $"{Root}/{queue}";
 
     public string FailedOf(int queue) => $"{Failed}/{queue}";
@@ -67,6 +91,17 @@ internal sealed class StreamFiles
 
     /// <summary>Returns the directory to which a record is appended while a queued file blocks its stream.</summary>
     public string BlockagesOf(string queued) => Blocked + queued[Root.Length..];
+
+    /// <summary>Returns the path of the record of a queued file that waits for room.</summary>
+    public string RoomRecordOf(string queued) => $"{BlockagesOf(queued)}/{RoomName}";
+
+    /// <summary>
+    /// Returns the directory of a queued file's marks, which stays the same while the file is in <c>failed</c>.
+    /// </summary>
+    public string MarksOf(string queued) => Marks + queued[Root.Length..];
+
+    /// <summary>Returns the path of the list of the subscribers that had finished a queued file when it failed.</summary>
+    public string HandledListOf(string queued) => $"{MarksOf(queued)}/{ListName}";
 
     /// <summary>Returns the failed file that a record describes.</summary>
     public string FailedPathOfRecord(string record) => Failed + DoozerPath.Parent(record)[Reasons.Length..];

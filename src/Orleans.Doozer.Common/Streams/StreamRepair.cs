@@ -10,15 +10,14 @@ internal sealed class StreamRepair(
     Func<string, CancellationToken, Task<DoozerEntry?>> readAsync,
     Func<DoozerTransaction, CancellationToken, Task<bool>> commitAsync)
 {
-    public const string RetryWarning =
-        "A retried batch is a new event: subscribers that have already handled it get it again, after newer events, and may apply "
-        + "it twice.";
-
     // The values of a transaction count against MaxValueBytes together. A larger batch gets a transaction of its own.
     private const int MaxGroupBytes = 64 << 10;
 
     // The silos delete any further records.
     private const int MaxRecords = 4;
+
+    // A batch that was copied from another store can have the name of a queued one, and then needs a new name.
+    private readonly HashSet<string> _takenNames = [];
 
     /// <summary>Gets the batches that were retried or discarded so far, which remains valid after an exception.</summary>
     public List<SelectedBatch> Done { get; } = [];
@@ -26,9 +25,19 @@ internal sealed class StreamRepair(
     /// <summary>Gets the batches that a silo or another operator had removed since they were listed.</summary>
     public List<SelectedBatch> Gone { get; } = [];
 
-    /// <summary>Appends failed batches to their queues, in the given order.</summary>
-    public Task RetryAsync(IEnumerable<SelectedBatch> batches, CancellationToken cancellationToken) =>
-        RunAsync(batches, isRetry: true, cancellationToken);
+    /// <summary>Returns the warning before a retry, or null if the store knows who has handled each failed batch.</summary>
+    public static string? WarnOfRetry(IEnumerable<BatchReport> batches) =>
+        batches.Any(static batch => batch is { IsFailed: true, HasHandledList: false })
+            ? "A batch has no list of the subscribers that handled it, because an earlier version moved it to 'failed'. They get "
+                + "it again, and may apply it twice."
+            : null;
+
+    /// <summary>
+    /// Returns failed batches to their queues under their names, to which their marks belong. A reader relies on the ascending
+    /// order of those names to deliver the retried batches of a stream in order.
+    /// </summary>
+    public Task RetryAsync(IEnumerable<SelectedBatch> batches, CancellationToken cancellationToken) => RunAsync(
+        batches.OrderBy(static each => each.Batch.Location.Name, StringComparer.Ordinal), isRetry: true, cancellationToken);
 
     /// <summary>Deletes batches. A queued one is also deleted if it has failed since it was listed.</summary>
     public Task DiscardAsync(IEnumerable<SelectedBatch> batches, CancellationToken cancellationToken) =>
@@ -41,7 +50,7 @@ internal sealed class StreamRepair(
         var bytes = 0;
         foreach (var selected in batches)
         {
-            var ownParts = (isRetry ? 3 : 2) + Math.Min(selected.Batch.Records.Count, MaxRecords);
+            var ownParts = (isRetry ? 4 : 2) + Math.Min(selected.Batch.Records.Count, MaxRecords);
             var ownBytes = isRetry ? selected.Batch.Bytes : 0;
             if (group.Count > 0 && (parts + ownParts > DoozerTransaction.MaxParts || bytes + ownBytes > MaxGroupBytes))
             {
@@ -62,7 +71,7 @@ internal sealed class StreamRepair(
         }
     }
 
-    private static DoozerTransaction CreateTransaction(List<SelectedBatch> group, DoozerEntry?[] files, bool isRetry)
+    private DoozerTransaction CreateTransaction(List<SelectedBatch> group, DoozerEntry?[] files, bool isRetry)
     {
         List<DoozerCompare> conditions = [];
         List<DoozerWrite> writes = [];
@@ -73,9 +82,20 @@ internal sealed class StreamRepair(
             conditions.Add(new(file.Path, CompareKind.At, file.Revision));
             writes.Add(new(WriteKind.Delete, file.Path));
             writes.AddRange(batch.Records.Take(MaxRecords).Select(static record => new DoozerWrite(WriteKind.Delete, record)));
-            if (isRetry)
+            if (!isRetry)
+            {
+                continue;
+            }
+
+            var queued = batch.Location.Queued;
+            if (_takenNames.Contains(queued))
             {
                 writes.Add(new(WriteKind.Append, stream.Files.QueueOf(batch.Location.Queue), file.Value));
+            }
+            else
+            {
+                conditions.Add(new(queued, CompareKind.At, Revision.Missing));
+                writes.Add(new(WriteKind.Set, queued, file.Value));
             }
         }
 
@@ -91,8 +111,30 @@ internal sealed class StreamRepair(
                 : [.. group.Select(static each => new DoozerEntry(each.Batch.Path, default, each.Batch.Revision))];
             while (!await TryCommitAsync(group, files, isRetry, cancellationToken).ConfigureAwait(false))
             {
-                // A key rotation has rewritten a file, or a batch has left its place.
+                // A key rotation has rewritten a file, a batch has left its place, or its name is taken.
+                if (isRetry)
+                {
+                    await FindTakenNamesAsync(group, cancellationToken).ConfigureAwait(false);
+                }
+
                 files = await ReadAllAsync(group, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    // Another operator's retry takes the name too, and its batch may fail again. Only the same revision of the failed file
+    // before and after the read proves that two files have one name.
+    private async Task FindTakenNamesAsync(List<SelectedBatch> group, CancellationToken cancellationToken)
+    {
+        var before = await ReadAllAsync(group, cancellationToken).ConfigureAwait(false);
+        var reads = group.Select(selected => readAsync(selected.Batch.Location.Queued, cancellationToken));
+        var queued = await Task.WhenAll(reads).ConfigureAwait(false);
+        var after = await ReadAllAsync(group, cancellationToken).ConfigureAwait(false);
+        for (var index = 0; index < group.Count; index++)
+        {
+            if (queued[index] is { } other && before[index] is { } failed && failed.Revision == after[index]?.Revision)
+            {
+                _takenNames.Add(other.Path);
             }
         }
     }

@@ -16,6 +16,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
 
     private readonly Dictionary<string, ProviderBatches> _providers = [];
     private readonly Dictionary<string, BatchRecords> _records = [];
+    private readonly HashSet<string> _listed = [];
 
     /// <summary>Reads a record, or returns null if it is damaged or cannot be decrypted.</summary>
     public static FailureRecord? ReadRecord(DoozerEntry file, StreamValueDecoder decode)
@@ -39,11 +40,16 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
         }
     }
 
-    /// <summary>Adds a file. One that is neither a batch nor a record is ignored, and so is a record without its batch.</summary>
+    /// <summary>Adds a file. One that describes no batch is ignored, and so is a record without its batch.</summary>
     public void Add(DoozerEntry file)
     {
         if (StreamPath.TryParse(file.Path) is not { } path)
         {
+            if (StreamFiles.FindListedBatch(file.Path) is { } listed)
+            {
+                _listed.Add(listed);
+            }
+
             return;
         }
 
@@ -129,6 +135,7 @@ internal sealed class StreamSurvey(StreamValueDecoder decode, DateTimeOffset now
 
     private void AttachRecords(BatchReport batch)
     {
+        batch.HasHandledList = batch.IsFailed && _listed.Contains(batch.Location.Queued);
         if (_records.TryGetValue(batch.Path, out var records))
         {
             batch.Records = records.Paths;

@@ -98,9 +98,43 @@ public sealed class StreamsCommandTests : EncryptionTest
         CommandResult second = await RunAsync("streams", "retry", "--all");
 
         Assert.Equal(("retried 70 batches of orders/a\n", "retried 0 batches\n"), (first.Output, second.Output));
-        Assert.Contains(StreamRepair.RetryWarning, first.Error, StringComparison.Ordinal);
         Assert.Equal(batches, ListFiles().Select(file => file.Value.ToArray()));
         Assert.All(ListFiles(), file => Assert.Equal(Files.QueueOf(3), DoozerPath.Parent(file.Path)));
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Retry_TwoBatches_KeepTheirNamesAndWarnOnlyIfOneHasNoList(bool isFirstListed, bool isSecondListed)
+    {
+        string[] queued = [await PublishAsync("b"), await PublishAsync("a")];
+        foreach ((string path, bool isListed) in queued.Zip([isFirstListed, isSecondListed]))
+        {
+            await FailAsync(path, "no tax rate");
+            await CommitAsync(new DoozerWrite(isListed ? WriteKind.Set : WriteKind.Delete, Files.HandledListOf(path)));
+        }
+
+        CommandResult result = await RunAsync("streams", "retry", "--all");
+
+        Assert.Equal(isFirstListed && isSecondListed, result.Error.Length == 0);
+        Assert.True(Store.Current.Stat(queued[0]).Revision < Store.Current.Stat(queued[1]).Revision);
+        Assert.True(Store.Current.Stat(queued[0]).IsFile);
+    }
+
+    [Fact]
+    public async Task Streams_BatchWaitsForRoom_NamesThatCauseAndIsNotDiscardedWithItsStream()
+    {
+        string queued = await PublishAsync("a");
+        await CommitAsync(new DoozerWrite(WriteKind.Set, Files.RoomRecordOf(queued), Record("too full", 0, FailureCause.NoRoom)));
+
+        CommandResult list = await RunAsync("streams");
+        CommandResult discard = await RunAsync("streams", "discard", "orders/a", "--force");
+
+        Assert.Contains("too full", list.Output, StringComparison.Ordinal);
+        Assert.Contains(FailureHints.RoomRemedy, list.Error, StringComparison.Ordinal);
+        Assert.Contains(FailureHints.RoomRemedy, discard.Error, StringComparison.Ordinal);
+        Assert.True(Store.Current.Stat(queued).IsFile);
     }
 
     [Fact]
@@ -170,17 +204,15 @@ public sealed class StreamsCommandTests : EncryptionTest
     }
 
     [Fact]
-    public async Task Retry_OneBatch_WarnsBeforeItWritesAndNamesTheNewId()
+    public async Task Retry_BatchHasNoList_WarnsBeforeItWritesAndKeepsTheId()
     {
         string id = IdOf(await FailAsync(await PublishAsync("a"), "no tax rate"));
 
         CommandResult[] previews = [await RunAsync("streams", "show", id), await RunAsync("streams", "retry", id, "--dry-run")];
-        CommandResult retry = await RunAsync("streams", "retry", id);
-        CommandResult missing = await RunAsync("streams", "show", id);
+        await RunAsync("streams", "retry", id);
 
-        Assert.All(previews, result => Assert.Contains("already handled it get it again", result.Error, StringComparison.Ordinal));
-        Assert.EndsWith($"its new ID is {IdOf(Assert.Single(ListFiles()).Path)}\n", retry.Error, StringComparison.Ordinal);
-        Assert.Contains("discarded, or retried", missing.Error, StringComparison.Ordinal);
+        Assert.All(previews, result => Assert.Contains("may apply it twice", result.Error, StringComparison.Ordinal));
+        Assert.Equal("queued", (string?)(await JsonAsync("streams", "show", id))["state"]);
     }
 
     [Fact]

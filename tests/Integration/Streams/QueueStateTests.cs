@@ -8,8 +8,8 @@ public sealed class QueueStateTests
     private static readonly TimeSpan AttemptTime = TimeSpan.FromMinutes(1);
     private static readonly Subscription Running = new(Guid.Empty, GrainId.Create("class", "key"), IsImplicit: true);
     private static readonly Subscription Absent = Subscription.Obstructed(Running.Subscriber.Type, new(AnswerKind.Absent));
-    private static readonly Answer Error = Answer.Failed(new InvalidOperationException("a bug"));
-    private static readonly Answer Timeout = Answer.Failed(new TimeoutException());
+    private static readonly Answer Error = Answer.Of(new InvalidOperationException("a bug"));
+    private static readonly Answer Timeout = Answer.Of(new TimeoutException());
 
     private readonly QueueState _state = new(new(MaxAttempts: 2, AttemptTime, RetryPolicy.DefaultBackoff), Decoder);
     private readonly List<Blockage> _records = [];
@@ -89,7 +89,7 @@ public sealed class QueueStateTests
 
         for (var repetition = 0; repetition < 3; repetition++)
         {
-            _state.OnAnswered(call, Answer.Failed(new InvalidOperationException($"bug {repetition}")), _now);
+            _state.OnAnswered(call, Answer.Of(new InvalidOperationException($"bug {repetition}")), _now);
             call = (Call)Sweep(TimeSpan.FromSeconds(3))[0];
         }
 
@@ -276,10 +276,77 @@ public sealed class QueueStateTests
     {
         var file = Next();
         var value = ValueCodec.Create(Keys).Encode("", file.Value, compress: false, isEncrypted);
+        _revision = 9;
 
         Read(new DoozerEntry(file.Path + suffix, value.ToArray(), new(9)));
 
         Assert.Equal(token, Assert.IsType<Call>(Assert.Single(Sweep())).Revision.Value);
+    }
+
+    [Fact]
+    public void Batch_LacksRoomBetweenOtherFailures_NeverFailsAndItsQueueGetsOneRecord()
+    {
+        var noRoom = Answer.Of(new OrleansException("not written", new DoozerException(default, "full") { IsFull = true }));
+        Read([.. Enumerable.Range(0, 3).Select(stream => Next(stream))]);
+        var answers = new Dictionary<string, int>();
+
+        while (_now < 20 * AttemptTime)
+        {
+            foreach (var call in Sweep(TimeSpan.FromSeconds(1)).Select(Assert.IsType<Call>))
+            {
+                answers[call.Path] = answers.GetValueOrDefault(call.Path) + 1;
+                _state.OnAnswered(call, _now < 10 * AttemptTime && answers[call.Path] % 3 == 0 ? Error : noRoom, _now);
+            }
+        }
+
+        var last = _records.GroupBy(each => each.Batch, (_, records) => records.Last()).SelectMany(each => each.Failures);
+        Assert.Equal(FailureCause.NoRoom, Assert.Single(last).Cause);
+    }
+
+    [Fact]
+    public void Position_RetryReturnsBatchesBehindAndAheadOfIt_ReadsThemInOrder()
+    {
+        _revision = 4;
+        var held = Next(1);
+        Read(held);
+        Sweep();
+        var behind = File(2, Stream(0)) with { Revision = new(10) };
+        var ahead = File(7, Stream(0)) with { Revision = new(11) };
+        _revision = 11;
+
+        Read(ahead);
+        Assert.Empty(Sweep());
+        Assert.Null(_state.BeginRead(_now).After);
+        _state.OnPage(new([behind, held, ahead], new(_revision), HasMore: false), _now);
+
+        Assert.Equal(behind.Path, Assert.IsType<Call>(Assert.Single(Sweep())).Path);
+    }
+
+    [Theory]
+    [InlineData("Handled", "Rejected", false)]
+    [InlineData("Rejected", "Handled", false)]
+    [InlineData("Handled", "NoHandler", true)]
+    [InlineData("NoHandler", "Handled", true)]
+    public void Move_GrainHasTwoSubscriptions_ListsItOnlyIfNeitherNeedsTheBatch(string first, string second, bool isListed)
+    {
+        var grain = GrainId.Create("twice", "key");
+        _subscriptions = [new(Guid.NewGuid(), grain, IsImplicit: false), new(Guid.NewGuid(), grain, IsImplicit: false), Running];
+        string[] answers = [first, second, nameof(AnswerKind.Rejected)];
+        Read(Next());
+        Move? move = null;
+
+        while (move is null)
+        {
+            var due = Sweep();
+            move = due.OfType<Move>().SingleOrDefault();
+            foreach (var call in due.OfType<Call>())
+            {
+                _state.OnAnswered(
+                    call, new(Enum.Parse<AnswerKind>(answers[Array.IndexOf(_subscriptions, call.Subscription)])), _now);
+            }
+        }
+
+        Assert.Equal(isListed ? [grain] : [], move.Batch!.FindFinished());
     }
 
     [Fact]

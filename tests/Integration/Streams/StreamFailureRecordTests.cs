@@ -202,7 +202,7 @@ public sealed class StreamFailureRecordTests
         var error = Assert.Throws<SerializationException>(
             () => DoozerStreamBatch.Parse(file, Batches.Serializer).GetEvents<object>().ToList());
 
-        var reason = Answer.Failed(error).Reason;
+        var reason = Answer.Of(error).Reason;
         Assert.Contains("renamed", reason[..50]);
         Assert.DoesNotContain("doozer", reason);
         Assert.IsType<FormatException>(error.InnerException);

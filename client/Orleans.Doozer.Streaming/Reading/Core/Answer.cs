@@ -24,6 +24,9 @@ internal enum AnswerKind
     /// <summary>The call says nothing about the subscriber, and uses up no attempt.</summary>
     Postponed,
 
+    /// <summary>A write of the handler has found the store or a quota full. Failing the batch would free no room.</summary>
+    NoRoom,
+
     /// <summary>The batch is no longer in its queue, because another reader or an operator has removed it.</summary>
     Missing,
 }
@@ -37,11 +40,21 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
 
     public static Answer Missing { get; } = new(AnswerKind.Missing);
 
-    // Lists show only the start of a reason, which the long name of a SerializationException would fill.
-    public static Answer Failed(Exception exception) => new(
-        AnswerKind.Failed,
-        exception is SerializationException ? exception.Message : $"{exception.GetType()}: {exception.Message}",
-        exception);
+    /// <summary>Returns the answer of a call that has thrown.</summary>
+    public static Answer Of(Exception exception)
+    {
+        for (var cause = exception; cause is not null; cause = cause.InnerException)
+        {
+            if (cause is DoozerException { IsFull: true })
+            {
+                return new(AnswerKind.NoRoom, cause.Message);
+            }
+        }
+
+        // Lists show only the start of a reason, which the long name of a SerializationException would fill.
+        var reason = exception is SerializationException ? exception.Message : $"{exception.GetType()}: {exception.Message}";
+        return new(AnswerKind.Failed, reason, exception);
+    }
 
     public Failure ToFailure(Subscription subscription, int failedAttempts)
     {
@@ -56,6 +69,7 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
             AnswerKind.Rejected => FailureCause.Rejected,
             AnswerKind.NoHandler => FailureCause.NoHandler,
             AnswerKind.Absent => FailureCause.Absent,
+            AnswerKind.NoRoom => FailureCause.NoRoom,
             _ => FailureCause.Error,
         };
         var trace = Exception is null ? null : Failure.Shorten(Exception.ToString());

@@ -31,14 +31,22 @@ internal sealed class Blockages
         }
 
         // Deletions come first, because a full store rejects only the other writes.
-        var blocked = lanes.ToLookup(static lane => lane.First!);
-        foreach (var batch in _recorded.Keys.Where(batch => !blocked.Contains(batch)))
+        var byRoom = lanes.ToLookup(static lane => lane.LacksRoom);
+        var blocked = byRoom[false].ToLookup(static lane => lane.First!);
+        var cramped = ChooseForRoom(byRoom[true]);
+        foreach (var batch in _recorded.Keys.Where(batch => !blocked.Contains(batch) && batch != cramped?.First))
         {
             _due.Enqueue(new(batch, []));
         }
 
+        if (cramped is not null && !HasRoomRecord(cramped))
+        {
+            _due.Enqueue(new(cramped.First!, [cramped.Trouble]));
+        }
+
         // The batches that have a record keep their places.
-        var recordable = blocked.OrderByDescending(group => _recorded.ContainsKey(group.Key))
+        var recordable = blocked.Where(group => group.Key != cramped?.First)
+            .OrderByDescending(group => _recorded.ContainsKey(group.Key))
             .GroupBy(static group => group.First().Subscription.Subscriber.Type)
             .SelectMany(groups => groups.Where((group, index) => index < MaxRecorded || _recorded.ContainsKey(group.Key)));
         foreach (var group in recordable)
@@ -79,6 +87,11 @@ internal sealed class Blockages
             _recorded[blockage.Batch] = blockage.Failures;
         }
     }
+
+    // One record names a lack of room for the whole queue. It is admitted above the ceiling of marks, whose room more would take.
+    private Lane? ChooseForRoom(IEnumerable<Lane> lanes) => lanes.FirstOrDefault(HasRoomRecord) ?? lanes.FirstOrDefault();
+
+    private bool HasRoomRecord(Lane lane) => _recorded.GetValueOrDefault(lane.First!) is [{ Cause: FailureCause.NoRoom }];
 
     // A message can differ in each call, by a time or an ID. The exception's type precedes it.
     private static (FailureCause, string?, int, string) EssenceOf(Failure failure) =>

@@ -73,6 +73,13 @@ internal sealed class CallWindow(GrainId subscriber, RetryPolicy policy)
             _limit = Math.Min(_limit + (1 / _limit), MaxCalls);
         }
 
+        // The other calls would be refused too, or be forwarded from one deactivated grain to the next until Orleans rejects
+        // them.
+        if (answer.Kind == AnswerKind.NoRoom)
+        {
+            _limit = 1;
+        }
+
         // If a later call has completed, this one was not waiting in the mailbox: its own handler hangs.
         if (answer.Exception is TimeoutException && _lastCompletedTicket < lane.Ticket)
         {

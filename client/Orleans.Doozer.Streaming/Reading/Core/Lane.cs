@@ -89,6 +89,9 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
     public Failure Trouble => _trouble ??= _lastAnswer?.ToFailure(Subscription, FailedAttempts)
         ?? new(FailureCause.Slow, "the subscriber has not answered yet", Failure.Shorten(Subscription.Name));
 
+    /// <summary>Gets whether the first batch waits for room in the store or in a quota.</summary>
+    public bool LacksRoom => _lastAnswer?.Kind == AnswerKind.NoRoom;
+
     /// <summary>Determines whether the first batch was offered to the subscriber at least a time ago.</summary>
     public bool IsStuckFor(TimeSpan time, TimeSpan now) => now - _offeredAt >= time;
 
@@ -157,8 +160,18 @@ internal sealed class Lane(StreamId stream, Subscription subscription, RetryPoli
             AnswerKind.NoHandler => JudgeMissingHandler(now),
             AnswerKind.Absent when canWait => JudgeAbsence(now),
             AnswerKind.Postponed => Verdict.Retry,
+            AnswerKind.NoRoom => RestartAttempts(),
             _ => Verdict.GiveUp,
         };
+    }
+
+    // A refused commit deactivates its grain, which can fail the calls that wait for it. Those failures must not add up.
+    private Verdict RestartAttempts()
+    {
+        FailedAttempts = 0;
+        _attemptSince = null;
+        _chargedSince = null;
+        return Verdict.Retry;
     }
 
     private Verdict JudgeFailure(TimeSpan now)

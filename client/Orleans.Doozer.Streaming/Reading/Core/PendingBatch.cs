@@ -53,6 +53,15 @@ internal sealed class PendingBatch(DoozerEntry file, DoozerStreamBatch content, 
         return [.. _failures.Where(each => !IsExcused(each.Lane, each.Failure)).Select(static each => each.Failure)];
     }
 
+    /// <summary>
+    /// Returns the grains that need the batch through none of their subscriptions, so that a retry can skip them.
+    /// </summary>
+    public IEnumerable<GrainId> FindFinished()
+    {
+        var unfinished = (_failures ?? []).Where(each => !IsExcused(each.Lane, each.Failure));
+        return _handlers.Except(unfinished.Select(static each => each.Lane.Subscription.Subscriber));
+    }
+
     // A grain that subscribes again in each activation leaves subscriptions without a handler, and still gets its events.
     private bool IsExcused(Lane lane, Failure failure) =>
         failure.Cause == FailureCause.NoHandler && _handlers.Contains(lane.Subscription.Subscriber);

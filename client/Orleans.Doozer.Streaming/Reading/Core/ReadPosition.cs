@@ -5,7 +5,7 @@ internal readonly record struct PageRequest(string? After, DoozerRead Read);
 
 /// <summary>
 /// Decides where the next page starts, and which of its files are new. Appended names ascend, and a stale replica has a prefix of
-/// the log, so it can delay a file but never hide one. A restore, a rollback or an operator can put files behind the position.
+/// the log, so it can delay a file but never hide one. A restore, a rollback or a retry can put files behind the position.
 /// The reader therefore starts over regularly, and skips the files that it still holds.
 /// </summary>
 internal sealed class ReadPosition
@@ -16,6 +16,7 @@ internal sealed class ReadPosition
     private readonly List<string> _removed = [];
     private string? _after;
     private Revision _seen;
+    private Revision _passRevision;
     private bool _needsLatest;
 
     /// <summary>Gets the time at which the reader starts over, with a linearizable read.</summary>
@@ -51,9 +52,22 @@ internal sealed class ReadPosition
     public List<DoozerEntry> Accept(DoozerPage page, TimeSpan now)
     {
         See(page.Revision);
+        if (_after is null)
+        {
+            _passRevision = page.Revision;
+        }
+
         var added = new List<DoozerEntry>(page.Entries.Length);
         foreach (var file in page.Entries)
         {
+            // A retry has returned this file since the first page, so it may have put older ones of its stream behind the
+            // position.
+            if (file.Revision > _passRevision && StreamFiles.IsRewritten(file.Path, file.Revision) && !_held.Contains(file.Path))
+            {
+                RescanAt = now;
+                return added;
+            }
+
             _after = file.Path;
             if (_held.Add(file.Path))
             {

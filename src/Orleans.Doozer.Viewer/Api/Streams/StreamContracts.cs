@@ -18,7 +18,7 @@ internal sealed record StreamsReply : StreamTotalsReply
     {
     }
 
-    public string RetryWarning { get; } = StreamRepair.RetryWarning;
+    public string RetryWarning { get; init; } = "";
 
     public int Count { get; init; }
 
@@ -47,7 +47,7 @@ internal sealed record StreamInfo(string Service, string Provider, string Stream
 /// <summary>The batches of one stream. <see cref="Stream"/> is null if it has none.</summary>
 internal sealed record StreamReply(long At, long Time, bool Writable)
 {
-    public string RetryWarning { get; } = StreamRepair.RetryWarning;
+    public string RetryWarning { get; init; } = "";
 
     public StreamInfo? Stream { get; init; }
 

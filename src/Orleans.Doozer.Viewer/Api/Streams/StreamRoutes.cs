@@ -46,6 +46,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
             stream => (problems != true || stream.NeedsAttention) && Matches(stream, search ?? ""));
         var reply = new StreamsReply(StreamReplies.Describe(scanner, providers, TokenAuthorization.CallerOf(context)))
         {
+            RetryWarning = StreamRepair.WarnOfRetry(scan.Streams.SelectMany(static stream => stream.Batches)) ?? "",
             Count = scan.Streams.Count,
             Problems = scan.Streams.Count(static stream => stream.NeedsAttention),
             Unexamined = scan.Unexamined,
@@ -77,6 +78,7 @@ internal sealed class StreamRoutes(ViewerNode node, ReadBarrier barrier, TimePro
         var isWritable = TokenAuthorization.CallerOf(context).MayWrite(files);
         var reply = new StreamReply(scanner.View.Revision.Value, scanner.Now.ToUnixTimeMilliseconds(), isWritable)
         {
+            RetryWarning = StreamRepair.WarnOfRetry(report?.Batches ?? []) ?? "",
             Stream = report is null ? null : StreamReplies.Describe(report),
             Examined = scan.Examined,
             Unexamined = scan.Unexamined,

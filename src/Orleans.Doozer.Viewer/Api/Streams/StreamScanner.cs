@@ -91,6 +91,10 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
 
                 files++;
                 survey.Add(file);
+                if (FindHandledList(file) is { } list)
+                {
+                    survey.Add(list);
+                }
             }
 
             return Finish(survey, total: null);
@@ -163,6 +167,11 @@ internal sealed class StreamScanner(StoreView view, DateTimeOffset now) : IStrea
 
         return parts.OrderBy(static part => part.Size).Select(static part => part.Glob);
     }
+
+    private DoozerEntry? FindHandledList(DoozerEntry file) =>
+        StreamPath.TryParse(file.Path) is { IsFailed: true, IsRecord: false } failed
+            ? view.GetEntry(failed.Files.HandledListOf(failed.Queued))
+            : null;
 
     /// <summary>Enumerates the paths in a directory, or only the one with a name.</summary>
     private IEnumerable<string> List(string directory, string? only)

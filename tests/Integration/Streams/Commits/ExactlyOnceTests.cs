@@ -211,10 +211,18 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
         var grain = default(GrainId);
         await _application.RunAsync<OnceGrain>(Key, each => Task.FromResult(grain = each.GrainContext.GrainId));
 
-        // In the old store, a batch with the name of a future revision was applied.
-        var future = DoozerWrite.AppendedPath(DoozerPath.Parent(batch.Path), new(batch.Revision.Value + 1_000));
-        var marks = AppliedMarks.PathOf(Batches.Files, future, new StateFiles("shop", "Default").Of(grain, "state"));
-        await Store.Transaction().Set(marks, "01").Set(future, batch.Value).CommitAsync();
+        // In the old store, batches with the names of the next revisions were applied. Each of their marks takes one revision.
+        const int Names = 100;
+        var queue = DoozerPath.Parent(batch.Path);
+        var first = (await Store.RevisionAsync()).Value + Names + 1;
+        var copy = Store.Transaction();
+        for (var name = first; name < first + Names; name++)
+        {
+            var state = new StateFiles("shop", "Default").Of(grain, "state");
+            copy.Set(AppliedMarks.PathOf(Batches.Files, DoozerWrite.AppendedPath(queue, new(name)), state), "01");
+        }
+
+        Assert.InRange((await copy.Append(queue, batch.Value).CommitAsync()).Revision.Value, first, first + Names - 1);
         await CommandAsync(PersistentStreamProviderCommand.StartAgents);
 
         await ExpectAppliedAsync(1);

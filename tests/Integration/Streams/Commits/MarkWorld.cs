@@ -248,7 +248,7 @@ internal sealed class MarkWorld(int seed, MarkBug bug)
         {
             yield return true;
 
-            var deletion = AppliedMarks.CreateDeletion([path]);
+            var deletion = AppliedMarks.CreateDeletion(Files, [path]);
             _store.Commit(bug == MarkBug.CleanupIgnoresTheBatch ? deletion with { If = [] } : deletion);
         }
     }

@@ -19,6 +19,10 @@ internal static class Batches
 
     public static StreamId Stream(int number) => StreamId.Create("space", $"key{number}");
 
+    public static StreamRepair CreateRepair(IDoozer doozer) => new(
+        (path, token) => doozer.GetAsync(path, default, token),
+        async (transaction, token) => (await doozer.CommitAsync(transaction, null, token)).Succeeded);
+
     public static DoozerEntry File(long revision, StreamId stream, int size = 0) =>
         File(revision, BatchFile.Write(stream, [new byte[size]], null, Serializer));
 

@@ -89,6 +89,18 @@ internal sealed class StreamApplication : IAsyncDisposable
             && await Store.WalkAsync($"{Root}/failed/*/*").CountAsync() == failed,
         $"{queued} files are queued, and {failed} have failed");
 
+    /// <summary>Returns what <c>doozer streams</c> reports.</summary>
+    public async Task<List<StreamReport>> SurveyAsync()
+    {
+        var survey = new StreamSurvey(file => ValueCodec.Create(Batches.Keys).Decode(file.Path, file.Value), default);
+        await foreach (var file in Store.WalkAsync($"{Root}/**"))
+        {
+            survey.Add(file);
+        }
+
+        return survey.Finish();
+    }
+
     /// <summary>Returns the records of <c>PubSubStore</c> that are not cleared.</summary>
     public async Task<List<DoozerEntry>> ListSubscriptionRecordsAsync() => await Store.WalkAsync("/grain/shop/PubSubStore/**")
         .Where(file => !OrleansFiles.IsLeftByClear(file.Path, file.Value.Span)).ToListAsync();

@@ -105,7 +105,7 @@ export class BatchCard {
         const { batch, report } = /** @type {Shown} */ (this.#shown);
         return {
             subject: `batch ${batch.id}`,
-            scope: command === 'retry' ? ['This queues only this batch, under a new ID.'] : describeDiscard(batch, report),
+            scope: command === 'retry' ? ['This delivers only this batch again.'] : describeDiscard(batch, report),
             warning: command === 'retry' ? report.retryWarning : DISCARD_WARNING,
             route: '/api/batch',
             parameters: { path: batch.path },
@@ -126,7 +126,10 @@ function describeDiscard({ state, failure }, { stream }) {
     if (state === 'queued') {
         sentences.push(' It is not known to have a problem.');
     }
-    if (state === 'waiting') {
+    const lacksRoom = failure?.cause === 'noRoom';
+    if (lacksRoom) {
+        sentences.push(' It is healthy, and only waits for room.');
+    } else if (state === 'waiting') {
         sentences.push(' It may be healthy, because the handler may be slow, or hang on an earlier batch.');
     }
     const others = (stream?.backlog ?? 1) - 1;
@@ -135,7 +138,7 @@ function describeDiscard({ state, failure }, { stream }) {
     }
 
     // Without a readable record, the subscriber of a blocking batch may hang too.
-    if (state === 'waiting' || (failure === undefined && state === 'blocking')) {
+    if ((state === 'waiting' && !lacksRoom) || (failure === undefined && state === 'blocking')) {
         sentences.push(` ${HANG_ADVICE}`);
     }
     return sentences;

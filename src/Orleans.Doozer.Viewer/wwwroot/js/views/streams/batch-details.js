@@ -49,8 +49,9 @@ export function describeBatch({ path, command, traceId, failures, encrypted, pro
         failures.length === 0 && WITHOUT_RECORD.has(state) && h('p', { class: 'notice warning' }, WITHOUT_RECORD.get(state)),
         state === 'blocking' && h('p', {}, 'The silos keep trying to deliver this batch. After the last attempt, '
             + 'it is kept as failed, and its stream continues. To continue sooner, repair the subscriber, or discard the batch.'),
-        state === 'waiting' && h('p', {}, 'This batch waits for its subscriber, whose handler may be busy with an earlier batch. '
-            + 'After the last attempt, it is kept as failed.'),
+        state === 'waiting' && failures.some((failure) => failure.unanswered)
+            && h('p', {}, 'This batch waits for its subscriber, whose handler may be busy with an earlier batch. '
+                + 'After the last attempt, it is kept as failed.'),
         count > 0 && h('h3', {}, plural(count, 'event')),
         problem !== undefined && h('p', { class: 'notice warning' }, visible(`Events are missing: ${problem}.`)),
         count > 0 && !hasNames && h('p', {}, 'The fields are shown by their IDs instead of their names.',

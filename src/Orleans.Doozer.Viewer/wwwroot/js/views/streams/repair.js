@@ -66,7 +66,7 @@ export class Repairs {
         const decline = h('button', { type: 'button', class: 'button', autofocus: true }, 'Cancel');
         const dialog = openDialog(`${texts.verb} ${request.subject}?`,
             h('p', { class: 'repair-scope' }, ...request.scope),
-            h('p', { class: isDiscard ? 'notice danger' : 'notice warning' }, request.warning),
+            request.warning !== '' && h('p', { class: isDiscard ? 'notice danger' : 'notice warning' }, request.warning),
             h('div', { class: 'editor-bar' }, agree, decline), command.element);
         command.bind(decline, () => dialog.close());
         command.bind(agree, async () => {

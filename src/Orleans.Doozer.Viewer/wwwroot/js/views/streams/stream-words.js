@@ -25,6 +25,7 @@ const CAUSES = new Map([
     ['unreadable', 'The file is not a batch, or the silos cannot decrypt it.'],
     ['slow', 'The call to the subscriber is still running, or waits for its turn.'],
     ['timedOut', 'The subscriber did not answer within the response timeout.'],
+    ['noRoom', "The store or a token's quota has no room for the subscriber's writes. The batch waits, and does not fail."],
 ]);
 
 export const HANG_ADVICE = 'If the handler hangs, first discard any queued batch that would make it hang again, and then '

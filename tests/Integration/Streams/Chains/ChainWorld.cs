@@ -1,0 +1,437 @@
+using System.Collections.Immutable;
+using Orleans.Doozer.KeyStore;
+
+namespace Orleans.Doozer.Streaming.Tests;
+
+/// <summary>Faults that the checks of a <see cref="ChainWorld"/> must find.</summary>
+public enum ChainBug
+{
+    None,
+    CeilingsByPlaceInTheQueue,
+    RefusalIsAFailure,
+    HandlerCountsAsPublisher,
+    RetryAppends,
+    CleanupIgnoresFailedBatches,
+    ListIsIgnored,
+}
+
+/// <summary>
+/// One seeded run in which publishers fill a store, and a graph of subscribers drains it through crashes, failures, retries,
+/// restores and encryption. It checks that each event is applied once, that a retry skips the subscribers that had finished, that
+/// every refusal follows a warning and fails no batch, and that only growth beyond the stated one needs an operator.
+/// </summary>
+internal sealed class ChainWorld
+{
+    private const int FaultyTicks = 80;
+    private const int MaxTicks = 10_000;
+
+    // A batch fails within 3 s, its cause is recorded within 7 s, and a reader finds a returned batch within 10 s.
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(15);
+    private static readonly Glob StreamFilesGlob = Glob.Parse($"{Batches.Files.Root}/**");
+
+    private readonly List<TaskCompletionSource> _steps = [];
+    private readonly List<Task> _flows = [];
+    private readonly ChainGraph _graph;
+    private readonly ChainReader[] _readers;
+    private readonly bool _exceedsGrowth;
+    private readonly bool _hasFaults;
+    private readonly double _outages;
+    private readonly double _crashes;
+    private readonly double _restores;
+    private readonly double _encryptions;
+    private readonly double _publications;
+    private Ledger _ledger = new([], [], []);
+    private (StoreView View, Ledger Ledger)? _backup;
+    private Task _publishing = Task.CompletedTask;
+    private Task _cleaning = Task.CompletedTask;
+    private Task _repairing = Task.CompletedTask;
+    private TimeSpan _progressAt;
+    private bool _areFaultsOn;
+
+    public ChainWorld(int seed, ChainBug bug)
+    {
+        Bug = bug;
+        Random = new(seed);
+        _exceedsGrowth = Random.Next(12) == 0;
+        _hasFaults = Random.Next(4) > 0;
+        _graph = _exceedsGrowth
+            ? ChainGraph.Draw(Random, 5 * Ceiling.StreamGrowth, 15 * Ceiling.StreamGrowth, !_hasFaults)
+            : ChainGraph.Draw(Random, 0.7 * Ceiling.StreamGrowth, Ceiling.StreamGrowth, !_hasFaults);
+        Store = new((ChainLimit)Random.Next(3), bug);
+        Client = SteppedClient.Create(this);
+        Application = new(this, _graph);
+        LostRequests = Draw(0.02);
+        FailedHandlers = Draw(0.3);
+        _outages = Draw(0.015);
+        _crashes = Draw(0.05);
+        _restores = Draw(0.03);
+        _encryptions = Draw(0.5);
+        _publications = Random.Next(3) == 0 ? 1 : 0;
+        _readers = [.. Enumerable.Range(0, ChainApplication.Queues).Select(queue => new ChainReader(this, queue))];
+    }
+
+    public static ValueCodec Codec { get; } = ValueCodec.Create(Batches.Keys);
+
+    public ChainBug Bug { get; }
+
+    public Random Random { get; }
+
+    public ChainStore Store { get; }
+
+    public IDoozer Client { get; }
+
+    public ChainApplication Application { get; }
+
+    public TimeSpan Now { get; private set; }
+
+    public double LostRequests { get; }
+
+    public double FailedHandlers { get; }
+
+    public int Effects => _ledger.Effects.Count;
+
+    public int Retries { get; private set; }
+
+    public int Stalls { get; private set; }
+
+    public void Run()
+    {
+        // Without a context, a completed step continues its flow at once, on this thread.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            Fill();
+            Drain();
+            CheckEnd();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    public bool Happens(double probability) => _areFaultsOn && Random.NextDouble() < probability;
+
+    /// <summary>Suspends a flow until the scheduler picks it.</summary>
+    public Task StepAsync()
+    {
+        var step = new TaskCompletionSource();
+        _steps.Add(step);
+        return step.Task;
+    }
+
+    public Task Start(Func<Task> flow)
+    {
+        var task = flow();
+        _flows.Add(task);
+        return task;
+    }
+
+    /// <summary>Injects the bugs that change a transaction of the product.</summary>
+    public DoozerTransaction Distort(DoozerTransaction transaction)
+    {
+        var isRetry = transaction.If is [var first, ..] && StreamPath.TryParse(first.Path) is { IsFailed: true };
+        if (Bug == ChainBug.RetryAppends && isRetry)
+        {
+            return transaction with { Then = Array.ConvertAll(transaction.Then, AsAppend) };
+        }
+
+        return transaction;
+
+        static DoozerWrite AsAppend(DoozerWrite write) => write.Kind == WriteKind.Set && StreamPath.IsQueued(write.Path)
+            ? new(WriteKind.Append, DoozerPath.Parent(write.Path), write.Value)
+            : write;
+    }
+
+    public TransactionResult Apply(DoozerTransaction transaction)
+    {
+        var result = Store.Apply(transaction);
+        foreach (var write in result.Succeeded ? transaction.Then : [])
+        {
+            Record(write);
+        }
+
+        return result;
+    }
+
+    public void OnRefused() => Assert.True(Store.HasWarning, "a write is refused without a warning");
+
+    public void OnReceived(Role role, int number)
+    {
+        if (!_ledger.Effects.Contains((role.Name, number)))
+        {
+            _progressAt = Now;
+            _ledger = _ledger with { Effects = _ledger.Effects.Add((role.Name, number)) };
+        }
+    }
+
+    public void OnMoved(string batch, Revision revision, IEnumerable<GrainId> finished)
+    {
+        foreach (var grain in finished.Where(grain => !_ledger.Finished.ContainsKey((batch, grain))))
+        {
+            _ledger = _ledger with { Finished = _ledger.Finished.Add((batch, grain), revision) };
+        }
+    }
+
+    public void OnCalled(GrainId grain, DoozerStreamBatch batch) => Assert.False(
+        _ledger.Finished.TryGetValue((batch.Path!, grain), out var moved) && batch.FileRevision > moved.Value,
+        "a retry reaches a subscriber that had finished");
+
+    private double Draw(double probability) => Random.Next(2) == 0 && _hasFaults ? probability : 0;
+
+    private void Record(DoozerWrite write)
+    {
+        if (write.Kind == WriteKind.Delete && StreamPath.IsQueued(write.Path))
+        {
+            _progressAt = Now;
+        }
+
+        if (write.Kind == WriteKind.Set && Application.Roles.FirstOrDefault(role => role.StatePath == write.Path) is { } owner)
+        {
+            var number = BitConverter.ToInt32(write.Value.Span);
+            Assert.False(_ledger.Effects.Contains((owner.Name, number)), "an event is applied twice");
+            OnReceived(owner, number);
+        }
+
+        var path = write.Kind == WriteKind.Append ? DoozerWrite.AppendedPath(write.Path, default) : "";
+        if (StreamPath.IsQueued(path) && Batches.Decoder.TryRead(new(path, write.Value, new(1)), out var batch, out _))
+        {
+            var stage = ChainApplication.StageOf(batch.StreamId);
+            var events = ChainApplication.NumbersOf(batch).Select(number => (stage, number));
+            _ledger = _ledger with { Published = _ledger.Published.Union(events) };
+        }
+    }
+
+    private void Fill()
+    {
+        var percent = Random.GetItems([0, 40, 60, 70], 1)[0];
+        var states = Application.Roles.Select(role => new DoozerWrite(WriteKind.Set, role.StatePath, new byte[sizeof(int)]));
+        Store.Apply(new([], [new(WriteKind.Set, "/data", new byte[Store.LimitBytes * percent / 100]), .. states], []));
+        Start(PublishAllAsync);
+        Start(PublishAllAsync);
+        RunSteps(int.MaxValue);
+    }
+
+    private async Task PublishAllAsync()
+    {
+        var hasRoom = true;
+        while (hasRoom)
+        {
+            hasRoom = await Application.TryPublishAsync();
+        }
+    }
+
+    private void Drain()
+    {
+        for (var tick = 0; tick <= FaultyTicks || HasWork(); tick++)
+        {
+            Assert.True(tick < MaxTicks, "the backlog does not drain");
+            _areFaultsOn = tick < FaultyTicks;
+            Now += QueueState.SweepInterval;
+            InjectFaults();
+            Maintain(tick);
+            Array.ForEach(_readers, reader => reader.Sweep());
+            RunSteps(Random.Next(150));
+            if (!_areFaultsOn && Now - _progressAt > StallTime)
+            {
+                ResolveStall();
+            }
+        }
+
+        RunSteps(int.MaxValue);
+    }
+
+    private void RunSteps(int count)
+    {
+        for (; count > 0 && _steps.Count > 0; count--)
+        {
+            var index = Random.Next(_steps.Count);
+            var step = _steps[index];
+            _steps.RemoveAt(index);
+            step.SetResult();
+        }
+
+        _flows.Find(flow => flow.IsFaulted)?.GetAwaiter().GetResult();
+        _flows.RemoveAll(flow => flow.IsCompleted);
+    }
+
+    private void InjectFaults()
+    {
+        if (!_areFaultsOn)
+        {
+            Application.Broken = null;
+        }
+
+        if (Happens(_outages) || (_outages > 0 && Now == QueueState.SweepInterval))
+        {
+            Application.Broken = Application.Roles.ElementAt(Random.Next(Application.Roles.Count));
+        }
+
+        if (Happens(_crashes))
+        {
+            Restart(Random.Next(_readers.Length));
+        }
+
+        if (Happens(_encryptions))
+        {
+            Encrypt();
+        }
+
+        if (Happens(_restores))
+        {
+            BackUpOrRestore();
+        }
+    }
+
+    private void Maintain(int tick)
+    {
+        if (_areFaultsOn)
+        {
+            _progressAt = Now;
+        }
+
+        if (Happens(_publications) && _publishing.IsCompleted)
+        {
+            _publishing = Start(PublishAllAsync);
+        }
+
+        if (tick % 10 == 0 && _cleaning.IsCompleted)
+        {
+            _cleaning = Start(() => IgnoreLossAsync(CleanAsync));
+        }
+
+        if (tick % 20 == 7 && _repairing.IsCompleted)
+        {
+            _repairing = Start(() => IgnoreLossAsync(RetryAsync));
+        }
+    }
+
+    // The upkeep and the operator try again later.
+    private async Task IgnoreLossAsync(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (DoozerException exception)
+        {
+            Assert.True(LostRequests > 0 || exception.Code == DoozerErrorCode.LimitExceeded, exception.Message);
+        }
+    }
+
+    private async Task CleanAsync()
+    {
+        if (Bug == ChainBug.CleanupIgnoresFailedBatches)
+        {
+            var marks = Store.View.Walk(Glob.Parse($"{Batches.Files.Marks}/**")).Select(file => file.Path).Take(1).ToList();
+            var deletion = AppliedMarks.CreateDeletion(Batches.Files, marks);
+            await Client.CommitAsync(deletion with { If = [.. deletion.If.Where(each => StreamPath.IsQueued(each.Path))] });
+        }
+
+        await new MarkCleanup(Client, Batches.Files).RunAsync(default);
+    }
+
+    private async Task RetryAsync()
+    {
+        if (!Store.View.Stat(Batches.Files.Failed).IsDirectory)
+        {
+            return;
+        }
+
+        var repair = Batches.CreateRepair(Client);
+        var failed = StreamSelector.All.FindToRetry(Survey());
+        Assert.True(
+            Bug != ChainBug.None || StreamRepair.WarnOfRetry(failed.Select(each => each.Batch)) is null, "a list is missing");
+        await repair.RetryAsync(failed, default);
+        Retries += repair.Done.Count;
+    }
+
+    private void Restart(int queue)
+    {
+        _readers[queue].HasCrashed = true;
+        _readers[queue] = new(this, queue);
+    }
+
+    // Encryption enlarges a file, for which the operator adds room first.
+    private void Encrypt()
+    {
+        var files = Store.View.Walk(StreamFilesGlob).Where(file => !ValueCodec.IsEncrypted(file.Value.Span)).ToList();
+        if (files.Count > 0)
+        {
+            var file = files[Random.Next(files.Count)];
+            var value = Codec.Encrypt(file.Path, file.Value);
+            Store.LimitBytes += value.Length - file.Value.Length;
+            Store.Apply(new([], [new(WriteKind.Set, file.Path, value)], []));
+        }
+    }
+
+    // The applications stop for a restore.
+    private void BackUpOrRestore()
+    {
+        if (_backup is not { } backup)
+        {
+            _backup = (Store.View, _ledger);
+            return;
+        }
+
+        _steps.Clear();
+        _flows.Clear();
+        _publishing = _cleaning = _repairing = Task.CompletedTask;
+        Store.Restore(backup.View);
+        _ledger = backup.Ledger;
+        _backup = null;
+        for (var queue = 0; queue < _readers.Length; queue++)
+        {
+            Restart(queue);
+        }
+    }
+
+    private void ResolveStall()
+    {
+        Assert.True(_exceedsGrowth, "a backlog within the stated growth stalls");
+
+        // A store that is completely full cannot take the record.
+        var isExplained = Survey().Exists(stream => stream.Batches.Any(batch => batch.LacksRoom));
+        Assert.True(isExplained || Store.UsedBytes + 1000 > Store.LimitBytes, "no record names room as the cause");
+        Stalls++;
+        Store.LimitBytes *= 2;
+        _progressAt = Now;
+    }
+
+    private void CheckEnd()
+    {
+        foreach (var (stage, number) in _ledger.Published)
+        {
+            Assert.All(
+                _graph.Roles[stage], role => Assert.True(_ledger.Effects.Contains((role.Name, number)), "an event is skipped"));
+        }
+
+        Start(CleanAsync);
+        RunSteps(int.MaxValue);
+        Assert.False(Store.View.Stat(Batches.Files.Marks).IsDirectory, "marks remain");
+    }
+
+    private bool HasWork() => !_publishing.IsCompleted
+        || Array.Exists(_readers, reader => reader.IsBusy)
+        || Enumerable.Range(0, _readers.Length)
+            .SelectMany(queue => new[] { Batches.Files.QueueOf(queue), Batches.Files.FailedOf(queue) })
+            .Any(directory => Store.View.Stat(directory).IsDirectory);
+
+    private List<StreamReport> Survey()
+    {
+        var survey = new StreamSurvey(file => Codec.Decode(file.Path, file.Value), default);
+        foreach (var file in Store.View.Walk(StreamFilesGlob))
+        {
+            survey.Add(file);
+        }
+
+        return survey.Finish();
+    }
+
+    /// <summary>What the checks know. A restore returns it to the moment of the backup, like the grains' states.</summary>
+    private sealed record Ledger(
+        ImmutableHashSet<(int Stage, int Number)> Published,
+        ImmutableHashSet<(string Role, int Number)> Effects,
+        ImmutableDictionary<(string Batch, GrainId Grain), Revision> Finished);
+}
