@@ -35,7 +35,7 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
 
         for (var attempt = 0; !written.Succeeded; attempt++)
         {
-            if (known is null || attempt == MaxReencodings)
+            if (expected.IsCleared || expected.Revision == Revision.Missing || attempt == MaxReencodings)
             {
                 throw Conflict(state, etag);
             }
@@ -44,6 +44,17 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
             {
                 throw Conflict(state, etag);
+            }
+
+            if (known is null)
+            {
+                var replaced = await FindReplacedAsync(file, cancellationToken).ConfigureAwait(false);
+                if (replaced?.Revision != expected.Revision)
+                {
+                    throw Conflict(state, etag);
+                }
+
+                known = Identify(state, etag, replaced);
             }
 
             var stored = Identify(state, etag, file);
@@ -64,6 +75,24 @@ internal sealed class StateWriter(IDoozer doozer, ValueCodec codec)
             + "Another activation or an operator changed or deleted it, or the store was restored or replaced. "
             + $"{detail}Orleans deactivates the grain, and the next call reloads the state.",
         storedEtag: null, currentEtag: etag);
+
+    /// <summary>
+    /// Returns the value before a file's last change, if the history still has it. Only that shows which state the ETag of a
+    /// migrated grain stands for.
+    /// </summary>
+    private async Task<DoozerEntry?> FindReplacedAsync(DoozerEntry file, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var before = DoozerRead.At(new(file.Revision.Value - 1));
+            return await doozer.GetAsync(file.Path, before, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DoozerTooLateException)
+        {
+            // The caller reports a conflict, which is the safe assumption.
+            return null;
+        }
+    }
 
     private KnownState Identify(StoredState state, string? etag, DoozerEntry file)
     {

@@ -57,6 +57,30 @@ public sealed class ReencodingTests(SingleNode shared) : IClassFixture<SingleNod
         Assert.Equal(clears ? null : 2, await ReadStoredAsync(files));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Write_OfAMigratedGrainAfterAnEncryption_SucceedsUnlessTheStateHasChanged(bool hasChanged)
+    {
+        var files = NewFiles();
+        var storage = Storage(files, Plain);
+        var state = new GrainState<Cart>(CartOf(1));
+        await storage.WriteStateAsync(Name, Grain, state);
+
+        // Only the ETag's text reaches the other silo.
+        var migrated = new GrainState<Cart>(CartOf(1), new(state.ETag.AsSpan()));
+        if (hasChanged)
+        {
+            state.State = CartOf(2);
+            await storage.WriteStateAsync(Name, Grain, state);
+        }
+
+        await ReencodeAsync(files, Encrypted, isDeclared: true);
+
+        Assert.Equal(!hasChanged, await TryWriteAsync(files, new(Action.Write, 0, 3, Plain), migrated));
+        Assert.Equal(hasChanged ? 2 : 3, await ReadStoredAsync(files));
+    }
+
     [Fact]
     public async Task Write_WithAnEarlierEtagOfTheSameHolder_IsNotTakenForAReencoding()
     {
