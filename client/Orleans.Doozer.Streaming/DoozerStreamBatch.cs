@@ -65,6 +65,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
     [Id(8)]
     internal long FileRevision { get; set; }
 
+    /// <summary>Gets the position of the first event to deliver. A replaced handler has received the earlier ones.</summary>
+    [Id(9)]
+    internal int FirstIndex { get; private set; }
+
     internal Revision Revision => new(_revision);
 
     /// <summary>Gets the type for which the events were last enumerated, which is that of the subscription's handler.</summary>
@@ -74,6 +78,10 @@ public sealed class DoozerStreamBatch : IBatchContainer
     /// <summary>Gets the types of the events that the last enumeration has skipped. Null stands for a null event.</summary>
     [field: NonSerialized]
     internal List<Type?>? SkippedTypes { get; private set; }
+
+    /// <summary>Gets the position after the last event that an enumeration has returned.</summary>
+    [field: NonSerialized]
+    internal int EndIndex { get; private set; }
 
     /// <summary>Reads a queued or failed batch from its file. An encrypted one needs its key in
     /// <c>DOOZER_ENCRYPTION_KEY</c> or <c>DOOZER_ENCRYPTION_KEY_FILE</c>.</summary>
@@ -107,14 +115,15 @@ public sealed class DoozerStreamBatch : IBatchContainer
         SkippedTypes = null;
         for (var index = 0; index < events.Count; index++)
         {
-            if (events[index] is T item)
-            {
-                yield return new(item, new EventSequenceTokenV2(_revision, index));
-            }
-            else
+            if (events[index] is not T item)
             {
                 SkippedTypes ??= [];
                 SkippedTypes.Add(events[index]?.GetType());
+            }
+            else if (index >= FirstIndex)
+            {
+                EndIndex = index + 1;
+                yield return new(item, new EventSequenceTokenV2(_revision, index));
             }
         }
     }
@@ -149,6 +158,14 @@ public sealed class DoozerStreamBatch : IBatchContainer
                 + "class with the stored name beside the new one, and let the subscriber take both.",
                 exception);
         }
+    }
+
+    /// <summary>Returns a copy for a further call, which delivers the events from a position on.</summary>
+    internal DoozerStreamBatch CopyFrom(int index)
+    {
+        var rest = CopyFor(Provider!, Delivery, Revision, IsImplicit);
+        rest.FirstIndex = index;
+        return rest;
     }
 
     /// <summary>Returns a copy for one call, because a local subscriber records on it which events it has taken.</summary>

@@ -16,6 +16,13 @@ internal sealed record ImplicitSubscriber(GrainType Class, string Path, string? 
     /// <summary>Gets the function from a stream to its grain's key, or null if no active silo has the subscription.</summary>
     public Func<StreamId, IdSpan>? KeyOf { get; init; }
 
+    /// <summary>Gets the subscriptions of the class on each active silo whose version of it lacks this one.</summary>
+    public ImplicitSubscriber[][] OtherVersions { get; init; } = [];
+
+    /// <summary>Determines whether each silo with the class subscribes to a namespace, since any may host the grain.</summary>
+    public bool IsRolledOut(string space, StreamFiles files) =>
+        OtherVersions.All(version => version.Any(each => each.Matches(space, files) == true));
+
     /// <summary>Determines whether the class subscribes to a namespace, or returns null if that is unknown.</summary>
     public bool? Matches(string space, StreamFiles files)
     {
@@ -39,7 +46,7 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
     /// <summary>The time after which the removal of a record takes effect.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
 
-    private readonly GrainBindingsResolver _bindings = services.GetRequiredService<GrainBindingsResolver>();
+    private readonly IClusterManifestProvider _manifests = services.GetRequiredService<IClusterManifestProvider>();
     private readonly IStreamNamespacePredicateProvider[] _predicates =
         [.. services.GetServices<IStreamNamespacePredicateProvider>()];
     private readonly ILogger _logger = services.GetRequiredService<ILogger<ImplicitSubscribers>>();
@@ -54,28 +61,28 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
     /// <param name="notBefore">A timestamp that the records must not precede. By default, they can be 10 s old.</param>
     public Task<ImplicitSubscriber[]> GetAsync(long? notBefore = null)
     {
-        var (version, classes) = _bindings.GetAllBindings();
+        var cluster = _manifests.Current;
         lock (_lock)
         {
-            if (_last is null || !IsUsable(_last, version, notBefore))
+            if (_last is null || !IsUsable(_last, cluster.Version, notBefore))
             {
-                _last = new(version, store.Time.GetTimestamp(), StartReading(classes.Values));
+                _last = new(cluster.Version, store.Time.GetTimestamp(), StartReading(cluster));
             }
 
             return _last.Result;
         }
     }
 
-    private Task<ImplicitSubscriber[]> StartReading(IEnumerable<GrainBindings> classes) => Task.Run(() => ReadAsync(classes));
+    private Task<ImplicitSubscriber[]> StartReading(ClusterManifest cluster) => Task.Run(() => ReadAsync(cluster));
 
     private bool IsUsable(Reading reading, MajorMinorVersion version, long? notBefore) =>
         reading.Version == version && reading.Result is { IsFaulted: false, IsCanceled: false }
         && reading.StartedAt >= (notBefore ?? long.MinValue) && store.Time.GetElapsedTime(reading.StartedAt) < MaxAge;
 
-    private async Task<ImplicitSubscriber[]> ReadAsync(IEnumerable<GrainBindings> classes)
+    private async Task<ImplicitSubscriber[]> ReadAsync(ClusterManifest cluster)
     {
         using var scope = UnsampledScope.Start();
-        ImplicitSubscriber[] running = [.. classes.SelectMany(ListSubscriptions)];
+        var running = ListRunning(cluster);
         var recorded = await store.Client.WalkAsync($"{store.Files.Subscribers}/*/*").Select(Parse).ToListAsync()
             .ConfigureAwait(false);
         var departed = _unrecorded.Select(static each => each with { KeyOf = null });
@@ -105,6 +112,22 @@ internal sealed partial class ImplicitSubscribers(IServiceProvider services, Str
             var level = _warnings.NextLevel();
             LogUnrecorded(_logger, level, exception, store.Provider);
             return false;
+        }
+    }
+
+    private IEnumerable<ImplicitSubscriber> ListRunning(ClusterManifest cluster)
+    {
+        // A silo that is starting may not be in the cluster's manifest yet.
+        var silos = cluster.AllGrainManifests.Prepend(_manifests.LocalGrainManifest).Distinct();
+        var classes = silos.SelectMany(StreamBindings.Of)
+            .GroupBy(static grain => grain.GrainType, grain => ListSubscriptions(grain).ToArray());
+        foreach (var versions in classes)
+        {
+            foreach (var subscriber in versions.SelectMany(static version => version).DistinctBy(static each => each.Path))
+            {
+                var others = versions.Where(version => !version.Any(each => each.Path == subscriber.Path));
+                yield return subscriber with { OtherVersions = [.. others] };
+            }
         }
     }
 

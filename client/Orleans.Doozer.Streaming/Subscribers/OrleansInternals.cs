@@ -83,6 +83,9 @@ internal sealed class OrleansInternals
         return isDelivery ? context.Request.GetArgument(2) as DoozerStreamBatch : null;
     }
 
+    /// <summary>Returns the subscription to which a call delivers its batch.</summary>
+    public static Guid SubscriptionOf(IGrainCallContext delivery) => ((GuidId)delivery.Request.GetArgument(0)!).Guid;
+
     /// <summary>Determines whether a silo has Orleans' streams at all. A <c>doozerd</c> node does not.</summary>
     public static bool HasStreams(GrainManifest silo) => silo.Grains.ContainsKey(GrainType.Create(RendezvousGrain));
 

@@ -8,8 +8,8 @@ namespace Orleans.Doozer.Streaming;
 
 /// <summary>
 /// Runs in the subscriber's process, and makes a successful delivery mean that a handler has received each event. Orleans also
-/// reports success if the subscription has no handler, or takes another type. A call that repeats a slow delivery gets the result
-/// of that delivery.
+/// reports success if the subscription has no handler, takes another type, or loses its handler within the batch. A call that
+/// repeats a slow delivery gets the result of that delivery.
 /// </summary>
 internal sealed class ReceiptFilter(
     IOptionsMonitor<DoozerStreamOptions> options, [FromKeyedServices(DoozerClock.ServiceKey)] TimeProvider time)
@@ -22,13 +22,15 @@ internal sealed class ReceiptFilter(
         "the implicit subscription has no handler; subscribe in each activation, if only with a handler that ignores the event, "
         + "or set this provider's StreamPubSubOptions.PubSubType to ExplicitGrainBasedOnly";
 
+    private const string ReplacedHandler = "the handler was replaced or removed before it had received the whole batch";
+
     // The caller of a faster delivery has rarely timed out. Forgetting those keeps the table small.
     private static readonly TimeSpan SlowTime = TimeSpan.FromSeconds(1);
 
     // This exceeds the reader's backoff and its next lookup.
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
 
-    private readonly ConcurrentDictionary<long, Task<Receipt>> _deliveries = [];
+    private readonly ConcurrentDictionary<(long Delivery, int FirstIndex), Task<Receipt>> _deliveries = [];
 
     public Task Invoke(IIncomingGrainCallContext context) =>
         OrleansInternals.FindBatch(context) is { } batch ? ReceiveAsync(context, batch) : context.Invoke();
@@ -57,7 +59,7 @@ internal sealed class ReceiptFilter(
         var handled = activation.GetComponent<HandledStreams>();
         if (batch.HandlerType is null)
         {
-            return handled?.Contains((batch.Provider, batch.StreamId)) == true;
+            return handled?.Contains(new(batch.Provider!, batch.StreamId)) == true;
         }
 
         if (handled is null)
@@ -66,7 +68,7 @@ internal sealed class ReceiptFilter(
             activation.SetComponent(handled);
         }
 
-        handled.Add((batch.Provider, batch.StreamId));
+        handled.Add(new(batch.Provider!, batch.StreamId));
         return false;
     }
 
@@ -81,11 +83,12 @@ internal sealed class ReceiptFilter(
             return;
         }
 
-        if (!_deliveries.TryGetValue(batch.Delivery, out var delivery))
+        var id = (batch.Delivery, batch.FirstIndex);
+        if (!_deliveries.TryGetValue(id, out var delivery))
         {
             var startedAt = time.GetTimestamp();
             delivery = HandleAsync(context, batch);
-            RememberAsync(batch.Delivery, delivery, startedAt).Ignore();
+            RememberAsync(id, delivery, startedAt).Ignore();
         }
 
         var receipt = await delivery;
@@ -99,6 +102,7 @@ internal sealed class ReceiptFilter(
 
     private async Task<Receipt> HandleAsync(IIncomingGrainCallContext context, DoozerStreamBatch batch)
     {
+        var reception = Reception.Start(OrleansInternals.SubscriptionOf(context), batch);
         await InvokeAsync(context, batch);
         if (context.Result is { } handshake)
         {
@@ -106,10 +110,10 @@ internal sealed class ReceiptFilter(
         }
 
         var isDeclined = batch.IsImplicit && IsDeclined(context.TargetContext, batch);
-        return new(null, isDeclined ? null : FindUnhandled(batch));
+        return new(null, isDeclined ? null : FindUnhandled(batch, reception));
     }
 
-    private async Task RememberAsync(long id, Task<Receipt> delivery, long startedAt)
+    private async Task RememberAsync((long, int) id, Task<Receipt> delivery, long startedAt)
     {
         _deliveries[id] = delivery;
         try
@@ -125,11 +129,16 @@ internal sealed class ReceiptFilter(
         }
     }
 
-    private UnhandledEventsException? FindUnhandled(DoozerStreamBatch batch)
+    private UnhandledEventsException? FindUnhandled(DoozerStreamBatch batch, Reception reception)
     {
         if (batch.HandlerType is not { } handler)
         {
             return new(batch.IsImplicit ? NoImplicitHandler : NoExplicitHandler, hasHandler: false);
+        }
+
+        if (reception.NextIndex < batch.EndIndex)
+        {
+            return new(ReplacedHandler, hasHandler: false) { NextIndex = reception.NextIndex };
         }
 
         foreach (var type in batch.SkippedTypes ?? [])
@@ -147,7 +156,7 @@ internal sealed class ReceiptFilter(
     }
 
     /// <summary>The streams for whose implicit subscriptions one activation has had a handler.</summary>
-    private sealed class HandledStreams : HashSet<(string? Provider, StreamId Stream)>;
+    private sealed class HandledStreams() : HashSet<QualifiedStreamId>(StreamIdComparer.Instance);
 
     private readonly record struct Receipt(object? Handshake, UnhandledEventsException? Unhandled);
 }

@@ -19,16 +19,41 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
     /// <exception cref="Exception">The subscription of a client that has left could not be removed.</exception>
     public async Task<Answer> DeliverAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
     {
+        var answer = await CallAsync(subscription, batch, log);
+        return answer.Kind == AnswerKind.Failed ? answer with { Context = TryReadContext(batch) } : answer;
+    }
+
+    /// <summary>Calls the subscriber's <c>OnErrorAsync</c> with the batch's context, as Orleans does.</summary>
+    public async Task NotifyAsync(FailedAttempt attempt)
+    {
+        RequestContextExtensions.Import(attempt.Answer.Context);
+        var error = new StreamEventDeliveryFailureException(
+            $"Events of the stream {provider}/{attempt.Stream} were not delivered in this attempt: {attempt.Answer.Reason}");
+        await _orleans.SendErrorAsync(ReferenceTo(attempt.Subscription), attempt.Subscription, error);
+    }
+
+    private static Dictionary<string, object>? TryReadContext(DoozerStreamBatch batch)
+    {
+        try
+        {
+            return batch.ReadContext();
+        }
+        catch (Exception exception) when (exception is not OutOfMemoryException)
+        {
+            // The call has failed for the same reason, which its answer reports.
+            return null;
+        }
+    }
+
+    private async Task<Answer> CallAsync(Subscription subscription, DoozerStreamBatch batch, ReaderLog log)
+    {
         var stream = new QualifiedStreamId(provider, batch.StreamId);
         try
         {
             if (PassesFilter(subscription, batch, log))
             {
                 batch.ImportRequestContext();
-                await StreamTracing.DeliverAsync(
-                    batch,
-                    subscription.Subscriber,
-                    () => _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch));
+                await StreamTracing.DeliverAsync(batch, subscription.Subscriber, () => SendAsync(subscription, stream, batch));
             }
 
             return Answer.Handled;
@@ -54,12 +79,22 @@ internal sealed class SubscriberCaller(IServiceProvider services, string provide
         }
     }
 
-    /// <summary>Calls the subscriber's <c>OnErrorAsync</c>, as Orleans does after each attempt.</summary>
-    public Task NotifyAsync(FailedAttempt attempt) => _orleans.SendErrorAsync(
-        ReferenceTo(attempt.Subscription),
-        attempt.Subscription,
-        new StreamEventDeliveryFailureException(
-            $"Events of the stream {provider}/{attempt.Stream} were not delivered in this attempt: {attempt.Answer.Reason}"));
+    /// <summary>Sends a batch, and then the events that Orleans has skipped after a handler's <c>ResumeAsync</c>.</summary>
+    private async Task SendAsync(Subscription subscription, QualifiedStreamId stream, DoozerStreamBatch batch)
+    {
+        while (true)
+        {
+            try
+            {
+                await _orleans.DeliverAsync(ReferenceTo(subscription), subscription, stream, batch);
+                return;
+            }
+            catch (UnhandledEventsException receipt) when (receipt.NextIndex > batch.FirstIndex)
+            {
+                batch = batch.CopyFrom(receipt.NextIndex);
+            }
+        }
+    }
 
     private IAddressable ReferenceTo(Subscription subscription) => _grains.GetGrain(subscription.Subscriber, _consumer);
 

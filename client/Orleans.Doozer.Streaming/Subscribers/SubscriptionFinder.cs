@@ -85,6 +85,13 @@ internal sealed class SubscriptionFinder
                 $"no active silo has this implicit subscriber; deploy its class, or if it is retired, delete {subscriber.Path}"));
         }
 
+        if (!subscriber.IsRolledOut(stream.StreamId.GetNamespace()!, _store.Files))
+        {
+            return Subscription.Obstructed(subscriber.Class, new(
+                AnswerKind.Absent,
+                "some silos have a version of this implicit subscriber without the stream's namespace; finish the deployment"));
+        }
+
         GrainId grain;
         try
         {

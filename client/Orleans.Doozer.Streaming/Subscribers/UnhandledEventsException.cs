@@ -10,4 +10,8 @@ internal sealed class UnhandledEventsException(string message, bool hasHandler) 
     /// <summary>Gets whether the subscription has a handler, which takes another type.</summary>
     [Id(0)]
     public bool HasHandler { get; } = hasHandler;
+
+    /// <summary>Gets the position of the first event that is still due, if the handler was replaced within the batch.</summary>
+    [Id(1)]
+    public int NextIndex { get; init; }
 }

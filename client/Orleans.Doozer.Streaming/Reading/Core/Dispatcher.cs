@@ -13,7 +13,7 @@ internal sealed class Dispatcher(RetryPolicy policy, BatchCache cache, Action<Pe
     // The first lookup of a stream reads its subscriptions from a storage, which a burst of new streams must not flood.
     private const int MaxLookups = 256;
 
-    private readonly Dictionary<StreamId, ActiveStream> _streams = [];
+    private readonly Dictionary<StreamId, ActiveStream> _streams = new(StreamIdComparer.Instance);
     private readonly Dictionary<GrainId, CallWindow> _windows = [];
     private readonly HashSet<CallWindow> _fullWindows = [];
     private readonly Queue<ActiveStream> _dueLookups = [];

@@ -16,6 +16,9 @@ internal sealed class Inbox
     /// <summary>Gets the subscribers that were notified of a failed attempt, once for each attempt.</summary>
     public ConcurrentQueue<string> Errors { get; } = [];
 
+    /// <summary>Gets the value of <see cref="ContextKey"/> in each of those notifications.</summary>
+    public ConcurrentQueue<object?> ErrorContexts { get; } = [];
+
     /// <summary>Gets the grains that have published, and wait for the <see cref="Gate"/>.</summary>
     public ConcurrentQueue<string> Published { get; } = [];
 
@@ -54,6 +57,7 @@ internal sealed class Inbox
 
         public Task OnErrorAsync(Exception ex)
         {
+            inbox.ErrorContexts.Enqueue(RequestContext.Get(ContextKey));
             inbox.Errors.Enqueue(subscriber);
             return Task.CompletedTask;
         }
