@@ -11,10 +11,13 @@ internal interface IJointState
     void OnReplaced();
 }
 
-/// <summary>The further changes of one write. Disposing it before a transaction has succeeded reports a failure.</summary>
-internal interface IJointWrite : IDisposable
+/// <summary>The further changes of one write.</summary>
+internal interface IJointWrite
 {
     /// <summary>Commits the changes, followed by those of the state. It can be called again until it succeeds.</summary>
     /// <returns>The result, which is unsuccessful only if the state's own condition may be the cause.</returns>
     Task<TransactionResult> CommitAsync(IDoozer doozer, DoozerTransaction state, CancellationToken cancellationToken);
+
+    /// <summary>Reports, on any thread, that the write has failed or has an unknown outcome.</summary>
+    void OnFailed(Exception failure);
 }

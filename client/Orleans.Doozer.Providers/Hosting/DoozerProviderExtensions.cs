@@ -150,6 +150,7 @@ public static class DoozerProviderExtensions
                 provider.GetRequiredService<IActivatorProvider>(),
                 DoozerClock.Of(provider))
             {
+                Joint = new(provider.GetRequiredService<IGrainContextAccessor>()),
                 Messages = provider.GetRequiredService<Serializer>(),
                 Rejections = new(storage, logger, DoozerClock.Of(provider)),
                 Codec = ValueCodec.Create(options.EncryptionKeys),

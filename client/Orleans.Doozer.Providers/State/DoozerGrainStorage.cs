@@ -14,7 +14,8 @@ internal sealed class DoozerGrainStorage(
     private const int ScanPageFiles = 500;
 
     private readonly StateTombstones _tombstones = new(doozer, $"cleared state in {files.Root}", time);
-    private readonly JointStates _joint = new();
+
+    public JointStates Joint { get; init; } = new(accessor: null);
 
     /// <summary>Gets the reporter of the states that exceed a limit or that the serializer rejects.</summary>
     public RejectedStates Rejections { get; init; } = new("", NullLogger.Instance, time);
@@ -81,7 +82,7 @@ internal sealed class DoozerGrainStorage(
 
     public string PathOf(GrainId grain, string stateName) => files.Of(grain, stateName);
 
-    public void Attach(IGrainContext activation, string stateName, IJointState state) => _joint.Add(activation, stateName, state);
+    public void Attach(IGrainContext activation, string stateName, IJointState state) => Joint.Add(activation, stateName, state);
 
     public async ValueTask<bool> SharesStoreAsync(IDoozer client)
     {
@@ -118,7 +119,7 @@ internal sealed class DoozerGrainStorage(
     public async Task ReadStateAsync<T>(
         string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        var caller = _joint.Caller;
+        var caller = Joint.Caller;
         var file = await doozer.GetAsync(files.Of(grainId, stateName), default, cancellationToken).ConfigureAwait(false);
         if (file is null || OrleansFiles.IsCleared(file.Path, file.Value.Span))
         {
@@ -133,7 +134,7 @@ internal sealed class DoozerGrainStorage(
             grainState.RecordExists = true;
         }
 
-        _joint.Find(caller, grainId, stateName)?.OnReplaced();
+        Joint.Find(caller, grainId, stateName)?.OnReplaced();
     }
 
     public async Task WriteStateAsync<T>(
@@ -145,23 +146,21 @@ internal sealed class DoozerGrainStorage(
         var hasNameRecord = false;
 
         // Nothing may be awaited between the serialization and this call, or the changes would not match the state.
-        using var joint = _joint.Find(_joint.Caller, grainId, stateName)?.BeginWrite();
+        var joint = Joint.Find(Joint.Caller, grainId, stateName)?.BeginWrite();
+        if (joint is not null)
+        {
+            // The token belongs to a plain write, whose caller must not cancel the commits of others.
+            cancellationToken = CancellationToken.None;
+        }
+
         try
         {
-            var revision = await new StateWriter(doozer, Codec)
-                .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
-            IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
+            await WriteAsync().ConfigureAwait(false);
         }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && joint is not null)
+        catch (Exception exception) when (joint is not null)
         {
-            throw Rejections.Report(
-                grainId,
-                $"The state '{stateName}' of grain {grainId} and its events were not written: {exception.Message}.",
-                exception);
-        }
-        catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
-        {
-            throw Rejections.Report(stateName, grainId, exception);
+            joint.OnFailed(exception);
+            throw;
         }
 
         grainState.RecordExists = true;
@@ -169,6 +168,27 @@ internal sealed class DoozerGrainStorage(
         if (Compress)
         {
             Rejections.WarnIfNearLimit(stateName, grainId, "before compression", known.Length, ValueCodec.MaxBytes);
+        }
+
+        async Task WriteAsync()
+        {
+            try
+            {
+                var revision = await new StateWriter(doozer, Codec)
+                    .WriteAsync(new(path, grainId, stateName), grainState, WriteAtAsync, cancellationToken).ConfigureAwait(false);
+                IssuedEtags.IssueAfterWrite(grainState, revision, known, hasNameRecord);
+            }
+            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded && joint is not null)
+            {
+                throw Rejections.Report(
+                    grainId,
+                    $"The state '{stateName}' of grain {grainId} and its events were not written: {exception.Message}.",
+                    exception);
+            }
+            catch (DoozerException exception) when (exception.Code == DoozerErrorCode.LimitExceeded)
+            {
+                throw Rejections.Report(stateName, grainId, exception);
+            }
         }
 
         Task<TransactionResult> WriteAtAsync(Revision expected)
@@ -189,7 +209,7 @@ internal sealed class DoozerGrainStorage(
     {
         var path = files.Of(grainId, stateName);
         var names = CreateNameRecord(stateName, grainId, path);
-        var caller = _joint.Caller;
+        var caller = Joint.Caller;
         var revision = await new StateWriter(doozer, Codec).WriteAsync(
             new(path, grainId, stateName),
             grainState,
@@ -198,7 +218,7 @@ internal sealed class DoozerGrainStorage(
         grainState.ETag = new StateEtag(revision, IsCleared: true).ToString();
         grainState.State = New<T>();
         grainState.RecordExists = false;
-        _joint.Find(caller, grainId, stateName)?.OnReplaced();
+        Joint.Find(caller, grainId, stateName)?.OnReplaced();
     }
 
     /// <summary>Makes a change together with the name record, or without it if only the record is in the way.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Doozer;
 
@@ -8,17 +7,16 @@ namespace Orleans.Doozer;
 /// The states whose writes can carry further changes. The key is the activation, because the workers of a stateless grain share
 /// an ID. An ambient value would not do: Orleans merges queued writes, and runs them in the context of the first caller.
 /// </summary>
-internal sealed class JointStates
+/// <param name="accessor">Finds the calling activation, or is null if no grain calls the storage.</param>
+internal sealed class JointStates(IGrainContextAccessor? accessor)
 {
     private readonly ConditionalWeakTable<IGrainContext, ConcurrentDictionary<string, IJointState>> _states = [];
-    private volatile IGrainContextAccessor? _accessor;
 
-    /// <summary>Gets the calling activation, or null until the first state has been added.</summary>
-    public IGrainContext? Caller => _accessor?.GrainContext;
+    /// <summary>Gets the calling activation. A read needs it too, because the first commit can begin during that read.</summary>
+    public IGrainContext? Caller => accessor?.GrainContext;
 
     public void Add(IGrainContext activation, string stateName, IJointState state)
     {
-        _accessor ??= activation.ActivationServices.GetRequiredService<IGrainContextAccessor>();
         if (!_states.GetValue(activation, static _ => new(concurrencyLevel: 1, capacity: 1)).TryAdd(stateName, state))
         {
             throw new InvalidOperationException(

@@ -33,10 +33,11 @@ internal static class AppliedMarks
     private const int NameDigits = 16;
     private const int HashBytes = 16;
 
-    /// <summary>Returns the path of a state's marks for a queued batch. The path of the state's file identifies it.</summary>
-    public static string PathOf(StreamFiles files, string batch, string statePath)
+    /// <summary>Returns the path of a state's marks for a queued batch. Each name of a handler has its own.</summary>
+    public static string PathOf(StreamFiles files, string batch, string statePath, string? name = null)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(statePath));
+        // No path contains a line break.
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(name is null ? statePath : $"{statePath}\n{name}"));
         return $"{files.Marks}{batch[files.Root.Length..]}/{Convert.ToHexStringLower(hash, 0, HashBytes)}";
     }
 

@@ -34,13 +34,29 @@ public static class DoozerStateExtensions
     /// <remarks>A failed commit has the same effects as in
     /// <see cref="WriteStateAsync{T}(IPersistentState{T}, Action{StateCommit})"/>.</remarks>
     /// <exception cref="InvalidOperationException">The storage or a provider is not Doozer's, the event's handler is not running,
-    /// or its batch has left the queue.</exception>
+    /// its batch has left the queue, or a second handler applies the event without a name of its own.</exception>
     public static Task<bool> WriteStateOnceAsync<T>(
         this IPersistentState<T> state, StreamSequenceToken? token, Action<StateCommit> change)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(change);
-        return DeclaredStateFactory.GetCommitter(state).CommitOnceAsync(token, change, state.WriteStateAsync);
+        return DeclaredStateFactory.GetCommitter(state).CommitOnceAsync(token, name: null, change, state.WriteStateAsync);
+    }
+
+    /// <summary>Applies a stream event exactly once for each name, so that several handlers can change one state.</summary>
+    /// <param name="state">A state in the store of the event's provider.</param>
+    /// <param name="token">The token that the handler has received. The handler must await this call.</param>
+    /// <param name="name">Identifies the handler. Adding or changing a name applies the events that are still queued or failed
+    /// again, so the state's first handler keeps the overload without a name.</param>
+    /// <param name="change">Changes the state, and can publish further events. It does not run for a repeated event.</param>
+    /// <inheritdoc cref="WriteStateOnceAsync{T}(IPersistentState{T}, StreamSequenceToken, Action{StateCommit})"/>
+    public static Task<bool> WriteStateOnceAsync<T>(
+        this IPersistentState<T> state, StreamSequenceToken? token, string name, Action<StateCommit> change)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(change);
+        return DeclaredStateFactory.GetCommitter(state).CommitOnceAsync(token, name, change, state.WriteStateAsync);
     }
 
     /// <summary>Makes an asynchronous callback a compile-time error.</summary>
@@ -52,5 +68,11 @@ public static class DoozerStateExtensions
     [Obsolete(NoAwait, error: true), EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<bool> WriteStateOnceAsync<T>(
         this IPersistentState<T> state, StreamSequenceToken? token, Func<StateCommit, Task> change) =>
+        throw new NotSupportedException(NoAwait);
+
+    /// <summary>Makes an asynchronous callback a compile-time error.</summary>
+    [Obsolete(NoAwait, error: true), EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<bool> WriteStateOnceAsync<T>(
+        this IPersistentState<T> state, StreamSequenceToken? token, string name, Func<StateCommit, Task> change) =>
         throw new NotSupportedException(NoAwait);
 }

@@ -8,8 +8,6 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
     /// <summary>The most batches in one write. The state, a mark and the encryption markers take the other parts.</summary>
     public const int MaxBatches = DoozerTransaction.MaxParts - 8;
 
-    private bool _isWritten;
-
     public async Task<TransactionResult> CommitAsync(IDoozer doozer, DoozerTransaction state, CancellationToken cancellationToken)
     {
         var shares = GroupByProvider();
@@ -23,7 +21,6 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
             var result = await SendAsync(doozer, shares, state, cancellationToken).ConfigureAwait(false);
             if (result.Succeeded)
             {
-                _isWritten = true;
                 commits.ForEach(static commit => commit.IsWritten = true);
                 return result;
             }
@@ -41,13 +38,7 @@ internal sealed class JointWrite(StateCommitter owner, List<StagedCommit> commit
         }
     }
 
-    public void Dispose()
-    {
-        if (!_isWritten)
-        {
-            owner.OnWriteFailed();
-        }
-    }
+    public void OnFailed(Exception failure) => owner.OnWriteFailed(commits, failure);
 
     private static async Task<StreamEncryption?> FindChangedEncryptionAsync(List<Share> shares)
     {

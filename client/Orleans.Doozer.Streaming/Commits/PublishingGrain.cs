@@ -42,7 +42,16 @@ public abstract class PublishingGrain<TState> : Grain<TState>
     protected Task<bool> WriteStateOnceAsync(StreamSequenceToken? token, Action<StateCommit> change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return Committer.CommitOnceAsync(token, change, WriteStateAsync);
+        return Committer.CommitOnceAsync(token, name: null, change, WriteStateAsync);
+    }
+
+    /// <inheritdoc cref=
+    /// "DoozerStateExtensions.WriteStateOnceAsync{T}(IPersistentState{T}, StreamSequenceToken, string, Action{StateCommit})"/>
+    protected Task<bool> WriteStateOnceAsync(StreamSequenceToken? token, string name, Action<StateCommit> change)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(change);
+        return Committer.CommitOnceAsync(token, name, change, WriteStateAsync);
     }
 
     /// <summary>Makes an asynchronous callback a compile-time error.</summary>
@@ -53,6 +62,11 @@ public abstract class PublishingGrain<TState> : Grain<TState>
     /// <summary>Makes an asynchronous callback a compile-time error.</summary>
     [Obsolete(DoozerStateExtensions.NoAwait, error: true), EditorBrowsable(EditorBrowsableState.Never)]
     protected Task<bool> WriteStateOnceAsync(StreamSequenceToken? token, Func<StateCommit, Task> change) =>
+        throw new NotSupportedException(DoozerStateExtensions.NoAwait);
+
+    /// <summary>Makes an asynchronous callback a compile-time error.</summary>
+    [Obsolete(DoozerStateExtensions.NoAwait, error: true), EditorBrowsable(EditorBrowsableState.Never)]
+    protected Task<bool> WriteStateOnceAsync(StreamSequenceToken? token, string name, Func<StateCommit, Task> change) =>
         throw new NotSupportedException(DoozerStateExtensions.NoAwait);
 
     /// <summary>Makes the next activation read the state again, if Orleans migrates it after a failed commit.</summary>

@@ -7,4 +7,7 @@ namespace Orleans.Doozer.Streaming;
 internal sealed record StagedCommit(OutgoingBatch[] Batches, MarkChange? Mark, int Generation)
 {
     public bool IsWritten { get; set; }
+
+    /// <summary>Gets or sets the error of the write that has carried the commit, which another call may have requested.</summary>
+    public Exception? Failure { get; set; }
 }

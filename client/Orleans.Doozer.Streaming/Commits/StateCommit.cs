@@ -10,55 +10,90 @@ namespace Orleans.Runtime;
 /// <summary>Collects the stream events that are committed together with a grain's state.</summary>
 public sealed class StateCommit
 {
+    private const string PlainPublication =
+        "Nothing was written or published, because the commit's callback called OnNextAsync, whose event would not be part of "
+        + "the commit. Call commit.Publish instead.";
+
+    // A callback is synchronous, and a task that it starts may publish after the commit.
+    [ThreadStatic]
+    private static StateCommit? _running;
+
     private readonly IServiceProvider _services;
-    private readonly OrderedDictionary<(StreamAdapter Provider, StreamId Stream), List<object>> _events = [];
+    private readonly OrderedDictionary<QualifiedStreamId, (StreamAdapter Provider, List<object> Items)> _events =
+        new(StreamIdComparer.Instance);
+
     private bool _isClosed;
+    private bool _hasPlainPublication;
 
     private StateCommit(IServiceProvider services) => _services = services;
 
     /// <summary>Adds an event. The events of one stream form one batch, in the order of these calls.</summary>
     /// <param name="stream">A stream that this grain got from a Doozer provider in the store of the state.</param>
-    /// <param name="item">The event. It is serialized when the callback returns.</param>
+    /// <param name="item">The event, which is copied at once.</param>
     /// <exception cref="InvalidOperationException">The stream has another provider, or the callback has returned.</exception>
     public void Publish<T>(IAsyncStream<T> stream, T item)
     {
         ArgumentNullException.ThrowIfNull(stream);
+        ArgumentNullException.ThrowIfNull(item);
         if (_isClosed)
         {
             throw new InvalidOperationException(
                 "The event was not published, because its commit has begun. Call Publish only within the commit's callback.");
         }
 
-        var key = (FindProvider(stream), stream.StreamId);
+        var provider = FindProvider(stream);
+
+        // Orleans' copier would share the lists of an event that is marked as immutable, unlike OnNextAsync.
+        var serializer = _services.GetRequiredService<Serializer>();
+        var copy = serializer.Deserialize<object>(serializer.SerializeToArray<object>(item))!;
+        var key = new QualifiedStreamId(provider.Name, stream.StreamId);
         if (!_events.TryGetValue(key, out var batch))
         {
-            batch = [];
+            batch = (provider, []);
             _events.Add(key, batch);
         }
 
-        batch.Add(item!);
+        batch.Items.Add(copy);
+    }
+
+    /// <summary>Rejects a publication in a commit's callback. The commit fails too, because the task is rarely awaited.</summary>
+    internal static void RejectPlainPublication()
+    {
+        if (_running is { } commit)
+        {
+            commit._hasPlainPublication = true;
+            throw new InvalidOperationException(PlainPublication);
+        }
     }
 
     /// <summary>Runs a callback, and serializes its events with the current request context.</summary>
     internal static OutgoingBatch[] Collect(IServiceProvider services, Action<StateCommit> change)
     {
         var commit = new StateCommit(services);
+        var outer = _running;
+        _running = commit;
         try
         {
             change(commit);
         }
         finally
         {
+            _running = outer;
             commit._isClosed = true;
+        }
+
+        if (commit._hasPlainPublication)
+        {
+            throw new InvalidOperationException(PlainPublication);
         }
 
         var batches = new OutgoingBatch[commit._events.Count];
         for (var index = 0; index < batches.Length; index++)
         {
-            var ((provider, stream), events) = commit._events.GetAt(index);
+            var (stream, (provider, events)) = commit._events.GetAt(index);
             var context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
-            using var span = StreamTracing.StartCreate(provider.Name, stream);
-            batches[index] = provider.CreateBatch(stream, events, context);
+            using var span = StreamTracing.StartCreate(provider.Name, stream.StreamId);
+            batches[index] = provider.CreateBatch(stream.StreamId, events, context);
         }
 
         return batches;

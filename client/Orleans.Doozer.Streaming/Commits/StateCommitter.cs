@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 using Orleans.Streams;
@@ -24,6 +25,7 @@ internal sealed class StateCommitter : IJointState
     private readonly string _name;
     private readonly IGrainMigrationParticipant? _state;
     private List<StagedCommit> _staged = [];
+    private EventClaims? _claims;
     private volatile bool _hasFailed;
     private int _generation;
 
@@ -51,7 +53,8 @@ internal sealed class StateCommitter : IJointState
 
     public Task CommitAsync(Action<StateCommit> change, Func<Task> write) => CommitAsync(change, mark: null, write);
 
-    public async Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change, Func<Task> write)
+    public async Task<bool> CommitOnceAsync(
+        StreamSequenceToken? token, string? name, Action<StateCommit> change, Func<Task> write)
     {
         var (provider, item) = CurrentBatch.Locate(token);
         var store = _activation.ActivationServices.GetRequiredKeyedService<StreamStore>(provider);
@@ -61,7 +64,15 @@ internal sealed class StateCommitter : IJointState
         await _events.WaitAsync();
         try
         {
-            var path = AppliedMarks.PathOf(store.Files, item.Batch, _storage.PathOf(_activation.GrainId, _name));
+            var path = AppliedMarks.PathOf(store.Files, item.Batch, _storage.PathOf(_activation.GrainId, _name), name);
+            if (!Reception.Current!.TryAddChange(path, item.Index, change) || await HasRivalAsync(name, item.Index))
+            {
+                throw new InvalidOperationException(
+                    $"The event was not applied by this call, because another handler applies it to {Subject} under the same "
+                    + "name, and only one change could take effect. Pass a name of its own to this WriteStateOnceAsync, or "
+                    + "unsubscribe if the grain has subscribed twice.");
+            }
+
             if (await ReadMarksAsync(store, item, path) is not { } mark)
             {
                 return false;
@@ -88,10 +99,11 @@ internal sealed class StateCommitter : IJointState
         _staged = [];
         if (commits[0].Generation != Volatile.Read(ref _generation))
         {
-            OnWriteFailed();
-            throw new InconsistentStateException(
+            var failure = new InconsistentStateException(
                 $"Nothing was written, because a concurrent read or clear of {Subject} has discarded the change. Await those "
                 + "calls before a commit.");
+            OnWriteFailed(commits, failure);
+            throw failure;
         }
 
         return new JointWrite(this, commits);
@@ -100,7 +112,11 @@ internal sealed class StateCommitter : IJointState
     public void OnReplaced() => Interlocked.Increment(ref _generation);
 
     /// <summary>Rejects all further writes at once, because the next one can start before a caller sees the failure.</summary>
-    public void OnWriteFailed() => _hasFailed = true;
+    public void OnWriteFailed(List<StagedCommit> commits, Exception failure)
+    {
+        commits.ForEach(commit => commit.Failure = failure);
+        _hasFailed = true;
+    }
 
     public async ValueTask RequireSameStoreAsync(StreamStore store)
     {
@@ -118,6 +134,33 @@ internal sealed class StateCommitter : IJointState
         var marks = store.Client.GetAsync(path);
         await Task.WhenAll(queued, marks).ConfigureAwait(false);
         return AppliedMarks.Decide(item, (await queued).Revision, path, await marks, store.Keys.Codec);
+    }
+
+    /// <summary>Determines whether another subscription of this activation applies the event, and has not ended.</summary>
+    private async ValueTask<bool> HasRivalAsync(string? name, int index)
+    {
+        // Orleans gives a grain only one subscription of a stream to which its class subscribes.
+        var reception = Reception.Current!;
+        if (reception.IsImplicit)
+        {
+            return false;
+        }
+
+        _claims ??= new();
+        while (_claims.FindRival(reception.Subscription, name, reception.SequenceNumber, index) is { } rival)
+        {
+            var services = _activation.ActivationServices;
+            var subscriptions = await services.GetRequiredService<OrleansInternals>()
+                .GetConsumersAsync(services.GetRequiredService<IGrainFactory>(), reception.Stream);
+            if (Array.Exists(subscriptions, each => each.SubscriptionId.Guid == rival))
+            {
+                return true;
+            }
+
+            _claims.Release(rival);
+        }
+
+        return false;
     }
 
     private async Task CommitAsync(Action<StateCommit> change, MarkChange? mark, Func<Task> write)
@@ -143,6 +186,13 @@ internal sealed class StateCommitter : IJointState
         catch (Exception) when (commit is { IsWritten: true })
         {
             // An earlier write in Orleans' queue has committed this change, so only a redundant one has failed.
+        }
+        catch (InconsistentStateException refusal) when (commit is { Failure: { } failure } && failure != refusal)
+        {
+            // An earlier write has carried this change, and its outcome may be unknown. The refusal would deny that.
+            Abandon();
+            ExceptionDispatchInfo.Throw(
+                failure as OrleansException ?? new($"The commit of {Subject} has failed: {failure.Message}", failure));
         }
         catch
         {

@@ -61,6 +61,7 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
     public async Task QueueMessageBatchAsync<T>(
         StreamId streamId, IEnumerable<T> events, StreamSequenceToken? token, Dictionary<string, object>? requestContext)
     {
+        StateCommit.RejectPlainPublication();
         if (token is not null)
         {
             throw new ArgumentException(
@@ -82,6 +83,13 @@ internal sealed class StreamAdapter : IQueueAdapterFactory, IQueueAdapter, ICont
     /// <summary>Serializes the batch of a plain publication or of a commit.</summary>
     public OutgoingBatch CreateBatch(StreamId stream, List<object> events, Dictionary<string, object>? requestContext)
     {
+        if (events.Exists(static item => item is null))
+        {
+            throw new ArgumentException(
+                "The events were not published, because one is null, which no handler can receive. Publish an object instead.",
+                nameof(events));
+        }
+
         var queue = _store.Files.QueueOf((int)_queues.GetQueueForStream(stream).GetNumericId());
         return new(this, queue, BatchFile.Write(stream, events, StreamTracing.AddCurrentSpan(requestContext), _serializer));
     }

@@ -111,6 +111,19 @@ public sealed class StreamDeliveryTests
     }
 
     [Fact]
+    public async Task Event_IsNull_IsRejectedWithItsWholeBatch()
+    {
+        await using var application = new StreamApplication();
+        await application.StartAsync();
+
+        await Assert.ThrowsAsync<ArgumentException>(() => application.StreamOf("key").OnNextAsync(null!));
+        await Assert.ThrowsAsync<ArgumentException>(() => application.StreamOf("key").OnNextBatchAsync([new(0), null!]));
+
+        await application.PublishAsync(["key"], [1]);
+        await application.Inbox.ExpectAsync("key", 1);
+    }
+
+    [Fact]
     public async Task ClientSubscription_TakesAnotherType_FailsTheBatchAlthoughAGrainHasHandledIt()
     {
         await using var application = new StreamApplication();

@@ -46,6 +46,11 @@ public sealed class AppliedMarksTests
         "/orleans-stream/shop/events/applied/0/0000000000000007/742218238d2d93e670dd002ccb5ff8fd",
         AppliedMarks.PathOf(Batches.Files, Batches.File(7, Batches.Stream(0)).Path, "/grain/shop/Default/ledger%2Fa/state"));
 
+    [Fact]
+    public void PathOf_ANamedHandler_IsStable() => Assert.Equal(
+        "/orleans-stream/shop/events/applied/0/0000000000000007/6a3f33bf910a5c3bbe6cd735b8ea831c",
+        AppliedMarks.PathOf(Batches.Files, Batches.File(7, Batches.Stream(0)).Path, "/grain/shop/Default/a/state", "points"));
+
     private static void Run(int first, int count)
     {
         var worlds = Enumerable.Range(first, count).Select(seed =>

@@ -26,6 +26,10 @@ public sealed class Box
 
 public sealed class EventWithoutSerializer;
 
+/// <summary>An event that Orleans' copier does not copy, although its list can change.</summary>
+[GenerateSerializer, Immutable]
+public sealed record Basket([property: Id(0)] List<int> Lines);
+
 /// <summary>Runs a test's code in a grain. All silos share the test's process.</summary>
 public interface IScriptedGrain : IGrainWithStringKey
 {
@@ -40,6 +44,8 @@ public interface ICommitter : IGrainBase
     Task CommitAsync(Action<StateCommit> change);
 
     Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change);
+
+    Task<bool> CommitOnceAsync(StreamSequenceToken? token, string name, Action<StateCommit> change);
 
     Task WriteAsync();
 
@@ -67,6 +73,9 @@ public abstract class StateGrain(IPersistentState<Box> state) : Grain, IScripted
 
     public Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change) =>
         state.WriteStateOnceAsync(token, change);
+
+    public Task<bool> CommitOnceAsync(StreamSequenceToken? token, string name, Action<StateCommit> change) =>
+        state.WriteStateOnceAsync(token, name, change);
 
     public Task WriteAsync() => state.WriteStateAsync();
 }
@@ -109,6 +118,9 @@ public class DerivedStateGrain : PublishingGrain<Box>, IScriptedGrain, ICommitte
 
     public Task<bool> CommitOnceAsync(StreamSequenceToken? token, Action<StateCommit> change) =>
         WriteStateOnceAsync(token, change);
+
+    public Task<bool> CommitOnceAsync(StreamSequenceToken? token, string name, Action<StateCommit> change) =>
+        WriteStateOnceAsync(token, name, change);
 
     public Task WriteAsync() => WriteStateAsync();
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Doozer.Grains;
 using Orleans.Doozer.Integration.Tests;
 using Orleans.Runtime.Placement;
 using static Orleans.Doozer.Streaming.Tests.CommitApplication;
@@ -45,6 +46,34 @@ public sealed class CommitRouteTests : IsolatedStoreTest
         var batch = await application.Store.WaitAsync($"{Root}/*/*", start.Next);
         Assert.True(ValueCodec.IsEncrypted(batch.Value.Span));
         await application.ExpectAsync<NamedStateGrain>(Key, 1, 1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task FirstCommitOfASilo_AReadOrClearIsInFlight_WritesNeither(bool clears)
+    {
+        var gate = Task.CompletedTask;
+        await using var application = await CommitApplication.StartAsync(silo => silo.AddOutgoingGrainCallFilter(async call =>
+        {
+            await (call.InterfaceMethod.DeclaringType == typeof(IStoreGrain) ? gate : Task.CompletedTask);
+            await call.Invoke();
+        }));
+
+        var run = application.RunAsync<TwoStatesGrain>(Key, async grain =>
+        {
+            var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            gate = release.Task;
+            var state = ((StateGrain)grain).State;
+            var other = clears ? state.ClearStateAsync() : state.ReadStateAsync();
+            await Task.Yield();
+            var commit = grain.StepAsync();
+            release.SetResult();
+            await Task.WhenAll(other, commit);
+        });
+
+        await ThrowsAsync(() => run, "discarded the change");
+        await application.ExpectAsync<TwoStatesGrain>(Key, 0);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.RateLimiting;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Core;
@@ -67,6 +68,8 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     [InlineData("large state and batch", "and its events were not written")]
     [InlineData("too many streams", "limit is 120")]
     [InlineData("concurrent read", "discarded the change")]
+    [InlineData("null event", "null")]
+    [InlineData("plain publication", "commit.Publish")]
     [InlineData("callback throws", "no stock")]
     public Task Commit_CannotBeWritten_WritesNeither(string fault, string error) => RequireRejectionAsync(
         typeof(TwoStatesGrain),
@@ -78,6 +81,11 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
             "large state and batch" => StepWithTextAsync(grain, Random.Shared.GetHexString(900_000), EventOf(700_000)),
             "too many streams" => PublishToStreamsAsync(grain, JointWrite.MaxBatches + 1),
             "concurrent read" => Task.WhenAll(((StateGrain)grain).State.ReadStateAsync(), grain.StepAsync()),
+            "null event" => grain.CommitAsync(commit => commit.Publish(grain.Stream(), null!)),
+            "plain publication" => grain.CommitAsync(commit =>
+            {
+                grain.Stream().OnNextAsync(new Numbered(++grain.Box.Value)).Ignore();
+            }),
             _ => grain.CommitAsync(_ => throw new InvalidOperationException($"no stock for {++grain.Box.Value}")),
         },
         error);
@@ -222,6 +230,52 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
     }
 
     [Fact]
+    public async Task Publish_EventChangesAfterward_DeliversItAsItWas()
+    {
+        var received = new ConcurrentQueue<int[]>();
+        await _application.Streams.Cluster.ClusterClient.GetStreamProvider(Events).GetStream<Basket>("baskets", _key)
+            .SubscribeAsync((item, _) => Task.Run(() => received.Enqueue([.. item.Lines])));
+
+        await _application.RunAsync<NamedStateGrain>(_key, grain => grain.CommitAsync(commit =>
+        {
+            var stream = ((Grain)grain).GetStreamProvider(Events).GetStream<Basket>("baskets", _key);
+            var basket = new Basket([1]);
+            commit.Publish(stream, basket);
+            basket.Lines.Add(2);
+            commit.Publish(stream, basket);
+            basket.Lines.Clear();
+        }));
+
+        await Wait.UntilAsync(() => received.Count >= 2, "both events have arrived");
+        Assert.Equal([[1], [1, 2]], received.Take(2));
+    }
+
+    [Fact]
+    public async Task Commit_CarriedByAWriteThatIsCanceled_Succeeds()
+    {
+        using var cancellation = new CancellationTokenSource();
+        Scripts.AfterNextCommit(cancellation.CancelAsync);
+
+        await _application.RunAsync<TwoStatesGrain>(_key, grain => CommitBehindAWriteAsync(grain, Events, cancellation.Token));
+
+        await _application.ExpectAsync<TwoStatesGrain>(_key, 1, 1);
+    }
+
+    [Fact]
+    public async Task Commit_CarriedByAWriteWithAnUnknownOutcome_ReportsThat()
+    {
+        using var cancellation = new CancellationTokenSource();
+        fixture.Far.DefaultStore.MakeOutcomeUnknown($"/grain/**{_key}/*");
+        Exception? error = null;
+
+        await _application.RunAsync<FarStateGrain>(_key, async grain =>
+            error = await Record.ExceptionAsync(() => CommitBehindAWriteAsync(grain, "far", cancellation.Token)));
+
+        Assert.IsType<DoozerOutcomeUnknownException>(error?.InnerException);
+        await _application.ExpectAsync(typeof(FarStateGrain), _key, 1, [1], "far", "far");
+    }
+
+    [Fact]
     public Task Publish_AfterTheCallback_Throws() => _application.RunAsync<NamedStateGrain>(_key, async grain =>
     {
         StateCommit? kept = null;
@@ -284,6 +338,13 @@ public sealed class CommitTests(CommitFixture fixture) : IClassFixture<CommitFix
 
     private static Task FailAsync(ICommitter grain) =>
         ThrowsAsync(() => grain.StepAsync(item: new EventWithoutSerializer()), nameof(EventWithoutSerializer));
+
+    // Orleans does not merge a write that can be canceled, so that write carries the commit.
+    private static Task CommitBehindAWriteAsync(ICommitter grain, string provider, CancellationToken cancellationToken)
+    {
+        ((IStorage)((StateGrain)grain).State).WriteStateAsync(cancellationToken).Ignore();
+        return grain.StepAsync(provider);
+    }
 
     private static Task StepWithTextAsync(ICommitter grain, string text, object? item = null)
     {
