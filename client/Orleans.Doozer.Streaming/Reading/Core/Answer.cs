@@ -40,6 +40,9 @@ internal sealed partial record Answer(AnswerKind Kind, string Reason = "", Excep
 
     public static Answer Missing { get; } = new(AnswerKind.Missing);
 
+    /// <summary>Gets the publisher's request context. The batch's file may have moved when the subscriber is notified.</summary>
+    public Dictionary<string, object>? Context { get; init; }
+
     /// <summary>Returns the answer of a call that has thrown.</summary>
     public static Answer Of(Exception exception)
     {
