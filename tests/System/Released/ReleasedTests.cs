@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Xml.Linq;
+using Orleans.Doozer.KeyStore;
 
 namespace Orleans.Doozer.SystemTests.Released;
 
@@ -15,6 +16,8 @@ public sealed class ReleasedTests : IAsyncLifetime
     public static TheoryData<string> Files => new(Names.ByFile.Keys);
 
     public static TheoryData<string> Commits => new(Baseline.Commits);
+
+    private string DataDirectory => Path.Combine(_root, "data");
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -78,30 +81,77 @@ public sealed class ReleasedTests : IAsyncLifetime
         Assert.Equal(transcript, string.Concat(answers));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData("e7b5c49c")]
+    [InlineData("1089e634")]
     [Trait(Tier.Name, Tier.Ci)]
-    public async Task Streams_WithTheDataOfPreview12_DeliverTheQueuedAndTheFailedEvents()
+    public async Task Streams_WithRecordedData_DeliverTheQueuedAndTheFailedEvents(string commit)
     {
         // In each stream, that version failed to deliver event 1, and was killed before it delivered 2 and 3.
         string[] streams = ["explicit/north", "implicit/north", "stored/north"];
         string[] Events(params int[] numbers) => [.. streams.SelectMany(_ => numbers, (stream, number) => $"{stream}/{number}")];
-        var node = await StartAsync("e7b5c49c");
-        await using var doozer = DoozerClient.Connect(node.Uri);
+        var node = await StartAsync(commit);
 
         using var silo = new StreamsSiloProcess(node.Uri, _root);
 
         await silo.WaitForAsync(Events(2, 3));
         Assert.Equal(Events(1), (await silo.ListFailedAsync()).Order(StringComparer.Ordinal));
 
-        // That version's guide delivers failed batches again by moving them back into their queues.
-        foreach (var file in await doozer.WalkAsync("/orleans-stream/orders/events/failed/*/*").ToListAsync())
-        {
-            await doozer.SetAsync(file.Path.Replace("/failed/", "/", StringComparison.Ordinal), file.Value, Revision.Clobber);
-            await doozer.DeleteAsync(file.Path, file.Revision);
-        }
+        var retry = await Programs.RunAsync(Programs.Doozer, ["streams", "retry", "--all"], uri: node.Uri);
 
+        Assert.True(retry.ExitCode == 0, retry.Error);
         await silo.WaitForAsync(Events(1));
-        Assert.Equal(Events(2, 3, 1), silo.Delivered.OrderBy(id => id[..id.LastIndexOf('/')], StringComparer.Ordinal));
+        var delivered = silo.Delivered.Intersect(Events(1, 2, 3));
+        Assert.Equal(Events(2, 3, 1), delivered.OrderBy(id => id[..id.LastIndexOf('/')], StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("1089e634")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Streams_WithARecordedMark_DoNotApplyItsEventAgain(string commit)
+    {
+        // That version was killed after the prompt ledger had applied event 1, while the held one still had its batch.
+        var node = await StartAsync(commit);
+
+        using var silo = new StreamsSiloProcess(node.Uri, _root);
+
+        await silo.WaitForAsync(["prompt/north/1", "once/north/1"]);
+        Assert.Equal([[1], [1]], await silo.ListLedgersAsync("north"));
+    }
+
+    [Theory]
+    [InlineData("1089e634")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task ExpiringFiles_OfRecordedData_KeepTheirDeadlines(string commit)
+    {
+        var node = await StartAsync(commit);
+        var backup = Path.Combine(_root, "default.backup");
+
+        await Programs.RunAsync(Programs.Doozer, ["--store", "default", "backup", backup], uri: node.Uri);
+
+        // One file is in the node's snapshot, and the other in the log after it.
+        var view = SnapshotCodec.Decode((await File.ReadAllBytesAsync(backup)).Chunk(Backup.ChunkBytes)).View;
+        Assert.All(["/seen/old", "/seen/new"], path => Assert.Equal(
+            view.GetEntry(path)!.Time + TimeSpan.FromDays(3650),
+            DateTimeOffset.FromUnixTimeMilliseconds(Expiry.TimeOf(view.LeaseOf(path)))));
+    }
+
+    [Theory]
+    [InlineData("1089e634")]
+    [Trait(Tier.Name, Tier.Ci)]
+    public async Task Restore_OfARecordedBackup_HasTheFilesOfEveryStore(string commit)
+    {
+        var node = CreateNode(hasStateStore: true);
+
+        var restore = await Programs.RunAsync(
+            Programs.Doozerd,
+            ["restore", Baseline.PathOf(commit, "shop.backup"), "--all-stopped"],
+            environment: node.Environment.ToDictionary());
+
+        Assert.True(restore.ExitCode == 0, restore.Error);
+        await node.StartAsync();
+        Assert.Equal("bye", await GetAsync(node, "default", "/app/greeting"));
+        Assert.Equal("tea", await GetAsync(node, "state", "/cart/k7"));
     }
 
     [Fact]
@@ -150,27 +200,42 @@ public sealed class ReleasedTests : IAsyncLifetime
     private static async Task<bool> TriggerReportAsync(DoozerdProcess node) =>
         (await Programs.RunAsync(Programs.Doozer, ["jobs", "run", "shop/report"], uri: node.Uri)).ExitCode == 0;
 
-    /// <summary>Starts this build on the data of a released node that was killed. The settings come from the environment.</summary>
-    private async Task<DoozerdProcess> StartAsync(string commit)
+    private static async Task<string> GetAsync(DoozerdProcess node, string store, string path) =>
+        (await Programs.RunAsync(Programs.Doozer, ["--store", store, "get", path], uri: node.Uri)).Output;
+
+    /// <summary>Creates a node of this build, whose settings come from the environment.</summary>
+    private DoozerdProcess CreateNode(bool hasStateStore)
     {
-        var (port, data) = (TestPorts.TakeForDoozerd(1)[0], Path.Combine(_root, "data"));
-        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, "node.zip"), data);
+        var port = TestPorts.TakeForDoozerd(1)[0];
         _node = new DoozerdProcess("127.0.0.1", port, []);
-        foreach (var (name, value) in new[] { ("LISTEN", $"127.0.0.1:{port}"), ("DATA", data), ("WEB", "false"), ("CLUSTER", "shop"), ("HISTORY", "1000"), ("ZONE", "a") })
+        (string, string)[] settings =
+        [
+            ("LISTEN", $"127.0.0.1:{port}"), ("DATA", DataDirectory), ("WEB", "false"), ("CLUSTER", "shop"), ("HISTORY", "1000"),
+            ("ZONE", "a"),
+        ];
+        foreach (var (name, value) in settings)
         {
             _node.Environment[$"DOOZER_{name}"] = value;
         }
 
-        var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
-        if (transcript.Contains("--store state", StringComparison.Ordinal))
+        if (hasStateStore)
         {
             _node.Environment["DOOZER_STORES"] = "default,state";
         }
 
+        return _node;
+    }
+
+    /// <summary>Starts this build on the data of a released node that was killed.</summary>
+    private async Task<DoozerdProcess> StartAsync(string commit)
+    {
+        await ZipFile.ExtractToDirectoryAsync(Baseline.PathOf(commit, "node.zip"), DataDirectory);
+        var transcript = await File.ReadAllTextAsync(Baseline.PathOf(commit, "node.txt"));
+        var node = CreateNode(transcript.Contains("--store state", StringComparison.Ordinal));
         try
         {
-            await _node.StartAsync();
-            return _node;
+            await node.StartAsync();
+            return node;
         }
         catch (TimeoutException exception)
         {

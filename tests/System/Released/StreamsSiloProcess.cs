@@ -35,12 +35,10 @@ internal sealed class StreamsSiloProcess : IDisposable
     }
 
     /// <summary>Returns the events of the failed batches, which the silo decodes.</summary>
-    public async Task<string[]> ListFailedAsync()
-    {
-        string[]? events = null;
-        await Wait.UntilAsync(async () => (events = await TryListFailedAsync()) is not null, "the silo listens");
-        return events!;
-    }
+    public Task<string[]> ListFailedAsync() => GetAsync<string[]>("failed");
+
+    /// <summary>Returns the numbers of the events that the prompt and the held ledger have applied.</summary>
+    public Task<long[][]> ListLedgersAsync(string key) => GetAsync<long[][]>($"ledgers/{key}");
 
     public void Dispose()
     {
@@ -48,11 +46,20 @@ internal sealed class StreamsSiloProcess : IDisposable
         _client.Dispose();
     }
 
-    private async Task<string[]?> TryListFailedAsync()
+    private async Task<T> GetAsync<T>(string route)
+        where T : class
+    {
+        T? result = null;
+        await Wait.UntilAsync(async () => (result = await TryGetAsync<T>(route)) is not null, "the silo listens");
+        return result!;
+    }
+
+    private async Task<T?> TryGetAsync<T>(string route)
+        where T : class
     {
         try
         {
-            return await _client.GetFromJsonAsync<string[]>(new Uri("failed", UriKind.Relative));
+            return await _client.GetFromJsonAsync<T>(new Uri(route, UriKind.Relative));
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
         {
