@@ -127,6 +127,16 @@ browser_tests() {
 # Each test assembly prints one line: "Passed!  - Failed:     0, Passed:    16, Skipped:     0, Total:    16, Duration: ..."
 count() { grep -oE "$1: +[0-9]+" "$work/tests.log" | awk '{ sum += $2 } END { print sum + 0 }'; }
 
+# A test that crashes or hangs aborts its run, which then lists the unfinished tests and the dumps.
+report_aborts() {
+  awk '
+    /^The active test run was aborted|The specified inactivity time/ { print substr($0, 1, 300) }
+    /may not be the source of the crash/ { listing = 0 }
+    listing && NF { print "crashed or hung: " $0 }
+    /running when the crash occurred/ { listing = 1 }
+    /^ +\/.*[.]dmp$/ { sub(/^ +/, ""); print "dump: " $0 }' "$work/tests.log"
+}
+
 # Every tool is installed, so a skipped test is a failure.
 report() {
   local passed failed skipped
@@ -135,6 +145,7 @@ report() {
 
   # A reader may see only the end of the output, so each failure is repeated with its message.
   grep -A 12 -E '^ +Failed [A-Za-z]' "$work/tests.log" | cut -c 1-300 | tail -n 80
+  report_aborts
   sed -n 's/^ \+Skipped \([A-Za-z]\)/unexpected skip: \1/p' "$work/tests.log"
   sed 's/^/failed: /' "$work/failures"
   failed=$((failed + skipped))

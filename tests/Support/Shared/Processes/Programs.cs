@@ -112,6 +112,9 @@ internal static class Programs
             start.Environment.Remove(name);
         }
 
+        // The test runner asks the runtime for a dump of a crashed test. Programs that crash on purpose must not write one.
+        start.Environment.Remove("COMPlus_DbgEnableMiniDump");
+
         if (uri is not null)
         {
             start.Environment["DOOZER_URI"] = uri;
